@@ -16,6 +16,7 @@
 
   <modules>
     <module>engine-base</module>
+    <module>engine-coordination</module>
     <module>engine-language</module>
     <module>data-fixtures</module>
     <module>engine-parts</module>
@@ -33,6 +34,8 @@
     <project.build.outputTimestamp>2026-11-30T00:00:00Z</project.build.outputTimestamp>
     <arrow.version>19.0.0</arrow.version>
     <parquet.version>1.17.0</parquet.version>
+    <zookeeper.version>3.9.5</zookeeper.version>
+    <curator.version>5.9.0</curator.version>
     <errorprone.version>2.42.0</errorprone.version>
     <gjf.version>1.28.0</gjf.version>
     <jmh.version>1.37</jmh.version>
@@ -65,6 +68,11 @@
         <version>${project.version}</version>
         <type>test-jar</type>
         <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.coppice</groupId>
+        <artifactId>engine-coordination</artifactId>
+        <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.coppice</groupId>
@@ -175,6 +183,52 @@
         <groupId>com.github.ben-manes.caffeine</groupId>
         <artifactId>caffeine</artifactId>
         <version>3.3.1</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.zookeeper</groupId>
+        <artifactId>zookeeper</artifactId>
+        <version>${zookeeper.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>ch.qos.logback</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>io.netty</groupId>
+            <artifactId>netty-tcnative-boringssl-static</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.zookeeper</groupId>
+        <artifactId>zookeeper-jute</artifactId>
+        <version>${zookeeper.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.curator</groupId>
+        <artifactId>curator-client</artifactId>
+        <version>${curator.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.curator</groupId>
+        <artifactId>curator-test</artifactId>
+        <version>${curator.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>org.junit.jupiter</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>io.dropwizard.metrics</groupId>
+        <artifactId>metrics-core</artifactId>
+        <version>3.2.5</version>
+      </dependency>
+      <dependency>
+        <groupId>org.xerial.snappy</groupId>
+        <artifactId>snappy-java</artifactId>
+        <version>1.1.10.4</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>
