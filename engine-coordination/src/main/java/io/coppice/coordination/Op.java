@@ -1,6 +1,8 @@
 package io.coppice.coordination;
 
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * One operation of a transaction.
@@ -27,7 +29,12 @@ public record Op(Kind kind, String path, byte[] data, int version) {
     DELETE,
     CHECK,
     /** Refused with NODE_EXISTS if the node is there. Its parent must be. */
-    CHECK_ABSENT
+    CHECK_ABSENT;
+
+    /** Whether the coordinator appends a number to the path. */
+    public boolean sequential() {
+      return this == CREATE_SEQUENTIAL || this == CREATE_EPHEMERAL_SEQUENTIAL;
+    }
   }
 
   /** Creates a node that stays. */
@@ -73,6 +80,25 @@ public record Op(Kind kind, String path, byte[] data, int version) {
   /** Requires that there is no such node. */
   public static Op checkAbsent(String path) {
     return new Op(Kind.CHECK_ABSENT, path, NOTHING, ANY);
+  }
+
+  /**
+   * Cuts operations that need not be carried out together into transactions within a limit, in
+   * order. One that is larger by itself stands alone.
+   */
+  public static List<List<Op>> split(List<Op> ops, int limitBytes) {
+    List<List<Op>> transactions = new ArrayList<>();
+    long roomBytes = 0;
+    for (Op op : ops) {
+      int sizeBytes = op.sizeBytes();
+      if (sizeBytes > roomBytes) {
+        transactions.add(new ArrayList<>());
+        roomBytes = limitBytes;
+      }
+      transactions.get(transactions.size() - 1).add(op);
+      roomBytes -= sizeBytes;
+    }
+    return transactions;
   }
 
   /** What it takes of a request, at most. */

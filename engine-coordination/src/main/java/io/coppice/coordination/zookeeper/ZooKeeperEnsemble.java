@@ -1,0 +1,108 @@
+package io.coppice.coordination.zookeeper;
+
+import io.coppice.base.time.TimeSource;
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.Ensemble;
+import io.coppice.coordination.SessionLostException;
+import java.time.Duration;
+import java.util.Set;
+
+/**
+ * Real servers, ZooKeeper's or Keeper's. Nothing is connected, and no class of their client loaded,
+ * before the first {@link #session}. Thread-safe.
+ */
+public final class ZooKeeperEnsemble implements Ensemble {
+  /** How long a failure to connect is the answer to all who ask. */
+  private static final long FAILURE_HOLDS_NANOS = Duration.ofSeconds(1).toNanos();
+
+  private final ZooKeeperSettings settings;
+  private final TimeSource time = TimeSource.system();
+
+  /** Held while connecting; guards the failure. */
+  private final Object connecting = new Object();
+
+  private SessionLostException failure;
+  private long failedNanos;
+
+  private volatile ZooKeeperSession current;
+  private volatile boolean closed;
+
+  private ZooKeeperEnsemble(ZooKeeperSettings settings) {
+    this.settings = settings;
+  }
+
+  /** The ensemble that the settings name. The caller closes it. */
+  public static ZooKeeperEnsemble of(ZooKeeperSettings settings) {
+    return new ZooKeeperEnsemble(settings);
+  }
+
+  /** What it was made with. */
+  public ZooKeeperSettings settings() {
+    return settings;
+  }
+
+  /**
+   * What the servers announce in {@code /keeper/feature_flags}; nothing if they are ZooKeeper's.
+   * Keeper's own operations are not sent even then: ZooKeeper's client can't encode them, and what
+   * stands in for them takes no more round trips.
+   *
+   * @throws SessionLostException as {@link #session} does
+   */
+  public Set<KeeperFeature> keeperFeatures() {
+    return connected().keeperFeatures();
+  }
+
+  @Override
+  public Coordinator session() {
+    return connected();
+  }
+
+  private ZooKeeperSession connected() {
+    ZooKeeperSession session = current;
+    return session != null && session.usable() ? session : connect();
+  }
+
+  private ZooKeeperSession connect() {
+    synchronized (connecting) {
+      if (closed) {
+        throw new SessionLostException(
+            "the connection to ZooKeeper at " + settings + " was closed");
+      }
+      if (current != null && current.usable()) {
+        return current;
+      }
+      if (failure != null && time.monotonicNanos() - failedNanos < FAILURE_HOLDS_NANOS) {
+        throw new SessionLostException(failure.getMessage(), failure);
+      }
+      try {
+        current = new ZooKeeperSession(settings);
+        if (closed) {
+          current.close();
+        }
+        current.begin();
+        return current;
+      } catch (SessionLostException e) {
+        failure = e;
+        failedNanos = time.monotonicNanos();
+        throw e;
+      }
+    }
+  }
+
+  /**
+   * Ends the session, and waits for the servers to confirm it for at most the operation timeout.
+   */
+  @Override
+  public void close() {
+    closed = true;
+    ZooKeeperSession session = current;
+    if (session != null) {
+      session.close();
+    }
+  }
+
+  @Override
+  public String toString() {
+    return "ZooKeeper at " + settings;
+  }
+}
