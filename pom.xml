@@ -21,6 +21,7 @@
     <module>data-fixtures</module>
     <module>engine-parts</module>
     <module>engine-merge</module>
+    <module>engine-replicated</module>
     <module>engine-parquet</module>
     <module>engine</module>
     <module>engine-query</module>
@@ -87,6 +88,11 @@
       <dependency>
         <groupId>io.coppice</groupId>
         <artifactId>engine-merge</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.coppice</groupId>
+        <artifactId>engine-replicated</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -154,7 +154,12 @@ public record CreateTable(
   }
 
   /** {@code INDEX name expression TYPE type GRANULARITY granularity}. */
-  public record Index(String name, Expression expression, Definition type, int granularity) {}
+  public record Index(String name, Expression expression, Definition type, int granularity) {
+    /** What follows the word INDEX. */
+    public String text() {
+      return CreateTableText.index(this);
+    }
+  }
 
   /**
    * {@code PROJECTION name (select)}.
@@ -164,7 +169,12 @@ public record CreateTable(
   public record Projection(String name, String select) {}
 
   /** {@code CONSTRAINT name CHECK expression} or {@code ASSUME}. */
-  public record Constraint(String name, boolean assume, Expression expression) {}
+  public record Constraint(String name, boolean assume, Expression expression) {
+    /** What follows the word CONSTRAINT. */
+    public String text() {
+      return CreateTableText.constraint(this);
+    }
+  }
 
   /**
    * The sorting key.
@@ -189,7 +199,12 @@ public record CreateTable(
   }
 
   /** One rule of the table's TTL. */
-  public record TtlElement(Expression expression, TtlAction action) {}
+  public record TtlElement(Expression expression, TtlAction action) {
+    /** Its canonical text. */
+    public String text() {
+      return CreateTableText.ttl(this);
+    }
+  }
 
   /** What happens to a row whose time has come. */
   public sealed interface TtlAction {

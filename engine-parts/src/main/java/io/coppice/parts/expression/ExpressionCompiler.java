@@ -83,6 +83,11 @@ public final class ExpressionCompiler {
     return FunctionRegistry.instance().deterministic(name);
   }
 
+  /** ClickHouse's own spelling of a function's name: an alias resolved, the case corrected. */
+  public static String canonicalName(String name) {
+    return FunctionRegistry.instance().canonicalName(name);
+  }
+
   /** ClickHouse's spelling of an aggregate function; empty if it has none of that name. */
   public static Optional<String> aggregate(String name) {
     return FunctionRegistry.instance().aggregate(name);

@@ -17,6 +17,8 @@ import java.util.Collections;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.memory.RootAllocator;
 
 /**
  * Sizes and hashes of the files of a part: {@code checksums.txt}.
@@ -353,5 +355,16 @@ public record ChecksumsFile(SortedMap<String, Entry> files) {
   /** The names in order. */
   public Collection<String> names() {
     return files.keySet();
+  }
+
+  /** Reads for a caller that has no decompressor: what memory it takes is given back at once. */
+  public static ChecksumsFile read(byte[] bytes, String name) {
+    try (Decompressor decompressor = new Decompressor(Scratch.ALLOCATOR)) {
+      return read(bytes, name, decompressor);
+    }
+  }
+
+  private static final class Scratch {
+    static final BufferAllocator ALLOCATOR = new RootAllocator();
   }
 }

@@ -78,7 +78,8 @@ public record MutationFile(Instant createTime, String commands) {
         .getBytes(StandardCharsets.UTF_8);
   }
 
-  private static String escape(String text) {
+  /** A text with backslashes, so that it has no tab, line feed or bare quote. */
+  public static String escape(String text) {
     StringBuilder out = new StringBuilder();
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);
@@ -97,7 +98,8 @@ public record MutationFile(Instant createTime, String commands) {
     return out.toString();
   }
 
-  private static String unescape(String text, String name) {
+  /** The reverse of {@link #escape}; an error calls the text by {@code name}. */
+  public static String unescape(String text, String name) {
     StringBuilder out = new StringBuilder();
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);

@@ -1,0 +1,234 @@
+package io.coppice.replicated.exchange;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.DiskPath;
+import io.coppice.base.disk.WritableFile;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.hash.FileHash;
+import io.coppice.parts.format.ChecksumsFile;
+import io.coppice.parts.format.ColumnsFile;
+import io.coppice.parts.name.FileNames;
+import io.coppice.replicated.znode.PartHeader;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * The receiving end of every transport: writes a part down, and believes nothing that it has not
+ * checked.
+ */
+public final class PartReceiver {
+  private static final int BUFFER_BYTES = 1 << 18;
+  private static final int MOST_FILES = 1 << 20;
+
+  /** A part up to this size is not worth asking the disk how much room it has. */
+  private static final long SMALL_BYTES = 1 << 20;
+
+  /** Hears how far a transfer is. */
+  public interface Progress {
+    /** May throw to cancel it. If the peer tells no total, that is the size of the files so far. */
+    void at(long doneBytes, long totalBytes);
+  }
+
+  private final PartStream stream;
+  private final Disk directory;
+  private final boolean sync;
+  private final Progress progress;
+  private final Map<String, ChecksumsFile.Entry> received = new TreeMap<>();
+  private final Map<String, byte[]> kept = new HashMap<>();
+  private final FileHash hash = new FileHash();
+  private byte[] buffer = new byte[4096];
+  private long doneBytes;
+
+  private PartReceiver(PartStream stream, Disk directory, boolean sync, Progress progress) {
+    this.stream = stream;
+    this.directory = directory;
+    this.sync = sync;
+    this.progress = progress;
+  }
+
+  /**
+   * Writes the part into a temporary directory, in place of what an earlier try left there. After a
+   * failure the directory is gone.
+   *
+   * @param stream borrowed
+   * @param sync whether files and their names in the directory are made durable
+   * @throws EngineException what the stream throws; CHECKSUM_DOESNT_MATCH, INCORRECT_FILE_NAME,
+   *     NO_FILE_IN_DATA_PART, UNEXPECTED_FILE_IN_DATA_PART, BAD_SIZE_OF_FILE_IN_DATA_PART,
+   *     NOT_ENOUGH_SPACE
+   */
+  public static PartHeader receive(
+      PartStream stream, Disk tableDirectory, String tmpDirectory, boolean sync, Progress progress)
+      throws IOException {
+    remove(tableDirectory, DiskPath.checkBelow(tmpDirectory));
+    try {
+      tableDirectory.createDirectories(tmpDirectory);
+      return new PartReceiver(stream, tableDirectory.within(tmpDirectory), sync, progress).all();
+    } catch (IOException | RuntimeException e) {
+      try {
+        remove(tableDirectory, tmpDirectory);
+      } catch (IOException also) {
+        e.addSuppressed(also);
+      }
+      throw e;
+    }
+  }
+
+  private static void remove(Disk disk, String directory) throws IOException {
+    if (disk.exists(directory)) {
+      disk.deleteRecursively(directory);
+    }
+  }
+
+  private PartHeader all() throws IOException {
+    requireRoom(stream.totalBytes().orElse(0));
+    for (Optional<PartStream.File> next = stream.next(); next.isPresent(); next = stream.next()) {
+      admit(next.get());
+      write(next.get());
+    }
+    ChecksumsFile checksums = verify("");
+    if (!received.isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.UNEXPECTED_FILE_IN_DATA_PART,
+          "%s was sent, and checksums.txt does not list it",
+          directory.describe(received.keySet().iterator().next()));
+    }
+    return PartHeader.of(content(ColumnsFile.NAME), checksums);
+  }
+
+  private void requireRoom(long sizeBytes) throws IOException {
+    if (sizeBytes > SMALL_BYTES && sizeBytes > directory.freeBytes()) {
+      throw EngineException.of(
+          ErrorCode.NOT_ENOUGH_SPACE,
+          "fetching into %s takes %d bytes more, and %d are free",
+          directory.describe(""),
+          sizeBytes,
+          directory.freeBytes());
+    }
+  }
+
+  private void admit(PartStream.File file) throws IOException {
+    List<String> names = List.of(file.name().split("/", -1));
+    boolean ofProjection = names.size() == 2 && names.get(0).endsWith(PartSender.PROJECTION);
+    if ((names.size() != 1 && !ofProjection) || !names.stream().allMatch(FileNames::staysInside)) {
+      throw EngineException.of(
+          ErrorCode.INCORRECT_FILE_NAME,
+          "a replica sent a file named '%s', which is not inside a part",
+          file.name());
+    }
+    if (received.containsKey(file.name()) || received.size() == MOST_FILES) {
+      throw EngineException.of(
+          ErrorCode.UNEXPECTED_FILE_IN_DATA_PART,
+          "%s was sent twice, or after %d other files",
+          directory.describe(file.name()),
+          MOST_FILES);
+    }
+    long mostBytes = stream.totalBytes().orElse(Long.MAX_VALUE) - doneBytes;
+    if (file.sizeBytes() < 0 || file.sizeBytes() > mostBytes) {
+      throw EngineException.of(
+          ErrorCode.BAD_SIZE_OF_FILE_IN_DATA_PART,
+          "%s is said to have %d bytes, and %d are left of the part",
+          directory.describe(file.name()),
+          file.sizeBytes(),
+          mostBytes);
+    }
+    requireRoom(file.sizeBytes());
+    if (ofProjection) {
+      directory.createDirectories(names.get(0));
+    }
+  }
+
+  private void write(PartStream.File file) throws IOException {
+    if (buffer.length < Math.min(file.sizeBytes(), BUFFER_BYTES)) {
+      buffer = new byte[BUFFER_BYTES];
+    }
+    long endBytes = doneBytes + file.sizeBytes();
+    hash.reset();
+    try (WritableFile out = directory.create(file.name())) {
+      while (doneBytes < endBytes) {
+        int size = (int) Math.min(buffer.length, endBytes - doneBytes);
+        stream.read(buffer, size);
+        hash.update(buffer, 0, size);
+        out.write(ByteBuffer.wrap(buffer, 0, size));
+        doneBytes += size;
+        progress.at(doneBytes, stream.totalBytes().orElse(endBytes));
+      }
+      ChecksumsFile.Entry found = ChecksumsFile.Entry.of(file.sizeBytes(), hash.value());
+      compare(
+          file.name(),
+          found,
+          ChecksumsFile.Entry.of(file.sizeBytes(), stream.hash()),
+          "the sender");
+      received.put(file.name(), found);
+      if (sync) {
+        out.sync();
+      }
+    }
+    if (PartSender.UNLISTED.contains(file.name()) && file.sizeBytes() <= buffer.length) {
+      kept.put(file.name(), Arrays.copyOf(buffer, (int) file.sizeBytes()));
+    }
+  }
+
+  private byte[] content(String path) throws IOException {
+    return kept.containsKey(path)
+        ? kept.get(path)
+        : directory.readAll(path, ChecksumsFile.LIMIT_BYTES);
+  }
+
+  /** Compares the part, or a projection, with its checksums.txt, and strikes its files off. */
+  private ChecksumsFile verify(String within) throws IOException {
+    String list = DiskPath.join(within, ChecksumsFile.NAME);
+    String columns = DiskPath.join(within, ColumnsFile.NAME);
+    take(list);
+    take(columns);
+    // No checksum covers it on the sender's disk.
+    ColumnsFile.read(content(columns), directory.describe(columns));
+    ChecksumsFile checksums = ChecksumsFile.read(content(list), directory.describe(list));
+    for (Map.Entry<String, ChecksumsFile.Entry> listed : checksums.files().entrySet()) {
+      String path = DiskPath.join(within, listed.getKey());
+      ChecksumsFile.Entry found;
+      if (path.endsWith(PartSender.PROJECTION)) {
+        ChecksumsFile projection = verify(path);
+        found = ChecksumsFile.Entry.of(projection.totalSizeBytes(), projection.hashOfAllFiles());
+      } else {
+        found = take(path);
+      }
+      compare(path, found, listed.getValue(), ChecksumsFile.NAME);
+    }
+    PartSender.UNLISTED.forEach(name -> received.remove(DiskPath.join(within, name)));
+    if (sync) {
+      directory.syncDirectory(within);
+    }
+    return checksums;
+  }
+
+  private ChecksumsFile.Entry take(String path) {
+    ChecksumsFile.Entry found = received.remove(path);
+    if (found == null) {
+      throw EngineException.of(
+          ErrorCode.NO_FILE_IN_DATA_PART, "%s was not sent", directory.describe(path));
+    }
+    return found;
+  }
+
+  private void compare(
+      String path, ChecksumsFile.Entry found, ChecksumsFile.Entry expected, String witness) {
+    if (found.sizeBytes() != expected.sizeBytes() || !found.hash().equals(expected.hash())) {
+      throw EngineException.of(
+          ErrorCode.CHECKSUM_DOESNT_MATCH,
+          "%s came with %d bytes and the hash %s, and %s says %d and %s",
+          directory.describe(path),
+          found.sizeBytes(),
+          found.hash(),
+          witness,
+          expected.sizeBytes(),
+          expected.hash());
+    }
+  }
+}

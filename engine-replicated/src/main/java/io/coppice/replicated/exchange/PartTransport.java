@@ -1,0 +1,28 @@
+package io.coppice.replicated.exchange;
+
+import io.coppice.parts.name.PartName;
+import io.coppice.replicated.znode.ReplicaAddress;
+import java.io.IOException;
+import java.time.Duration;
+
+/** The way by which parts get from one replica to another. Safe for many threads. */
+public interface PartTransport {
+  /**
+   * Gives out the parts of a replica, in place of whoever did under this address and path.
+   *
+   * @return what ends it, and breaks the streams that are under way
+   */
+  Runnable serve(ReplicaAddress address, String replicaPath, PartSource source);
+
+  /**
+   * Asks a replica for a part. The caller closes the stream.
+   *
+   * @param receiveTimeout the longest silence of the peer, here and in each call of the stream
+   * @throws EngineException NO_SUCH_DATA_PART; ABORTED if the peer does not send now; here and from
+   *     the stream NETWORK_ERROR, SOCKET_TIMEOUT, and CORRUPTED_DATA if the peer finds its part
+   *     damaged
+   */
+  PartStream fetch(
+      ReplicaAddress address, String replicaPath, PartName part, Duration receiveTimeout)
+      throws IOException;
+}

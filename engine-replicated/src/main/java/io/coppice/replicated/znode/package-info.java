@@ -1,0 +1,6 @@
+/**
+ * What the znodes of a replicated table hold, but for log and mutations. Immutable values and their
+ * texts; nothing here talks to a coordinator. Start with {@link
+ * io.coppice.replicated.znode.TableSchema}.
+ */
+package io.coppice.replicated.znode;
