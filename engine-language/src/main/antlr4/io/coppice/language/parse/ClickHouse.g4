@@ -15,6 +15,13 @@ options {
   superClass = BoundedParser;
 }
 
+@parser::members {
+  /** For a word that means something in one place only, and is a plain name in all others. */
+  private boolean nextIs(String word) {
+    return _input.LT(1).getText().equalsIgnoreCase(word);
+  }
+}
+
 // Entries
 
 singleExpression: expression (AS identifier)? EOF;
@@ -221,6 +228,7 @@ alterCommand
   | FREEZE (PARTITION partition)? (WITH NAME STRING)?                          # freezePartition
   | UNFREEZE (PARTITION partition)? WITH NAME STRING                           # unfreezePartition
   | FETCH (PARTITION partition | PART STRING) FROM STRING                      # fetchPartition
+  | {nextIs("FORGET")}? ID PARTITION partition                                 # forgetPartition
   ;
 
 place: FIRST | AFTER columnName;
@@ -259,6 +267,9 @@ describeStatement
 otherStatement
   : USE DATABASE? identifier                                                   # useDatabase
   | SET setting (',' setting)*                                                 # setSettings
+  | SYSTEM SYNC ID tableName (IF EXISTS)? (ID (FROM STRING (',' STRING)*)?)?   # syncReplica
+  | SYSTEM DROP ID STRING
+    (FROM (TABLE tableName | DATABASE identifier | ID STRING))?                # dropReplica
   | SYSTEM identifier+ ('.' identifier)?                                       # systemCommand
   | KILL MUTATION WHERE expression (SYNC | ASYNC | TEST)? (FORMAT formatName)? # killMutation
   ;

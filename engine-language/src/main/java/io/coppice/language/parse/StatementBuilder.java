@@ -11,6 +11,7 @@ import io.coppice.language.statement.DeleteRows;
 import io.coppice.language.statement.DescribeTable;
 import io.coppice.language.statement.Detach;
 import io.coppice.language.statement.Drop;
+import io.coppice.language.statement.DropReplica;
 import io.coppice.language.statement.ExchangeTables;
 import io.coppice.language.statement.Exists;
 import io.coppice.language.statement.Explain;
@@ -25,6 +26,7 @@ import io.coppice.language.statement.Select;
 import io.coppice.language.statement.SetSettings;
 import io.coppice.language.statement.Show;
 import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.SyncReplica;
 import io.coppice.language.statement.SystemCommand;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.TruncateTable;
@@ -60,7 +62,10 @@ final class StatementBuilder {
           "STOP DISTRIBUTED SENDS",
           "START DISTRIBUTED SENDS",
           "FLUSH DISTRIBUTED",
-          "SYNC REPLICA",
+          "STOP PULLING REPLICATION LOG",
+          "START PULLING REPLICATION LOG",
+          "STOP CLEANUP",
+          "START CLEANUP",
           "RESTART REPLICA",
           "RESTORE REPLICA",
           "UNLOAD PRIMARY KEY",
@@ -466,6 +471,9 @@ final class StatementBuilder {
           optionalPartition(unfreeze.partition(), null),
           TreeBuilder.string(unfreeze.STRING().getSymbol()));
     }
+    if (node instanceof ClickHouseParser.ForgetPartitionContext forget) {
+      return new Alter.ForgetPartition(partition(forget.partition(), null));
+    }
     ClickHouseParser.FetchPartitionContext fetch = (ClickHouseParser.FetchPartitionContext) node;
     boolean part = fetch.PART() != null;
     return new Alter.FetchPartition(
@@ -666,7 +674,53 @@ final class StatementBuilder {
               : kill.TEST() != null ? KillMutation.Mode.TEST : KillMutation.Mode.ASYNC,
           format(kill.formatName()));
     }
+    if (node instanceof ClickHouseParser.SyncReplicaContext sync) {
+      return syncReplica(sync);
+    }
+    if (node instanceof ClickHouseParser.DropReplicaContext drop) {
+      return dropReplica(drop);
+    }
     return system((ClickHouseParser.SystemCommandContext) node);
+  }
+
+  private static Statement syncReplica(ClickHouseParser.SyncReplicaContext node) {
+    if (!node.ID(0).getText().equalsIgnoreCase("REPLICA")) {
+      throw UnservedWords.error("SYSTEM SYNC " + node.ID(0).getText(), node.getStart());
+    }
+    SyncReplica.Mode mode = SyncReplica.Mode.DEFAULT;
+    if (node.ID(1) != null) {
+      mode =
+          SyncReplica.Mode.valueOf(
+              node.FROM() == null
+                  ? word(node.ID(1), "STRICT", "LIGHTWEIGHT", "PULL")
+                  : word(node.ID(1), "LIGHTWEIGHT"));
+    }
+    return new SyncReplica(
+        QueryBuilder.tableName(node.tableName()),
+        node.EXISTS() != null,
+        mode,
+        node.STRING().stream().map(name -> TreeBuilder.string(name.getSymbol())).toList());
+  }
+
+  private static Statement dropReplica(ClickHouseParser.DropReplicaContext node) {
+    word(node.ID(0), "REPLICA");
+    if (node.ID(1) != null) {
+      word(node.ID(1), "ZKPATH");
+    }
+    return new DropReplica(
+        TreeBuilder.string(node.STRING(0).getSymbol()),
+        Optional.ofNullable(node.tableName()).map(name -> QueryBuilder.tableName(name)),
+        Optional.ofNullable(node.identifier()).map(TreeBuilder::name),
+        Optional.ofNullable(node.STRING(1)).map(path -> TreeBuilder.string(path.getSymbol())));
+  }
+
+  /** A name that must be one of these words, in capitals. */
+  private static String word(TerminalNode name, String... expected) {
+    String word = name.getText().toUpperCase(Locale.ROOT);
+    if (!List.of(expected).contains(word)) {
+      throw SyntaxErrors.error(name.getSymbol(), String.join(" or ", expected));
+    }
+    return word;
   }
 
   private static SystemCommand system(ClickHouseParser.SystemCommandContext node) {

@@ -218,4 +218,7 @@ public record Alter(TableName table, List<Command> commands, Map<String, Literal
 
   /** {@code FETCH PARTITION … FROM}: from another table's znodes into {@code detached}. */
   public record FetchPartition(PartitionId partition, String from) implements Command {}
+
+  /** {@code FORGET PARTITION}: removes the znode that numbers the blocks of an empty partition. */
+  public record ForgetPartition(PartitionId partition) implements Command {}
 }

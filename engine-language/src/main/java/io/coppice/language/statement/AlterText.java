@@ -188,6 +188,9 @@ final class AlterText {
           + " WITH NAME "
           + StatementText.quoted(c.name());
     }
+    if (command instanceof Alter.ForgetPartition c) {
+      return "FORGET " + c.partition().text();
+    }
     Alter.FetchPartition c = (Alter.FetchPartition) command;
     return "FETCH " + c.partition().text() + " FROM " + StatementText.quoted(c.from());
   }
