@@ -44,7 +44,8 @@ final class Inserts {
   /** Carries out an INSERT; says what it wrote. */
   InsertResult insert(Insert insert, Optional<InputStream> data) throws IOException {
     if (insert.function().isPresent()) {
-      return new InsertResult(intoFunction(insert, insert.function().get(), data), List.of(), 0, 0);
+      return new InsertResult(
+          intoFunction(insert, insert.function().get(), data), List.of(), 0, 0, 0);
     }
     Table table = context.engine().table(insert.table().orElseThrow().in(context.database()));
     List<ColumnDefinition> columns = columns(table, insert.columns());

@@ -57,7 +57,7 @@ final class QueuedInsert {
     List<VectorSchemaRoot> batches = read(table, names, format, data);
     long rows = batches.stream().mapToLong(VectorSchemaRoot::getRowCount).sum();
     if (rows == 0) {
-      return new InsertResult(0, List.of(), 0, 0);
+      return new InsertResult(0, List.of(), 0, 0, 0);
     }
     AsyncInserts queue = context.engine().asyncInserts();
     CompletableFuture<InsertResult> result =
@@ -70,7 +70,7 @@ final class QueuedInsert {
             InsertSetting.insert(context.settings()),
             InsertSetting.async(context.settings()));
     if (InsertSetting.ASYNC_WAIT.of(context.settings()) == 0) {
-      return new InsertResult(rows, List.of(), 0, 0);
+      return new InsertResult(rows, List.of(), 0, 0, 0);
     }
     return queue.await(
         result, Duration.ofSeconds(InsertSetting.ASYNC_WAIT_SECONDS.of(context.settings())));

@@ -1,6 +1,7 @@
 package io.coppice.engine;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.time.Backoff;
 import io.coppice.base.time.TimeSource;
 import io.coppice.parts.name.PartName;
 import java.time.Duration;
@@ -14,15 +15,15 @@ import java.util.concurrent.locks.ReentrantLock;
  * go on meanwhile. Thread-safe.
  */
 final class Backoffs {
-  private static final Duration LONGEST = Duration.ofMinutes(5);
+  private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(5));
 
-  private record Backoff(int failures, long untilNanos) {}
+  private record Pause(int failures, long untilNanos) {}
 
   private final TimeSource time;
   private final ReentrantLock lock = new ReentrantLock();
 
   @GuardedBy("lock")
-  private final Map<PartName, Backoff> parts = new HashMap<>();
+  private final Map<PartName, Pause> parts = new HashMap<>();
 
   Backoffs(TimeSource time) {
     this.time = time;
@@ -34,12 +35,11 @@ final class Backoffs {
     try {
       int failures = 1;
       for (PartName part : together) {
-        Backoff before = parts.get(part);
+        Pause before = parts.get(part);
         failures = Math.max(failures, before == null ? 1 : before.failures() + 1);
       }
-      Duration wait = Duration.ofSeconds(1L << Math.min(failures - 1, 20));
-      wait = wait.compareTo(LONGEST) < 0 ? wait : LONGEST;
-      Backoff after = new Backoff(failures, time.monotonicNanos() + wait.toNanos());
+      Duration wait = BACKOFF.after(failures);
+      Pause after = new Pause(failures, time.monotonicNanos() + wait.toNanos());
       together.forEach(part -> parts.put(part, after));
       return wait;
     } finally {
@@ -51,7 +51,7 @@ final class Backoffs {
   boolean waits(PartName part) {
     lock.lock();
     try {
-      Backoff backoff = parts.get(part);
+      Pause backoff = parts.get(part);
       return backoff != null && time.monotonicNanos() - backoff.untilNanos() < 0;
     } finally {
       lock.unlock();

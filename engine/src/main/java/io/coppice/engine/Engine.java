@@ -27,6 +27,7 @@ import io.coppice.parts.scan.MarkCache;
 import io.coppice.parts.scan.VirtualColumns;
 import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.replicated.table.ReplicatedTable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -82,6 +83,7 @@ public final class Engine implements AutoCloseable {
   private final EngineStatistics statistics;
   private final AsyncInserts asyncInserts;
   private final BackgroundPool background;
+  private final Optional<Replication> replication;
 
   /**
    * One change at a time: guards the fields below, which are reached inside {@link #changed}. It is
@@ -96,6 +98,9 @@ public final class Engine implements AutoCloseable {
   private final Map<TableName, String> broken = new LinkedHashMap<>();
 
   private boolean closed;
+
+  /** What a change leaves to be done when the lock is free, as it waits for the coordinator. */
+  private final List<Runnable> afterwards = new ArrayList<>();
 
   /** What there was after the last change; null when the engine is closed. */
   private volatile View view;
@@ -132,7 +137,17 @@ public final class Engine implements AutoCloseable {
    */
   public static Engine open(EngineConfig config) {
     try {
-      return new Engine(config);
+      Engine engine = new Engine(config);
+      if (engine.replication.isPresent()) {
+        engine.change(
+            "start replicas",
+            () ->
+                engine
+                    .tables
+                    .values()
+                    .forEach(table -> table.replica().ifPresent(ReplicatedTable::start)));
+      }
+      return engine;
     } catch (IOException e) {
       throw unopened(config, e);
     }
@@ -182,6 +197,11 @@ public final class Engine implements AutoCloseable {
             () -> Optional.ofNullable(view).map(now -> now.tables().values()).orElse(List.of()),
             task -> thread(task, "coppice-merges"),
             config.readOnly() ? 0 : config.backgroundThreads());
+    replication =
+        config
+            .replication()
+            .filter(any -> !config.readOnly())
+            .map(given -> new Replication(given, config));
     try {
       environment =
           new Table.Environment(
@@ -193,7 +213,9 @@ public final class Engine implements AutoCloseable {
               statistics,
               asyncInserts,
               background,
-              this::fedBy);
+              this::fedBy,
+              replication,
+              table -> (create, files, then) -> commit(table, create, files, then));
       catalog =
           Catalog.load(
               disk,
@@ -235,7 +257,7 @@ public final class Engine implements AutoCloseable {
 
   private void openTable(TableEntry entry) {
     try {
-      tables.put(entry.name(), opened(entry));
+      serve(entry.name(), opened(entry));
       broken.remove(entry.name());
     } catch (EngineException | IOException e) {
       LOG.log(
@@ -246,6 +268,23 @@ public final class Engine implements AutoCloseable {
       LOG.log(System.Logger.Level.DEBUG, "table " + entry.name().text(), e);
       broken.put(entry.name(), String.valueOf(e.getMessage()));
     }
+  }
+
+  /** Serves a table; tells the one that had its name. */
+  private Table serve(TableName name, Table table) {
+    table.replica().ifPresent(replica -> afterwards.add(replica::awaitStart));
+    return tables.put(name, table);
+  }
+
+  /** Ceases to serve a table whose files stay. */
+  private void detach(Table table, String why) {
+    table.retire(why, () -> {});
+    table.replica().ifPresent(replica -> afterwards.add(replica::close));
+  }
+
+  /** What its replicated tables share; empty if it has no ZooKeeper, or only reads. */
+  public Optional<Replication> replication() {
+    return replication;
   }
 
   private Table opened(TableEntry entry) throws IOException {
@@ -474,7 +513,7 @@ public final class Engine implements AutoCloseable {
           for (TableEntry entry : catalog.tables(name)) {
             broken.remove(entry.name());
             Optional.ofNullable(tables.remove(entry.name()))
-                .ifPresent(table -> table.retire("was detached with its database", () -> {}));
+                .ifPresent(table -> detach(table, "was detached with its database"));
           }
           catalog.detachDatabase(name);
         });
@@ -549,57 +588,105 @@ public final class Engine implements AutoCloseable {
   public Table createTable(CreateTable create, Map<String, Literal> allowing) {
     TableName name = inDefault(create.name());
     refuseIfReadOnly("create table " + name.text());
+    String what = "create table " + name.text();
+    Optional<TableEntry> planned =
+        changed(
+            what,
+            () ->
+                wanted(create, name)
+                    ? Optional.of(planned(create, name, allowing))
+                    : Optional.empty());
+    if (planned.isEmpty()) {
+      return table(name);
+    }
+    TableEntry entry = planned.get();
+    boolean joins = Replication.of(entry.create()) && !create.attach();
+    // Znodes first: those of a replica that was never active are taken over by the next attempt.
+    CreateTable complete = joins ? requireReplication(what).join(entry) : entry.create();
     return changed(
-        "create table " + name.text(),
-        () -> {
-          catalog.requireDatabase(name.database().orElseThrow());
-          catalog.requireNotUnserved(name);
-          Optional<TableEntry> old = catalog.table(name);
-          if (old.isPresent() && create.ifNotExists()) {
-            return table(name);
-          }
-          if (old.isPresent() && !create.orReplace()) {
-            throw EngineException.of(
-                ErrorCode.TABLE_ALREADY_EXISTS, "table %s exists already", name.text());
-          }
-          CreateTable complete = NewTable.complete(create, this::likeTable, config.profile());
-          if (create.attach() && create.uuid().isEmpty()) {
-            throw EngineException.of(
-                ErrorCode.INCORRECT_QUERY,
-                "attach table %s with a definition: it needs the UUID of the data; ATTACH TABLE %s"
-                    + " brings back a detached table, CREATE TABLE makes a new one",
-                name.text(),
-                name.text());
-          }
-          if (!create.attach()) {
-            Map<String, Literal> settings = new LinkedHashMap<>(allowing);
-            settings.putAll(complete.settings());
-            TableDefinition definition =
-                TableDefinition.of(complete.with(settings), config.profile());
-            CreateCheck.check(definition);
-            if (definition.kind() == MergingKind.GRAPHITE) {
-              GraphiteRollup.of(
-                  definition, config.graphiteRollups()); // refuses one that is missing
-            }
-          }
-          UUID uuid = create.uuid().map(UUID::fromString).orElseGet(catalog::newUuid);
-          boolean fresh = catalog.prepareTable(uuid, create.attach());
-          Table made;
-          try {
-            made = opened(new TableEntry(name, uuid, complete, false));
-          } catch (Throwable e) {
-            if (fresh) {
-              disk.deleteRecursively(Layout.store(uuid));
-            }
-            throw e;
-          }
-          made.become(catalog.createTable(name, uuid, complete));
-          Table replaced = tables.put(name, made);
-          if (old.isPresent()) {
-            retire(replaced, old.get(), "was replaced");
-          }
-          return made;
-        });
+        what,
+        () ->
+            wanted(create, name)
+                ? made(name, entry.uuid(), complete, create.attach())
+                : table(name));
+  }
+
+  /**
+   * What its replicated tables share.
+   *
+   * @param what is to be done with it, for the error
+   * @throws EngineException NO_ZOOKEEPER
+   */
+  public Replication requireReplication(String what) {
+    return replication.orElseThrow(
+        () ->
+            EngineException.of(
+                ErrorCode.NO_ZOOKEEPER,
+                "can't %s: the engine has no ZooKeeper; give it one by EngineConfig.withReplication, or --zookeeper",
+                what));
+  }
+
+  /** Whether a table is to be made; false if it is there and may be. */
+  private boolean wanted(CreateTable create, TableName name) {
+    catalog.requireDatabase(name.database().orElseThrow());
+    catalog.requireNotUnserved(name);
+    Optional<TableEntry> old = catalog.table(name);
+    if (old.isPresent() && create.ifNotExists()) {
+      return false;
+    }
+    if (old.isPresent() && !create.orReplace()) {
+      throw EngineException.of(
+          ErrorCode.TABLE_ALREADY_EXISTS, "table %s exists already", name.text());
+    }
+    return true;
+  }
+
+  /** The complete definition of a new table, checked. */
+  private TableEntry planned(CreateTable create, TableName name, Map<String, Literal> allowing) {
+    CreateTable complete = NewTable.complete(create, this::likeTable, config.profile());
+    if (Replication.of(complete)) {
+      complete = Replication.withPath(complete, name);
+    }
+    if (create.attach() && create.uuid().isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.INCORRECT_QUERY,
+          "attach table %s with a definition: it needs the UUID of the data; ATTACH TABLE %s"
+              + " brings back a detached table, CREATE TABLE makes a new one",
+          name.text(),
+          name.text());
+    }
+    if (!create.attach()) {
+      Map<String, Literal> settings = new LinkedHashMap<>(allowing);
+      settings.putAll(complete.settings());
+      TableDefinition definition = TableDefinition.of(complete.with(settings), config.profile());
+      CreateCheck.check(definition);
+      if (definition.kind() == MergingKind.GRAPHITE) {
+        GraphiteRollup.of(definition, config.graphiteRollups()); // refuses one that is missing
+      }
+    }
+    return new TableEntry(
+        name, create.uuid().map(UUID::fromString).orElseGet(catalog::newUuid), complete, false);
+  }
+
+  private Table made(TableName name, UUID uuid, CreateTable complete, boolean attach)
+      throws IOException {
+    Optional<TableEntry> old = catalog.table(name);
+    boolean fresh = catalog.prepareTable(uuid, attach);
+    Table made;
+    try {
+      made = opened(new TableEntry(name, uuid, complete, false));
+    } catch (Throwable e) {
+      if (fresh) {
+        disk.deleteRecursively(Layout.store(uuid));
+      }
+      throw e;
+    }
+    made.become(catalog.createTable(name, uuid, complete));
+    Table replaced = serve(name, made);
+    if (old.isPresent()) {
+      retire(replaced, old.get(), "was replaced");
+    }
+    return made;
   }
 
   private CreateTable likeTable(TableName other) {
@@ -624,6 +711,10 @@ public final class Engine implements AutoCloseable {
   public void dropTable(TableName name, boolean ifExists, boolean ifEmpty) {
     TableName full = inDefault(name);
     refuseIfReadOnly("drop table " + full.text());
+    // Without the coordinator its znodes would stay, and other replicas would wait for it.
+    Optional.ofNullable(now().tables().get(full))
+        .filter(table -> table.replicated().isPresent())
+        .ifPresent(table -> replication.orElseThrow().place(table).ensemble().session().sync());
     change(
         "drop table " + full.text(),
         () -> {
@@ -670,7 +761,23 @@ public final class Engine implements AutoCloseable {
   private void retire(Table table, TableEntry entry, String why) throws IOException {
     if (table == null) {
       catalog.finishDrop(entry);
+      if (Replication.of(entry.create())) {
+        replication.ifPresent(shared -> afterwards.add(() -> shared.leave(entry)));
+      }
       return;
+    }
+    if (table.replicated().isPresent()) {
+      boolean held = table.tryBegin(); // its files stay while its queue is at them
+      afterwards.add(
+          () -> {
+            try {
+              table.replica().orElseThrow().drop();
+            } finally {
+              if (held) {
+                table.end();
+              }
+            }
+          });
     }
     table.retire(
         why,
@@ -704,7 +811,7 @@ public final class Engine implements AutoCloseable {
           if (permanently) {
             catalog.markDetached(entry.get(), true);
           }
-          tables.remove(full).retire("was detached", () -> {});
+          detach(tables.remove(full), "was detached");
         });
   }
 
@@ -728,7 +835,7 @@ public final class Engine implements AutoCloseable {
           if (entry.detached()) {
             opened.become(catalog.markDetached(entry, false));
           }
-          tables.put(full, opened);
+          serve(full, opened);
           broken.remove(full);
           return opened;
         });
@@ -775,6 +882,11 @@ public final class Engine implements AutoCloseable {
 
   /** Deletes all rows of a table. */
   public void truncateTable(TableName name, boolean ifExists) {
+    truncateTable(name, ifExists, Map.of());
+  }
+
+  /** Deletes all rows of a table; {@code alter_sync} says which replicas are waited for. */
+  public void truncateTable(TableName name, boolean ifExists, Map<String, Literal> settings) {
     Optional<Table> table = findTable(name);
     if (table.isEmpty()) {
       change("truncate table " + inDefault(name).text(), () -> known(inDefault(name), ifExists));
@@ -784,7 +896,8 @@ public final class Engine implements AutoCloseable {
     onParts(
         "truncate table " + inDefault(name).text(),
         () -> {
-          partitions().truncate(table.get());
+          table.get().refuseIfReadOnly("truncate");
+          partitions().truncate(table.get(), settings);
           table.get().deleteDropped();
           table.get().forgetMutations();
         });
@@ -804,7 +917,8 @@ public final class Engine implements AutoCloseable {
     Table table = table(name);
     try {
       Optional<String> not =
-          table.optimize(OptimizeOptions.of(optimize, table.definition(), allocator));
+          table.optimize(
+              OptimizeOptions.of(optimize, table.definition(), allocator), optimize.settings());
       if (not.isPresent() && OptimizeOptions.set(optimize, "optimize_throw_if_noop")) {
         throw EngineException.of(
             ErrorCode.CANNOT_ASSIGN_OPTIMIZE, "can't optimize %s: %s", name.text(), not.get());
@@ -834,6 +948,7 @@ public final class Engine implements AutoCloseable {
     TableName name = inDefault(alter.table());
     refuseIfReadOnly("alter table " + name.text());
     Table table = table(name);
+    table.refuseIfReadOnly("alter");
     List<Alter.Command> definition = new ArrayList<>();
     List<Alter.Command> rows = new ArrayList<>();
     for (Alter.Command command : alter.commands()) {
@@ -865,11 +980,18 @@ public final class Engine implements AutoCloseable {
                   (create, files, then) -> commit(table, create, files, then)));
     }
     if (!rows.isEmpty()) {
-      mutate(table, rows, unlessOff(alter.settings(), "mutations_sync"));
+      mutate(table, rows, alter.settings(), "mutations_sync");
     }
   }
 
-  private void mutate(Table table, List<Alter.Command> commands, boolean wait) {
+  private void mutate(
+      Table table, List<Alter.Command> commands, Map<String, Literal> settings, String sync) {
+    table.refuseIfReadOnly("change rows of");
+    if (table.replicated().isPresent()) {
+      table.replicated().get().mutate(commands, TableReplica.awaited(settings, sync));
+      return;
+    }
+    boolean wait = unlessOff(settings, sync);
     onParts(
         "alter table " + table.name().text(),
         () ->
@@ -903,7 +1025,7 @@ public final class Engine implements AutoCloseable {
     if (patches(table, delete)) {
       onParts("delete from table " + name.text(), () -> table.updates().run(update));
     } else {
-      mutate(table, List.of(update), unlessOff(delete.settings(), "lightweight_deletes_sync"));
+      mutate(table, List.of(update), delete.settings(), "lightweight_deletes_sync");
     }
   }
 
@@ -1053,7 +1175,24 @@ public final class Engine implements AutoCloseable {
       throw new EngineException(
           ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR, "can't " + what + ": " + e, e);
     } finally {
-      lock.unlock();
+      unlock();
+    }
+  }
+
+  private void unlock() {
+    List<Runnable> left = List.copyOf(afterwards);
+    afterwards.clear();
+    lock.unlock();
+    List<RuntimeException> failures = new ArrayList<>();
+    for (Runnable step : left) {
+      try {
+        step.run();
+      } catch (RuntimeException e) {
+        failures.add(e);
+      }
+    }
+    if (!failures.isEmpty()) {
+      throw failures.get(0);
     }
   }
 
@@ -1088,6 +1227,7 @@ public final class Engine implements AutoCloseable {
   @Override
   public void close() {
     asyncInserts.close();
+    List<ReplicatedTable> replicas = new ArrayList<>();
     lock.lock();
     try {
       if (closed) {
@@ -1096,14 +1236,20 @@ public final class Engine implements AutoCloseable {
       closed = true;
       view = null;
       tables.values().forEach(table -> table.retire("is of an engine that was closed", () -> {}));
+      tables.values().forEach(table -> table.replica().ifPresent(replicas::add));
       tables.clear();
     } finally {
       lock.unlock();
     }
-    release();
+    try {
+      replicas.forEach(ReplicatedTable::close);
+    } finally {
+      release();
+    }
   }
 
   private void release() {
+    replication.ifPresent(Replication::close);
     background.close();
     housekeeping.shutdown();
     workers.shutdown();

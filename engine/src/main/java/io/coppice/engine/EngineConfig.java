@@ -29,6 +29,7 @@ import java.util.function.Supplier;
  * @param loading who wants to know how far tables have come when they are opened
  * @param graphiteRollups how GraphiteMergeTree tables thin out what is old, by the names that their
  *     engines give
+ * @param replication what replicated tables need; without it they are only read
  */
 public record EngineConfig(
     Optional<Path> path,
@@ -42,7 +43,8 @@ public record EngineConfig(
     TimeSource time,
     Supplier<UUID> uuids,
     LoadProgress loading,
-    Map<String, GraphiteRollup> graphiteRollups) {
+    Map<String, GraphiteRollup> graphiteRollups,
+    Optional<ReplicationConfig> replication) {
 
   public EngineConfig {
     Check.argument(memoryBytes > 0, "memory budget of %d bytes", memoryBytes);
@@ -65,7 +67,8 @@ public record EngineConfig(
         TimeSource.system(),
         UUID::randomUUID,
         LoadProgress.NONE,
-        Map.of());
+        Map.of(),
+        Optional.empty());
   }
 
   /** The defaults over any disk, which nothing else may use at the same time. */
@@ -83,7 +86,26 @@ public record EngineConfig(
         local.time,
         local.uuids,
         local.loading,
-        local.graphiteRollups);
+        local.graphiteRollups,
+        local.replication);
+  }
+
+  /** What replicated tables need. */
+  public EngineConfig withReplication(ReplicationConfig other) {
+    return new EngineConfig(
+        path,
+        disk,
+        readOnly,
+        durability,
+        memoryBytes,
+        threads,
+        backgroundThreads,
+        profile,
+        time,
+        uuids,
+        loading,
+        graphiteRollups,
+        Optional.of(other));
   }
 
   /** Whether nothing is changed. */
@@ -100,7 +122,8 @@ public record EngineConfig(
         time,
         uuids,
         loading,
-        graphiteRollups);
+        graphiteRollups,
+        replication);
   }
 
   /** When inserts are acknowledged. */
@@ -117,7 +140,8 @@ public record EngineConfig(
         time,
         uuids,
         loading,
-        graphiteRollups);
+        graphiteRollups,
+        replication);
   }
 
   /** Most bytes outside the heap. */
@@ -134,7 +158,8 @@ public record EngineConfig(
         time,
         uuids,
         loading,
-        graphiteRollups);
+        graphiteRollups,
+        replication);
   }
 
   /** Threads for scans and loading. */
@@ -151,7 +176,8 @@ public record EngineConfig(
         time,
         uuids,
         loading,
-        graphiteRollups);
+        graphiteRollups,
+        replication);
   }
 
   /** Threads that merge and mutate; 0 for none. */
@@ -168,7 +194,8 @@ public record EngineConfig(
         time,
         uuids,
         loading,
-        graphiteRollups);
+        graphiteRollups,
+        replication);
   }
 
   /** Which ClickHouse's parts are written. */
@@ -185,7 +212,8 @@ public record EngineConfig(
         time,
         uuids,
         loading,
-        graphiteRollups);
+        graphiteRollups,
+        replication);
   }
 
   /** The clock. */
@@ -202,7 +230,8 @@ public record EngineConfig(
         other,
         uuids,
         loading,
-        graphiteRollups);
+        graphiteRollups,
+        replication);
   }
 
   /** Identities of new databases and tables. */
@@ -219,7 +248,8 @@ public record EngineConfig(
         time,
         other,
         loading,
-        graphiteRollups);
+        graphiteRollups,
+        replication);
   }
 
   /** Who wants to know how far tables have come when they are opened. */
@@ -236,7 +266,8 @@ public record EngineConfig(
         time,
         uuids,
         other,
-        graphiteRollups);
+        graphiteRollups,
+        replication);
   }
 
   /**
@@ -256,6 +287,7 @@ public record EngineConfig(
         time,
         uuids,
         loading,
-        byName);
+        byName,
+        replication);
   }
 }

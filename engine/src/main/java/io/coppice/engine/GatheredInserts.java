@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -89,7 +90,11 @@ final class GatheredInserts {
   /** Writes all, and tells each insert what became of it. */
   void write() {
     try {
-      if (key.deduplicate()) {
+      if (key.deduplicate()
+          && key.table().replicated().isPresent()
+          && key.table().deduplicationWindow() > 0) {
+        writeWithOwnIds();
+      } else if (key.deduplicate()) {
         entries.forEach(entry -> write(List.of(entry)));
       } else {
         write(entries);
@@ -104,6 +109,30 @@ final class GatheredInserts {
               key.table().name().text());
       entries.forEach(entry -> entry.result().completeExceptionally(lost)); // if nothing else did
       written.complete(null);
+    }
+  }
+
+  private void writeWithOwnIds() {
+    List<Entry> left = new ArrayList<>(entries);
+    try {
+      key.table().waitForParts(key.settings());
+      key.table()
+          .using(
+              () -> {
+                ReplicatedGathering gathering = new ReplicatedGathering(key);
+                for (Entry entry : entries) {
+                  try {
+                    gathering.add(entry);
+                  } catch (EngineException e) {
+                    left.remove(entry);
+                    fail(List.of(entry), e, true);
+                  }
+                }
+                Iterator<InsertResult> results = gathering.write().iterator();
+                left.forEach(entry -> outcomes.add(() -> entry.result().complete(results.next())));
+              });
+    } catch (IOException | RuntimeException e) {
+      fail(left, e, true);
     }
   }
 
@@ -174,6 +203,10 @@ final class GatheredInserts {
   private InsertResult own(Entry entry, InsertResult all) {
     boolean duplicate = all.parts().isEmpty() && all.duplicateRows() > 0;
     return new InsertResult(
-        duplicate ? 0 : entry.rows(), all.parts(), all.sizeBytes(), all.duplicateRows());
+        duplicate ? 0 : entry.rows(),
+        all.parts(),
+        all.sizeBytes(),
+        all.duplicateRows(),
+        all.roundTrips());
   }
 }

@@ -10,8 +10,10 @@ import java.util.List;
  * @param parts the parts that hold them, in the order they were written
  * @param sizeBytes bytes of those parts' files
  * @param duplicateRows rows left out, because the table has taken the same block of rows before
+ * @param roundTrips how often the coordinator was waited for, a quorum apart; 0 unless replicated
  */
-public record InsertResult(long rows, List<PartName> parts, long sizeBytes, long duplicateRows) {
+public record InsertResult(
+    long rows, List<PartName> parts, long sizeBytes, long duplicateRows, int roundTrips) {
   public InsertResult {
     parts = List.copyOf(parts);
   }

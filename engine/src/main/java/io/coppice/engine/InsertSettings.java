@@ -2,6 +2,7 @@ package io.coppice.engine;
 
 import io.coppice.parts.write.BlockLimits;
 import io.coppice.parts.write.PartitionLimit;
+import io.coppice.replicated.insert.ReplicatedInsert;
 import java.util.OptionalLong;
 
 /**
@@ -15,6 +16,7 @@ import java.util.OptionalLong;
  *     which they do not here: {@code materialized_views_ignore_errors}
  * @param folding whether rows with equal keys are folded at once as merges of the table would do
  *     it: {@code optimize_on_insert}
+ * @param replicated the quorum and the kind of ids, if the table is replicated
  */
 public record InsertSettings(
     BlockLimits blocks,
@@ -22,7 +24,8 @@ public record InsertSettings(
     OptionalLong partsToDelay,
     OptionalLong partsToThrow,
     boolean withoutViews,
-    boolean folding) {
+    boolean folding,
+    ReplicatedInsert replicated) {
   /** Those of ClickHouse 26.7. */
   public static final InsertSettings DEFAULT =
       new InsertSettings(
@@ -31,30 +34,42 @@ public record InsertSettings(
           OptionalLong.empty(),
           OptionalLong.empty(),
           false,
-          true);
+          true,
+          ReplicatedInsert.DEFAULT);
+
+  /** What is asked of a replicated table. */
+  public InsertSettings withReplicated(ReplicatedInsert other) {
+    return new InsertSettings(
+        blocks, partitions, partsToDelay, partsToThrow, withoutViews, folding, other);
+  }
 
   /** How large blocks are. */
   public InsertSettings withBlocks(BlockLimits other) {
-    return new InsertSettings(other, partitions, partsToDelay, partsToThrow, withoutViews, folding);
+    return new InsertSettings(
+        other, partitions, partsToDelay, partsToThrow, withoutViews, folding, replicated);
   }
 
   /** Of how many partitions the rows of a block may be. */
   public InsertSettings withPartitions(PartitionLimit other) {
-    return new InsertSettings(blocks, other, partsToDelay, partsToThrow, withoutViews, folding);
+    return new InsertSettings(
+        blocks, other, partsToDelay, partsToThrow, withoutViews, folding, replicated);
   }
 
   /** With how many parts in a partition inserts wait, and with how many they are refused. */
   public InsertSettings withParts(OptionalLong toDelay, OptionalLong toThrow) {
-    return new InsertSettings(blocks, partitions, toDelay, toThrow, withoutViews, folding);
+    return new InsertSettings(
+        blocks, partitions, toDelay, toThrow, withoutViews, folding, replicated);
   }
 
   /** Whether rows go into a table although materialized views are to get them too. */
   public InsertSettings withoutViews(boolean without) {
-    return new InsertSettings(blocks, partitions, partsToDelay, partsToThrow, without, folding);
+    return new InsertSettings(
+        blocks, partitions, partsToDelay, partsToThrow, without, folding, replicated);
   }
 
   /** Whether rows with equal keys are folded at once. */
   public InsertSettings withFolding(boolean fold) {
-    return new InsertSettings(blocks, partitions, partsToDelay, partsToThrow, withoutViews, fold);
+    return new InsertSettings(
+        blocks, partitions, partsToDelay, partsToThrow, withoutViews, fold, replicated);
   }
 }

@@ -3,14 +3,18 @@ package io.coppice.engine;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.parts.name.PartName;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * A mutation of a table, as system.mutations tells of it. Immutable.
  *
- * @param id which is the name of its file
- * @param number parts whose data is older go through it
+ * @param id which is the name of its file or znode
+ * @param numbers parts whose data is older go through it; by partition, or under the empty id for
+ *     all
  * @param commands each in brackets
  * @param inProgress parts that go through it now
  * @param toDo parts that have yet to go through it, those in progress too
@@ -18,7 +22,7 @@ import java.util.Optional;
  */
 public record MutationInfo(
     String id,
-    long number,
+    SortedMap<String, Long> numbers,
     Instant created,
     List<String> commands,
     List<PartName> inProgress,
@@ -31,7 +35,13 @@ public record MutationInfo(
    */
   public record Failure(PartName part, long atMillis, ErrorCode code, String reason) {}
 
+  /** The highest of its numbers; the one, unless the table is replicated. */
+  public long number() {
+    return numbers.values().stream().mapToLong(Long::longValue).max().orElse(0);
+  }
+
   public MutationInfo {
+    numbers = Collections.unmodifiableSortedMap(new TreeMap<>(numbers));
     commands = List.copyOf(commands);
     inProgress = List.copyOf(inProgress);
     toDo = List.copyOf(toDo);

@@ -1,7 +1,6 @@
 package io.coppice.engine;
 
 import io.coppice.base.disk.Disk;
-import io.coppice.base.disk.SecondNames;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.catalog.Layout;
@@ -19,6 +18,7 @@ import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.EmptyPart;
+import io.coppice.replicated.plan.Awaited;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -66,6 +66,8 @@ final class PartitionCommands {
         || command instanceof Alter.AttachPartition
         || command instanceof Alter.ReplacePartition
         || command instanceof Alter.MovePartitionToTable
+        || command instanceof Alter.FetchPartition
+        || command instanceof Alter.ForgetPartition
         || command instanceof Alter.FreezePartition
         || command instanceof Alter.UnfreezePartition;
   }
@@ -118,7 +120,7 @@ final class PartitionCommands {
       String directory = CLONING + name.text();
       temporary.add(path(to, directory));
       root.deleteRecursively(path(to, directory));
-      SecondNames.ofDirectory(root, path(from, old.text()), path(to, directory));
+      from.copy(part, root, path(to, directory));
       place(to, directory, name);
     }
 
@@ -213,7 +215,11 @@ final class PartitionCommands {
   }
 
   /** Takes all rows out of a table. */
-  void truncate(Table table) throws IOException {
+  void truncate(Table table, Map<String, Literal> settings) throws IOException {
+    if (table.replicated().isPresent()) {
+      run(table, new Alter.DropPartition(new PartitionId.All(), false), settings);
+      return;
+    }
     alone(
         table,
         () ->
@@ -228,7 +234,19 @@ final class PartitionCommands {
 
   /** Carries a command out. */
   void run(Table table, Command command, Map<String, Literal> settings) throws IOException {
-    if (command instanceof Alter.DropPartition drop) {
+    boolean here =
+        command instanceof Alter.FreezePartition
+            || command instanceof Alter.UnfreezePartition
+            || command instanceof Alter.DropPartition dropping && dropping.detached();
+    if (table.replicated().isPresent() && !here) {
+      table.using(
+          () ->
+              replicated(
+                  table,
+                  table.replicated().get(),
+                  command,
+                  TableReplica.awaited(settings, "alter_sync")));
+    } else if (command instanceof Alter.DropPartition drop) {
       if (drop.detached()) {
         dropDetached(table, drop.partition(), settings);
       } else {
@@ -250,6 +268,36 @@ final class PartitionCommands {
       Predicate<PartName> meant =
           unfreeze.partition().map(p -> meant(table, p)).orElse(name -> true);
       freezing.unfreeze(table.uuid(), meant, unfreeze.name());
+    } else {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "%s is for replicated tables, and %s is none",
+          command.text(),
+          table.name().text());
+    }
+  }
+
+  private void replicated(Table table, TableReplica replica, Command command, Awaited awaited)
+      throws IOException {
+    if (command instanceof Alter.DropPartition drop) {
+      replica.drop(drop.partition(), false, awaited);
+    } else if (command instanceof Alter.DetachPartition detach) {
+      replica.drop(detach.partition(), true, awaited);
+    } else if (command instanceof Alter.AttachPartition attach) {
+      replica.attach(() -> attachable(table, attach.partition()));
+    } else if (command instanceof Alter.ReplacePartition replace) {
+      Table from = engine.table(replace.from());
+      from.using(() -> replica.copy(root, from, replace, awaited));
+    } else if (command instanceof Alter.MovePartitionToTable move) {
+      Table to = target(table, move);
+      if (to != table) {
+        to.using(
+            () -> replica.move(root, move.partition(), to.replicated().orElseThrow(), awaited));
+      }
+    } else if (command instanceof Alter.FetchPartition fetch) {
+      replica.fetch(fetch);
+    } else {
+      replica.forget(((Alter.ForgetPartition) command).partition());
     }
   }
 
@@ -313,7 +361,7 @@ final class PartitionCommands {
         });
   }
 
-  private Optional<DetachedName> detachedName(Table table, String directory) {
+  private static Optional<DetachedName> detachedName(Table table, String directory) {
     return table.definition().oldSyntax()
         ? DetachedName.tryParseWithDays(directory)
         : DetachedName.tryParse(directory);
@@ -343,32 +391,40 @@ final class PartitionCommands {
         .toList();
   }
 
+  private List<String> attachable(Table table, PartitionId partition) throws IOException {
+    List<String> found = detached(table, partition, false);
+    return partition instanceof PartitionId.Part
+        ? found
+        : ActiveParts.of(found, Optional.empty()).active();
+  }
+
+  /** The part that a directory of detached/ is named after. */
+  static PartName detachedPart(Table table, String directory) {
+    return detachedName(table, directory)
+        .orElseThrow(
+            () ->
+                EngineException.of(
+                    ErrorCode.BAD_DATA_PART_NAME, "'%s' is no name of a part", directory))
+        .part();
+  }
+
+  /** Rows that were folded stay known as such, so that FINAL and merges need not. */
+  static long attachedLevel(Table table, PartName old) {
+    return table.definition().kind() != MergingKind.PLAIN ? Math.min(old.level(), 1) : 0;
+  }
+
   private void attach(Table table, PartitionId partition) throws IOException {
     alone(
         table,
         () -> {
-          List<String> found = detached(table, partition, false);
-          List<String> chosen =
-              partition instanceof PartitionId.Part
-                  ? found
-                  : ActiveParts.of(found, Optional.empty()).active();
+          List<String> chosen = attachable(table, partition);
           change(
               List.of(table),
               change -> {
                 for (String directory : chosen) {
-                  PartName old =
-                      detachedName(table, directory)
-                          .orElseThrow(
-                              () ->
-                                  EngineException.of(
-                                      ErrorCode.BAD_DATA_PART_NAME,
-                                      "'%s' is no name of a part",
-                                      directory))
-                          .part();
+                  PartName old = detachedPart(table, directory);
                   long block = table.nextBlock();
-                  // Rows that were folded stay known as such, so that FINAL and merges need not.
-                  boolean folds = table.definition().kind() != MergingKind.PLAIN;
-                  long level = folds ? Math.min(old.level(), 1) : 0;
+                  long level = attachedLevel(table, old);
                   change.place(
                       table,
                       "detached/" + directory,
@@ -406,25 +462,32 @@ final class PartitionCommands {
     }
   }
 
-  private void replace(Table table, Alter.ReplacePartition replace) throws IOException {
+  /** The parts that are to be copied, if they may be. */
+  static List<Part> source(Table from, Table table, Alter.ReplacePartition replace) {
     if (replace.replace()) {
       refuseAll(replace.partition(), "REPLACE");
     }
+    checkAlike(from, table);
+    List<Part> source = chosen(from, Optional.of(replace.partition()));
+    if (replace.replace() && source.isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "table %s has no %s: replacing would only drop what %s has; say DROP to do so",
+          from.name().text(),
+          replace.partition().text(),
+          table.name().text());
+    }
+    return source;
+  }
+
+  private void replace(Table table, Alter.ReplacePartition replace) throws IOException {
+
     Table from = engine.table(replace.from());
     alone(
         table,
         from,
         () -> {
-          checkAlike(from, table);
-          List<Part> source = chosen(from, Optional.of(replace.partition()));
-          if (replace.replace() && source.isEmpty()) {
-            throw EngineException.of(
-                ErrorCode.BAD_ARGUMENTS,
-                "table %s has no %s: replacing would only drop what %s has; say DROP to do so",
-                from.name().text(),
-                replace.partition().text(),
-                table.name().text());
-          }
+          List<Part> source = source(from, table, replace);
           change(
               from == table ? List.of(table) : List.of(table, from),
               change -> {
@@ -441,9 +504,22 @@ final class PartitionCommands {
         });
   }
 
-  private void move(Table table, Alter.MovePartitionToTable move) throws IOException {
+  private Table target(Table table, Alter.MovePartitionToTable move) {
     refuseAll(move.partition(), "MOVE");
     Table to = engine.table(move.to());
+    to.refuseIfReadOnly("move a partition to");
+    if (to.replicated().isPresent() != table.replicated().isPresent()) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "can't move a partition from %s to %s: only one is replicated; say ATTACH PARTITION FROM, then DROP PARTITION",
+          table.name().text(),
+          to.name().text());
+    }
+    return to;
+  }
+
+  private void move(Table table, Alter.MovePartitionToTable move) throws IOException {
+    Table to = target(table, move);
     if (to == table) {
       return;
     }
@@ -467,7 +543,7 @@ final class PartitionCommands {
   }
 
   /** Parts of one table are parts of another when both have the same columns and keys. */
-  private static void checkAlike(Table from, Table to) {
+  static void checkAlike(Table from, Table to) {
     TableDefinition a = from.definition();
     TableDefinition b = to.definition();
     if (!structure(a).equals(structure(b))) {

@@ -2,12 +2,14 @@ package io.coppice.engine;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.SecondNames;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
 import io.coppice.engine.Mutations.Mutation;
 import io.coppice.engine.alter.Alteration;
 import io.coppice.engine.alter.RowRules;
+import io.coppice.engine.catalog.Layout;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
@@ -33,6 +35,10 @@ import io.coppice.parts.table.TableSettings;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.PartChange;
 import io.coppice.parts.write.WrittenPart;
+import io.coppice.replicated.queue.Activity;
+import io.coppice.replicated.replica.ReplicaSettings;
+import io.coppice.replicated.replica.SchemaHistory;
+import io.coppice.replicated.table.ReplicatedTable;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -53,6 +59,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.ipc.ArrowReader;
@@ -93,6 +100,8 @@ public final class Table {
   private final Mutations mutations;
   private final TableMutations mutating;
   private final TableUpdates updates;
+  private final boolean ofReplicatedEngine;
+  private final Optional<TableReplica> replicated;
   private final AtomicLong lastBlock = new AtomicLong();
   private final AtomicLong inserts = new AtomicLong();
 
@@ -115,6 +124,10 @@ public final class Table {
 
   @GuardedBy("lock")
   private TableDefinition definition;
+
+  /** Null unless the table is of a Replicated engine. */
+  @GuardedBy("lock")
+  private SchemaHistory history;
 
   /** How often parts have gone from one definition to another. */
   @GuardedBy("lock")
@@ -140,7 +153,9 @@ public final class Table {
       EngineStatistics statistics,
       AsyncInserts asyncInserts,
       BackgroundPool background,
-      Function<TableName, List<String>> viewsFedBy) {}
+      Function<TableName, List<String>> viewsFedBy,
+      Optional<Replication> replication,
+      Function<Table, Commit> commits) {}
 
   private Table(TableEntry entry, TableDefinition definition, Disk directory, Environment engine)
       throws IOException {
@@ -152,9 +167,13 @@ public final class Table {
     this.executor = engine.executor();
     this.threads = engine.config().threads();
     this.marks = engine.marks();
-    this.readOnly = engine.config().readOnly();
+    this.ofReplicatedEngine = Replication.of(entry.create());
+    this.history = ofReplicatedEngine ? SchemaHistory.read(directory) : null;
+    this.readOnly =
+        engine.config().readOnly()
+            || ofReplicatedEngine && (engine.replication().isEmpty() || definition.oldSyntax());
     this.durability = engine.config().durability();
-    this.profile = engine.config().profile();
+    this.profile = definition.settings().profile();
     this.parts =
         PartSet.load(
             directory,
@@ -181,6 +200,10 @@ public final class Table {
       long block = Math.max(part.name().maxBlock(), part.name().mutation());
       lastBlock.accumulateAndGet(block, Math::max);
     }
+    this.replicated =
+        ofReplicatedEngine && !readOnly
+            ? Optional.of(new TableReplica(this, engine, engine.replication().orElseThrow()))
+            : Optional.empty();
     parts.listener(new Noting());
     this.deduplication = new DeduplicationLog(directory, deduplicationWindow(entry));
     if (!readOnly) {
@@ -193,9 +216,16 @@ public final class Table {
   private final class Noting implements PartSet.Listener {
     @Override
     public void activated(Part part) {
-      Optional<MergeRun> merged = Optional.ofNullable(committing.get(part.name()));
+      Optional<MergeInfo> merged =
+          replicated.isPresent()
+              ? replicated.get().store().merged(part.name())
+              : Optional.ofNullable(committing.get(part.name()))
+                  .map(run -> run.info(time.monotonicNanos()));
       if (merged.isPresent()) {
-        note(PartEvent.Kind.MERGE_PARTS, part, merged.map(Table.this::described));
+        note(
+            PartEvent.Kind.MERGE_PARTS,
+            part,
+            merged.map(info -> described(info, Optional.empty())));
         return;
       }
       boolean mutated = part.name().mutation() > 0 && !part.name().patch();
@@ -228,12 +258,7 @@ public final class Table {
     }
   }
 
-  private PartEvent.Merge described(MergeRun run) {
-    return described(run, Optional.empty());
-  }
-
-  private PartEvent.Merge described(MergeRun run, Optional<EngineException> failure) {
-    MergeInfo info = run.info(time.monotonicNanos());
+  private static PartEvent.Merge described(MergeInfo info, Optional<EngineException> failure) {
     return new PartEvent.Merge(
         info.kind().text(),
         info.progress().vertical() ? "Vertical" : "Horizontal",
@@ -262,14 +287,17 @@ public final class Table {
             directory.describe(result.text()),
             0,
             0,
-            Optional.of(described(run, Optional.of(failure)))));
+            Optional.of(described(run.info(time.monotonicNanos()), Optional.of(failure)))));
   }
 
   /** Opens a table whose directory is there. */
   static Table open(TableEntry entry, Disk directory, Environment engine) throws IOException {
     return new Table(
         entry,
-        definition(entry.create(), engine.config().durability(), engine.config().profile()),
+        definition(
+            entry.create(),
+            engine.config().durability(),
+            Replication.profile(entry.create(), engine.config().profile())),
         directory,
         engine);
   }
@@ -334,6 +362,40 @@ public final class Table {
     return parts.loadReport();
   }
 
+  /**
+   * The replica that this table is; empty unless it is replicated, in an engine that replicates.
+   */
+  public Optional<ReplicatedTable> replica() {
+    return replicated.map(TableReplica::protocol);
+  }
+
+  Optional<TableReplica> replicated() {
+    return replicated;
+  }
+
+  /** Of a table of a Replicated engine. */
+  ReplicaShape shape() {
+    lock.lock();
+    try {
+      return new ReplicaShape(entry.create(), definition, history);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Takes a definition that the replicas have agreed on. */
+  void become(TableEntry other, SchemaHistory later) {
+    TableDefinition changed = definition(other.create(), durability, profile);
+    lock.lock();
+    try {
+      dataVersion += later.changes().equals(history.changes()) ? 0 : 1;
+      history = later;
+      adopt(other, changed);
+    } finally {
+      lock.unlock();
+    }
+  }
+
   void become(TableEntry other) {
     TableDefinition changed = definition(other.create(), durability, profile);
     lock.lock();
@@ -387,15 +449,17 @@ public final class Table {
   public TableInsert insert(InsertSettings settings) {
     refuseInsert(settings);
     waitForParts(settings);
-    String temporary = "tmp_insert_" + inserts.incrementAndGet();
+    String temporary = temporary();
     begin();
     boolean begun = false;
     try {
       long known;
       TableDefinition now;
+      SchemaHistory version;
       lock.lock();
       try {
         known = mutations.last();
+        version = history;
         now = definition;
       } finally {
         lock.unlock();
@@ -405,8 +469,14 @@ public final class Table {
           new TableInsert(
               directory,
               temporary,
-              (written, blocks) -> commit(temporary, written, blocks, known),
-              builder(now, temporary, window, settings),
+              (written, blocks) ->
+                  replicated.isPresent()
+                      ? replicated
+                          .get()
+                          .insert(temporary, written, blocks, version, settings.replicated())
+                      : new TableInsert.Committed(
+                          commit(temporary, written, blocks.ids(), known), 0),
+              builder(now, temporary, window, settings, Surroundings.system()),
               this::end,
               statistics,
               window > 0);
@@ -461,7 +531,12 @@ public final class Table {
     }
   }
 
-  private void waitForParts(InsertSettings settings) {
+  /** A name for the directory of an insert. */
+  String temporary() {
+    return "tmp_insert_" + inserts.incrementAndGet();
+  }
+
+  void waitForParts(InsertSettings settings) {
     TableEntry now = entry();
     Duration delay;
     try {
@@ -472,7 +547,7 @@ public final class Table {
                   profile,
                   settings,
                   allParts(),
-                  merges::explained)
+                  () -> replica().map(ReplicatedTable::explainMerges).orElseGet(merges::explained))
               .delay();
     } catch (EngineException e) {
       if (e.code().equals(ErrorCode.TOO_MANY_PARTS)) {
@@ -487,10 +562,14 @@ public final class Table {
     }
   }
 
-  private PartBuilder builder(
-      TableDefinition now, String temporary, long window, InsertSettings settings) {
+  PartBuilder builder(
+      TableDefinition now,
+      String temporary,
+      long window,
+      InsertSettings settings,
+      Surroundings surroundings) {
     PartBuilder builder =
-        PartBuilder.open(now, directory.within(temporary), allocator)
+        PartBuilder.open(now, directory.within(temporary), surroundings, allocator)
             .on(executor, threads)
             .blockLimits(settings.blocks())
             .partitionLimit(settings.partitions());
@@ -546,8 +625,10 @@ public final class Table {
   }
 
   /** How many blocks of rows are known again; none unless the table's settings say so. */
-  private long deduplicationWindow() {
-    return deduplicationWindow(entry());
+  long deduplicationWindow() {
+    return replicated.isPresent()
+        ? replicated.get().store().settings().number(ReplicaSettings.DEDUP_WINDOW)
+        : deduplicationWindow(entry());
   }
 
   private static long deduplicationWindow(TableEntry entry) {
@@ -623,7 +704,8 @@ public final class Table {
   private String follow(Disk place, PartName name, List<Alter.Command> changes, TableDefinition now)
       throws IOException {
     LoadedPart loaded =
-        LoadedPart.open(place.within(name.text()), name.text(), LoadedPart.Hints.NONE, allocator);
+        LoadedPart.open(
+            place.within(name.text()), name.text(), PartSetSettings.of(now).hints(), allocator);
     try (MutationTask task =
         MutationTask.of(
             new MutationTask.Source(loaded, name.text()),
@@ -639,12 +721,47 @@ public final class Table {
     }
   }
 
+  /** What a part has yet to go through to be as the definition says. */
+  List<Alter.Command> changes(Part part) {
+    return ofReplicatedEngine
+        ? shape().changes(part.loaded().orElseThrow())
+        : mutations.changesSince(part.name().dataVersion());
+  }
+
+  /** Gives a part that the caller holds second names below the engine's root, as it reads now. */
+  void copy(Part part, Disk root, String to) throws IOException {
+    String from = Layout.store(uuid()) + "/" + part.name();
+    List<Alter.Command> changes = changes(part);
+    if (changes.isEmpty()) {
+      SecondNames.ofDirectory(root, from, to);
+      return;
+    }
+    String place = Layout.store(uuid()) + "/" + temporary();
+    try {
+      SecondNames.ofDirectory(root, from, place + "/" + part.name());
+      SecondNames.ofDirectory(
+          root, place + "/" + follow(root.within(place), part.name(), changes, definition()), to);
+    } finally {
+      root.deleteRecursively(place);
+    }
+  }
+
   private PartName numbered(PartName name) {
     long block = lastBlock.incrementAndGet();
     return new PartName(name.partition(), block, block, name.level(), 0, name.days());
   }
 
   void refuseIfReadOnly(String what) {
+    if (readOnly && ofReplicatedEngine) {
+      throw EngineException.of(
+          ErrorCode.TABLE_IS_READ_ONLY,
+          "can't %s %s: it is replicated, and %s",
+          what,
+          name().text(),
+          definition().oldSyntax()
+              ? "has its keys among the engine's arguments"
+              : "the engine only reads or has no ZooKeeper; open it with one");
+    }
     if (readOnly) {
       throw EngineException.of(
           ErrorCode.READONLY,
@@ -661,10 +778,29 @@ public final class Table {
    * it is closed, whatever becomes of the table.
    */
   public Scan scan() {
+    return scan(part -> true);
+  }
+
+  /**
+   * A scan with {@code select_sequential_consistency}: it sees all inserts that have had their
+   * quorum before this call, and none that still waits for it. Of a table that is not replicated,
+   * all.
+   *
+   * @throws EngineException REPLICA_IS_NOT_IN_QUORUM when this replica lacks some;
+   *     TABLE_IS_READ_ONLY
+   */
+  public Scan scanConsistent() {
+    return scan(replica().map(ReplicatedTable::confirmed).orElse(part -> true));
+  }
+
+  private Scan scan(Predicate<PartName> visible) {
     lock.lock();
     try {
       long version = dataVersion;
-      return Scan.of(() -> hold(version)).table(definition).markCache(marks).on(executor, threads);
+      return Scan.of(() -> hold(version, visible))
+          .table(definition)
+          .markCache(marks)
+          .on(executor, threads);
     } finally {
       lock.unlock();
     }
@@ -680,24 +816,30 @@ public final class Table {
             "table %s was altered since this scan was made; make it anew",
             entry.name().text());
       }
-      return new Seen(parts.snapshot(), definition);
+      return new Seen(
+          parts.snapshot(),
+          definition,
+          ofReplicatedEngine ? Optional.of(shape()) : Optional.empty());
     } finally {
       lock.unlock();
     }
   }
 
   /** Parts and the definition that they are read with. */
-  private record Seen(PartSnapshot snapshot, TableDefinition definition) {}
+  private record Seen(
+      PartSnapshot snapshot, TableDefinition definition, Optional<ReplicaShape> shape) {}
 
-  private Scan.Source.Held hold(long version) {
+  private Scan.Source.Held hold(long version, Predicate<PartName> visible) {
     begin();
     boolean held = false;
     PartSnapshot snapshot;
     TableDefinition now;
+    Optional<ReplicaShape> shape;
     try {
       Seen seen = snapshot(version);
       snapshot = seen.snapshot();
       now = seen.definition();
+      shape = seen.shape();
     } catch (RuntimeException e) {
       end();
       throw e;
@@ -705,8 +847,12 @@ public final class Table {
     try {
       List<LoadedPart> loaded = new ArrayList<>();
       for (Part part : snapshot.parts()) {
-        if (!part.name().patch() && part.loaded().orElseThrow().rowCount() > 0) {
-          loaded.add(seen(part, Patches.of(part.name(), snapshot.parts(), Long.MAX_VALUE), now));
+        if (!part.name().patch()
+            && part.loaded().orElseThrow().rowCount() > 0
+            && visible.test(part.name())) {
+          List<Part> patches = Patches.of(part.name(), snapshot.parts(), Long.MAX_VALUE);
+          loaded.add(
+              shape.isPresent() ? shape.get().seen(part, patches) : seen(part, patches, now));
         }
       }
       held = true;
@@ -805,7 +951,7 @@ public final class Table {
 
   /** What there is to do in the background; empty if there is nothing now. */
   Optional<PartWork> nextWork() throws IOException {
-    if (readOnly || !tryBegin()) {
+    if (readOnly || ofReplicatedEngine || !tryBegin()) {
       return Optional.empty();
     }
     try {
@@ -829,7 +975,15 @@ public final class Table {
    *     UNFINISHED when a part cannot become as the table's definition is now
    */
   public Optional<String> optimize(OptimizeOptions options) throws IOException {
+    return optimize(options, Map.of());
+  }
+
+  Optional<String> optimize(OptimizeOptions options, Map<String, Literal> settings)
+      throws IOException {
     refuseIfReadOnly("optimize");
+    if (replicated.isPresent()) {
+      return replicated.get().optimize(options, TableReplica.awaited(settings, "alter_sync"));
+    }
     mutating.finishChanges();
     return merges.optimize(options);
   }
@@ -839,6 +993,7 @@ public final class Table {
    * MERGES.
    */
   public void stopMerges(boolean stop) {
+    replica().ifPresent(replica -> replica.stop(Activity.MERGES, stop));
     merges.stop(stop);
     if (stop) {
       mutating.cancelAll();
@@ -852,7 +1007,22 @@ public final class Table {
 
   /** The merges that are going on. */
   public List<MergeInfo> merges() {
+    if (replicated.isPresent()) {
+      return replicated.get().store().running();
+    }
     return merges.now();
+  }
+
+  TableMerges merging() {
+    return merges;
+  }
+
+  TableMutations mutating() {
+    return mutating;
+  }
+
+  EngineStatistics statistics() {
+    return statistics;
   }
 
   /** Memory for merges. */
@@ -917,7 +1087,7 @@ public final class Table {
 
   /** The mutations that there are, those too that were done not long ago. */
   public List<MutationInfo> mutations() {
-    return mutating.now();
+    return replicated.map(TableReplica::mutations).orElseGet(mutating::now);
   }
 
   /**
@@ -927,7 +1097,9 @@ public final class Table {
    */
   public boolean killMutation(MutationInfo mutation) throws IOException {
     refuseIfReadOnly("kill a mutation of");
-    return mutating.kill(mutation);
+    return replicated.isPresent()
+        ? replicated.get().protocol().alters().kill(mutation.id())
+        : mutating.kill(mutation);
   }
 
   // What partition commands need, which order themselves by the locks
@@ -991,6 +1163,10 @@ public final class Table {
       throws IOException {
     using(
         () -> {
+          if (replicated.isPresent()) {
+            replicated.get().alter(commands, settings);
+            return;
+          }
           Alteration planned = Alteration.of(create(), commands, profile, settings);
           requireConvertible(planned);
           Optional<Mutation> mutation;
@@ -1013,12 +1189,7 @@ public final class Table {
   void mutate(List<Alter.Command> commands, boolean wait, Commit commit) throws IOException {
     using(
         () -> {
-          TableDefinition now = definition();
-          RowRules.check(now, commands);
-          for (Alter.Command command : commands) {
-            TableMutations.partition(command)
-                .ifPresent(partition -> PartitionIds.meant(now, partition, allocator));
-          }
+          checkRows(commands);
           mutating.requireServed();
           Optional<Mutation> mutation;
           commits.writeLock().lock();
@@ -1029,6 +1200,16 @@ public final class Table {
           }
           follow(mutation, wait);
         });
+  }
+
+  /** Refuses commands about rows that could not be carried out. */
+  void checkRows(List<Alter.Command> commands) {
+    TableDefinition now = definition();
+    RowRules.check(now, commands);
+    for (Alter.Command command : commands) {
+      TableMutations.partition(command)
+          .ifPresent(partition -> PartitionIds.meant(now, partition, allocator));
+    }
   }
 
   /** Lightweight UPDATEs. */
@@ -1046,7 +1227,7 @@ public final class Table {
   }
 
   /** Refuses new types that values which are there do not have. */
-  private void requireConvertible(Alteration alteration) throws IOException {
+  void requireConvertible(Alteration alteration) throws IOException {
     List<String> columns = alteration.converted();
     if (columns.isEmpty()) {
       return;
@@ -1056,7 +1237,7 @@ public final class Table {
       for (Part part : snapshot.parts()) {
         LoadedPart loaded = part.loaded().orElseThrow();
         PartChange change = PartChange.none(loaded.columns());
-        for (Alter.Command command : mutations.changesSince(part.name().dataVersion())) {
+        for (Alter.Command command : changes(part)) {
           change = change.then(command);
         }
         for (Alter.Command command : alteration.mutation()) {
@@ -1085,12 +1266,21 @@ public final class Table {
       return Optional.empty();
     }
     mutating.requireServed();
-    for (Part part : parts.active()) {
-      LoadedPart loaded = part.loaded().orElseThrow();
-      alteration.checkPart(
-          part.name().text(), mutations.seen(loaded, part.name(), definition()).columns());
-    }
+    requireColumnsLeft(alteration);
     return Optional.of(begin(alteration.create(), alteration.mutation(), commit));
+  }
+
+  /** Refuses to leave a part without columns. */
+  void requireColumnsLeft(Alteration alteration) {
+    try (PartSnapshot snapshot = parts.snapshot()) {
+      for (Part part : snapshot.parts()) {
+        LoadedPart seen =
+            ofReplicatedEngine
+                ? shape().seen(part, List.of())
+                : seen(part, List.of(), definition());
+        alteration.checkPart(part.name().text(), seen.columns());
+      }
+    }
   }
 
   /** Makes a mutation durable together with the definition. */
@@ -1135,6 +1325,9 @@ public final class Table {
    * ends.
    */
   void deleteDropped() throws IOException {
+    if (ofReplicatedEngine) {
+      return; // its queue does that
+    }
     merges.cancelDropped();
     forgetDropped();
     cleanNow();
@@ -1168,7 +1361,7 @@ public final class Table {
     }
   }
 
-  private void cleanNow() throws IOException {
+  void cleanNow() throws IOException {
     PartCleaner.Cleaned cleaned;
     do {
       cleaned = cleanOnce();
@@ -1180,7 +1373,7 @@ public final class Table {
 
   /** Deletes what no scan needs any more and is old enough. */
   void clean() {
-    if (!readOnly) {
+    if (!readOnly && !ofReplicatedEngine) {
       removeEmpty();
       removePatches();
     }
@@ -1212,7 +1405,9 @@ public final class Table {
 
   /** Writes into parts what patches say of them: before they go where these do not follow. */
   void writePatches() throws IOException {
-    mutating.writePatches();
+    if (!ofReplicatedEngine) {
+      mutating.writePatches();
+    }
   }
 
   /** Takes out parts without rows that no dropped part needs any more to stay dropped. */
@@ -1307,6 +1502,7 @@ public final class Table {
       }
     }
     boolean unused;
+    replica().ifPresent(ReplicatedTable::halt);
     merges.cancelAll();
     mutating.cancelAll();
     lock.lock();

@@ -45,7 +45,7 @@ public final class TableCheck {
           try (PartSnapshot snapshot = table.partSet().snapshot()) {
             for (Part part : snapshot.parts()) {
               if (meant.test(part.name()) && part.loaded().orElseThrow().rowCount() > 0) {
-                results.add(check(table, definition, part.name()));
+                results.add(check(table, definition, part));
               }
             }
           }
@@ -53,12 +53,16 @@ public final class TableCheck {
     return results;
   }
 
-  private static Result check(Table table, TableDefinition definition, PartName part) {
+  private static Result check(Table table, TableDefinition definition, Part held) {
+    PartName part = held.name();
     PartInspector inspector = PartInspector.of(table.directory().within(part.text()), part.text());
     // Patches have columns of their own; parts that an ALTER has yet to reach have the old ones.
-    boolean asTable = !part.patch() && !table.present().changes(part);
+    boolean asTable = !part.patch() && table.changes(held).isEmpty();
     InspectionReport report =
         (asTable ? inspector.table(definition) : inspector).inspect(table.allocator());
+    if (!report.faults().isEmpty()) {
+      table.replica().ifPresent(replica -> replica.check(part));
+    }
     return new Result(
         part,
         report.faults().isEmpty(),

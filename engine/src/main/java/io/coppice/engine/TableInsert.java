@@ -35,14 +35,22 @@ public final class TableInsert implements AutoCloseable {
 
   /** Puts parts that were written into the table. */
   interface Commit {
-    /**
-     * Puts them there.
-     *
-     * @param blocks the id of each part's block, none if blocks are not to be known again
-     * @return how each is called there, null for a duplicate
-     */
-    List<PartName> run(List<WrittenPart> written, List<String> blocks) throws IOException;
+    Committed run(List<WrittenPart> written, Blocks blocks) throws IOException;
   }
+
+  /**
+   * What rows are known again by.
+   *
+   * @param ids of each part's block, none if blocks are not to be known again
+   */
+  record Blocks(List<String> ids, Optional<String> token) {}
+
+  /**
+   * What became of parts.
+   *
+   * @param parts how each is called in the table, null for a duplicate
+   */
+  record Committed(List<PartName> parts, int roundTrips) {}
 
   /**
    * @param directory of the table
@@ -105,7 +113,9 @@ public final class TableInsert implements AutoCloseable {
   /** Puts what is prepared into the table. */
   InsertResult commit() throws IOException {
     List<WrittenPart> written = builder.written();
-    List<PartName> parts = commit.run(written, deduplicated ? blockIds(written) : List.of());
+    Committed committed =
+        commit.run(written, new Blocks(deduplicated ? blockIds(written) : List.of(), token));
+    List<PartName> parts = committed.parts();
     List<PartName> taken = new ArrayList<>();
     long rows = 0;
     long bytes = 0;
@@ -121,21 +131,25 @@ public final class TableInsert implements AutoCloseable {
     }
     statistics.count(Event.INSERTED_ROWS, rows);
     statistics.count(Event.INSERTED_BYTES, bytes);
-    return new InsertResult(rows, taken, bytes, duplicateRows);
+    return new InsertResult(rows, taken, bytes, duplicateRows, committed.roundTrips());
   }
 
   /** What ClickHouse calls the blocks of parts: the same rows or token, the same id. */
   private List<String> blockIds(List<WrittenPart> written) {
     List<String> ids = new ArrayList<>();
     for (int i = 0; i < written.size(); i++) {
-      PartBuilder.Block block = builder.blocks().get(i);
-      String data =
-          token.map(text -> "user-token-" + text).orElseGet(() -> decimal(block.hash(), "_"));
-      String source = data + ":source-id-empty:source-number-" + block.number();
-      Hash128 hash = SipHash.hash128(source.getBytes(StandardCharsets.UTF_8));
-      ids.add(written.get(i).name().partition() + "_" + decimal(hash, "_"));
+      ids.add(blockId(written.get(i).name().partition(), builder.blocks().get(i), token));
     }
     return ids;
+  }
+
+  /** The id of the rows that a block has for a partition. */
+  static String blockId(String partition, PartBuilder.Block block, Optional<String> token) {
+    String data =
+        token.map(text -> "user-token-" + text).orElseGet(() -> decimal(block.hash(), "_"));
+    String source = data + ":source-id-empty:source-number-" + block.number();
+    Hash128 hash = SipHash.hash128(source.getBytes(StandardCharsets.UTF_8));
+    return partition + "_" + decimal(hash, "_");
   }
 
   private static String decimal(Hash128 hash, String between) {

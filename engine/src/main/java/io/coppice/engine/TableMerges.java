@@ -5,6 +5,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.CreateTable;
 import io.coppice.merge.run.GraphiteRollup;
 import io.coppice.merge.run.InsertFold;
 import io.coppice.merge.run.MergeOptions;
@@ -15,6 +16,7 @@ import io.coppice.merge.select.MergeChooser;
 import io.coppice.merge.select.MergeDecision;
 import io.coppice.merge.select.MergeDecision.MergedAlready;
 import io.coppice.merge.select.MergeDecision.Nothing;
+import io.coppice.merge.select.MergePredicate;
 import io.coppice.merge.select.MergeSettings;
 import io.coppice.merge.select.MergeSituation;
 import io.coppice.merge.select.PartRange;
@@ -263,11 +265,27 @@ final class TableMerges {
     Set<PartName> waiting = new HashSet<>(away);
     // What a merge writes is as the table is now: it may not be changed once more.
     candidates.stream().map(CandidatePart::name).filter(present::changes).forEach(waiting::add);
+    return situation(
+        candidates,
+        new TablePredicate(waiting, present.mutations().numbers(), OptionalLong.empty(), others),
+        now);
+  }
+
+  /** The table as it is for who has its own reasons against merges. */
+  MergeSituation situation(List<Part> parts, MergePredicate predicate) throws IOException {
+    long now = time.wallMillis();
+    TableDefinition definition = table.definition();
+    return situation(
+        parts.stream().map(part -> candidate(part, definition, now)).toList(), predicate, now);
+  }
+
+  private MergeSituation situation(
+      List<CandidatePart> candidates, MergePredicate predicate, long now) throws IOException {
     lock.lock();
     try {
       return new MergeSituation(
           candidates,
-          new TablePredicate(waiting, present.mutations().numbers(), OptionalLong.empty(), others),
+          predicate,
           pool.state(),
           Math.max(0, table.directory().freeBytes() - pool.reservedBytes()),
           Long.MAX_VALUE,
@@ -323,11 +341,9 @@ final class TableMerges {
                 patched.parts(),
                 patched.result().text(),
                 present.definition(),
-                MergeOptions.of(settings(present))
-                    .withTtl(ttlStopped() ? MergeOptions.Ttl.LEFT : MergeOptions.Ttl.WHEN_DUE)
+                options(present.entry().create())
                     .withCleanup(asked.cleanup() || merge.cleanup())
-                    .withDistinctIn(asked.deduplicateBy())
-                    .withRollups(rollups),
+                    .withDistinctIn(asked.deduplicateBy()),
                 table.directory(),
                 new Surroundings(time, chance, ZoneOffset.UTC),
                 table.backgroundAllocator());
@@ -343,14 +359,10 @@ final class TableMerges {
         lock.lock();
         try {
           running.add(run);
-          schedule =
-              schedule.after(
-                  merge,
-                  MergeSettings.of(present.entry().create().settings()),
-                  time.wallMillis() / 1000);
         } finally {
           lock.unlock();
         }
+        planned(merge);
         begun = true;
         return Optional.of(run);
       } finally {
@@ -400,13 +412,26 @@ final class TableMerges {
   }
 
   /** Those of the table; a durable engine has merged parts on the disk before their sources go. */
-  private Map<String, Literal> settings(Table.Present present) {
+  MergeOptions options(CreateTable create) {
     Map<String, Literal> settings = new LinkedHashMap<>();
     if (table.durable()) {
       settings.put("min_rows_to_fsync_after_merge", Literal.IntegerLiteral.of(1));
     }
-    settings.putAll(present.entry().create().settings());
-    return settings;
+    settings.putAll(create.settings());
+    return MergeOptions.of(settings)
+        .withTtl(ttlStopped() ? MergeOptions.Ttl.LEFT : MergeOptions.Ttl.WHEN_DUE)
+        .withRollups(rollups);
+  }
+
+  /** Notes that a merge will be done: the next for a TTL in its partition has to wait. */
+  void planned(MergeDecision.Merge merge) {
+    MergeSettings settings = MergeSettings.of(table.entry().create().settings());
+    lock.lock();
+    try {
+      schedule = schedule.after(merge, settings, time.wallMillis() / 1000);
+    } finally {
+      lock.unlock();
+    }
   }
 
   /** Puts the result of a merge in the place of its sources. */
@@ -494,12 +519,8 @@ final class TableMerges {
 
   // OPTIMIZE
 
-  /**
-   * Merges in the calling thread as OPTIMIZE says.
-   *
-   * @return why nothing was merged, or not everywhere; empty if all was done
-   */
-  Optional<String> optimize(OptimizeOptions options) throws IOException {
+  /** Refuses what the settings of the table do not allow. */
+  void requireAllowed(OptimizeOptions options) {
     Literal allowed = table.present().entry().create().settings().get(CLEANUP);
     if (options.cleanup() && (allowed == null || !new SettingValue(CLEANUP, allowed).flag())) {
       throw EngineException.of(
@@ -508,6 +529,15 @@ final class TableMerges {
           table.name().text(),
           CLEANUP);
     }
+  }
+
+  /**
+   * Merges in the calling thread as OPTIMIZE says.
+   *
+   * @return why nothing was merged, or not everywhere; empty if all was done
+   */
+  Optional<String> optimize(OptimizeOptions options) throws IOException {
+    requireAllowed(options);
     if (options.partition().isPresent()) {
       return optimizePartition(options.partition().get(), options);
     }

@@ -24,9 +24,11 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Collectors;
@@ -219,7 +221,8 @@ final class TableMutations {
         loaded.sizeBytes());
   }
 
-  private boolean concerns(Command command, PartName part, TableDefinition definition) {
+  /** Whether a command is for the partition of a part. */
+  boolean concerns(Command command, PartName part, TableDefinition definition) {
     return partition(command)
         .map(p -> PartitionIds.meant(definition, p, table.allocator()).test(part))
         .orElse(true);
@@ -426,22 +429,27 @@ final class TableMutations {
     List<PartName> parts = parts();
     long done = parts.stream().mapToLong(PartName::dataVersion).min().orElse(Long.MAX_VALUE);
     for (Mutation mutation : mutations.since(done)) {
-      Set<String> needed = new TreeSet<>();
-      mutation.commands().orElse(List.of()).forEach(command -> RowRules.collect(command, needed));
-      for (Command command : commands) {
-        String taken =
-            command instanceof Alter.RenameColumn rename
-                ? rename.from()
-                : command instanceof Alter.DropElement drop ? drop.name() : "";
-        if (needed.contains(taken)) {
-          throw EngineException.of(
-              ErrorCode.BAD_ARGUMENTS,
-              "%s: %s needs it and is not finished yet; wait for it, or end it by KILL MUTATION"
-                  + " WHERE mutation_id = '%s'",
-              command.text(),
-              mutation.file(),
-              mutation.file());
-        }
+      refuseAffected(commands, mutation.file(), mutation.commands().orElse(List.of()));
+    }
+  }
+
+  /** The same for one mutation. */
+  static void refuseAffected(List<Command> commands, String id, List<Command> ofMutation) {
+    Set<String> needed = new TreeSet<>();
+    ofMutation.forEach(command -> RowRules.collect(command, needed));
+    for (Command command : commands) {
+      String taken =
+          command instanceof Alter.RenameColumn rename
+              ? rename.from()
+              : command instanceof Alter.DropElement drop ? drop.name() : "";
+      if (needed.contains(taken)) {
+        throw EngineException.of(
+            ErrorCode.BAD_ARGUMENTS,
+            "%s: %s needs it and is not finished yet; wait for it, or end it by KILL MUTATION"
+                + " WHERE mutation_id = '%s'",
+            command.text(),
+            id,
+            id);
       }
     }
   }
@@ -528,7 +536,7 @@ final class TableMutations {
             .collect(Collectors.toSet());
     return new MutationInfo(
         mutation.file(),
-        mutation.number(),
+        new TreeMap<>(Map.of("", mutation.number())),
         mutation.created(),
         mutation
             .commands()

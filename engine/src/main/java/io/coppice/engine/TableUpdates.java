@@ -55,6 +55,12 @@ final class TableUpdates {
 
   /** Why a table can't have such updates; empty if it can. */
   Optional<String> obstacle() {
+    if (Replication.of(table.create())) {
+      return Optional.of(
+          "table "
+              + table.name().text()
+              + " is replicated, and patch parts are not written for such; say ALTER TABLE … UPDATE");
+    }
     MutationOptions options = MutationOptions.of(table.create().settings());
     String lacking =
         !options.blockNumber() ? "_block_number" : options.blockOffset() ? "" : "_block_offset";

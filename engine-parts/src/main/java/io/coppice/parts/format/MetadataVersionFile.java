@@ -1,6 +1,8 @@
 package io.coppice.parts.format;
 
 import io.coppice.base.check.Check;
+import io.coppice.base.disk.Disk;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -39,5 +41,12 @@ public record MetadataVersionFile(int version) {
   /** The bytes of the file. */
   public byte[] write() {
     return Integer.toString(version).getBytes(StandardCharsets.US_ASCII);
+  }
+
+  /** The version of the part in a directory; 0 if it has no such file. */
+  public static int of(Disk part) throws IOException {
+    return part.exists(NAME)
+        ? read(part.readAll(NAME, LIMIT_BYTES), part.describe(NAME)).version()
+        : 0;
   }
 }

@@ -21,6 +21,7 @@ import io.coppice.parts.format.CountFile;
 import io.coppice.parts.format.DefaultCodecFile;
 import io.coppice.parts.format.MarkFile;
 import io.coppice.parts.format.MarkFormat;
+import io.coppice.parts.format.MetadataVersionFile;
 import io.coppice.parts.format.SerializationFile;
 import io.coppice.parts.format.TtlFile;
 import io.coppice.parts.name.FileNames;
@@ -60,6 +61,10 @@ public final class LoadedPart {
 
   private final String name;
   private final Disk disk;
+
+  /** Read when it is first asked for. */
+  private volatile int metadataVersion = -1;
+
   private final Map<String, Long> files;
   private final long sizeBytes;
   private final Optional<ChecksumsFile> checksums;
@@ -791,6 +796,14 @@ public final class LoadedPart {
 
   public String name() {
     return name;
+  }
+
+  /** The version of a replicated table's schema that it was written with; 0 if it does not say. */
+  public int metadataVersion() throws IOException {
+    if (metadataVersion < 0) {
+      metadataVersion = MetadataVersionFile.of(disk);
+    }
+    return metadataVersion;
   }
 
   public Disk disk() {

@@ -57,6 +57,11 @@ public final class Part {
     state = state.to(to);
   }
 
+  /** The one way back: what covered it has turned out not to count. */
+  void revive() {
+    state = PartState.ACTIVE;
+  }
+
   void loaded(LoadedPart part) {
     loaded = Optional.of(part);
   }

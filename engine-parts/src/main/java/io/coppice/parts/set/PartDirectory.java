@@ -75,6 +75,14 @@ final class PartDirectory {
       }
       if (temporary(entry.name())) {
         leftovers.add(entry.name());
+      } else if (entry.name().startsWith(PartSet.REWRITTEN_PREFIX) && !settings.readOnly()) {
+        String part = entry.name().substring(PartSet.REWRITTEN_PREFIX.length());
+        if (disk.exists(part)) {
+          leftovers.add(entry.name());
+        } else {
+          disk.rename(entry.name(), part); // the old files had made room already
+          name(part).ifPresent(names::add);
+        }
       } else {
         name(entry.name()).ifPresent(names::add);
       }

@@ -63,6 +63,9 @@ public final class PartSet {
   /** What a part that is being deleted is called, before its name. */
   static final String DELETING_PREFIX = "delete_tmp_";
 
+  /** What the new files of a part are called while they take the place of the old ones. */
+  static final String REWRITTEN_PREFIX = "rewritten_";
+
   private static final System.Logger LOG = System.getLogger(PartSet.class.getName());
 
   private final Disk disk;
@@ -73,6 +76,7 @@ public final class PartSet {
   private final ReentrantLock lock = new ReentrantLock();
   private volatile Listener listener = Listener.NONE;
   private volatile Duration oldPartsLifetime;
+  private volatile Predicate<PartName> kept = name -> false;
 
   /** All parts but those that are gone. */
   @GuardedBy("lock")
@@ -260,6 +264,152 @@ public final class PartSet {
     } finally {
       lock.unlock();
     }
+  }
+
+  /** The active part that has the rows of a name: that part itself, or one that was made of it. */
+  public Optional<Part> covering(PartName name) {
+    List<Part> now = active();
+    int from = 0;
+    int to = now.size();
+    while (from < to) {
+      int middle = (from + to) >>> 1;
+      PartName there = now.get(middle).name();
+      if (!there.disjoint(name)) {
+        return there.covers(name) ? Optional.of(now.get(middle)) : Optional.empty();
+      }
+      if (there.compareTo(name) < 0) {
+        from = middle + 1;
+      } else {
+        to = middle;
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Holds the files of a part, active or not, until the caller closes the snapshot. */
+  public Optional<PartSnapshot> lend(PartName name) {
+    lock.lock();
+    try {
+      Part part = parts.get(name);
+      if (part == null
+          || part.state() == PartState.TEMPORARY
+          || part.state() == PartState.DELETING) {
+        return Optional.empty();
+      }
+      part.leases++;
+      return Optional.of(new PartSnapshot(this, List.of(part)));
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Whether a snapshot holds a part at this moment. */
+  public boolean held(Part part) {
+    lock.lock();
+    try {
+      return part.leases > 0;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Says which parts are not to be deleted however old they are. It is asked under a lock. */
+  public void keep(Predicate<PartName> which) {
+    kept = which;
+  }
+
+  /** Outdated parts that have had their lifetime. */
+  public List<PartName> expired() {
+    lock.lock();
+    try {
+      long now = time.monotonicNanos();
+      return parts.values().stream()
+          .filter(part -> part.state() == PartState.OUTDATED && nanosToWait(part, now) == 0)
+          .map(Part::name)
+          .toList();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Ends the lifetime of a part, if it is outdated. */
+  public void expire(PartName name) {
+    lock.lock();
+    try {
+      Optional.ofNullable(parts.get(name)).ifPresent(part -> part.waitsForLifetime = false);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Makes an outdated part active again, after the one that covered it was taken out.
+   *
+   * @return false if it is not outdated, or has blocks in common with one that counts
+   * @throws EngineException of kind CORRUPTION when it is not a whole part
+   */
+  public boolean revive(PartName name) throws IOException {
+    LoadedPart loaded =
+        LoadedPart.open(disk.within(name.text()), name.text(), settings.hints(), allocator);
+    lock.lock();
+    try {
+      Part part = parts.get(name);
+      if (part == null
+          || part.state() != PartState.OUTDATED
+          || !active.stream().allMatch(other -> other.name().disjoint(name))) {
+        return false;
+      }
+      part.loaded(loaded);
+      part.revive();
+      publish();
+      return true;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Gives an active part other files under the same name, as an ALTER of 18.16 does. After a crash
+   * it has all the old ones or all the new ones.
+   *
+   * @param directory where the new ones lie, synced; it is gone afterwards
+   * @return false if the part is not active, or a snapshot holds it
+   */
+  public boolean rewrite(PartName name, String directory) throws IOException {
+    LoadedPart loaded =
+        LoadedPart.open(disk.within(directory), name.text(), settings.hints(), allocator);
+    String ready = REWRITTEN_PREFIX + name.text();
+    String old = DELETING_PREFIX + ready;
+    disk.deleteRecursively(ready);
+    disk.deleteRecursively(old);
+    disk.rename(directory, ready);
+    disk.syncDirectory("");
+    boolean free;
+    // The one place where the disk is touched under the lock: nobody may begin to read in between.
+    lock.lock();
+    try {
+      Part part = parts.get(name);
+      free = part != null && part.state() == PartState.ACTIVE && part.leases == 0;
+      if (free) {
+        disk.rename(name.text(), old);
+        try {
+          disk.syncDirectory("");
+          disk.rename(ready, name.text());
+        } catch (IOException e) {
+          disk.rename(old, name.text());
+          throw e;
+        }
+        part.loaded(loaded.at(disk.within(name.text())));
+      }
+    } finally {
+      lock.unlock();
+    }
+    if (!free) {
+      disk.rename(ready, old);
+    }
+    disk.syncDirectory("");
+    disk.deleteRecursively(old);
+    return free;
   }
 
   /** When a part was written, milliseconds since 1970, as far as the disk knows. */
@@ -659,7 +809,7 @@ public final class PartSet {
       for (Iterator<Part> all = parts.values().iterator(); all.hasNext() && taken.size() < most; ) {
         Part part = all.next();
         boolean free = part.state() == PartState.OUTDATED && part.leases == 0;
-        if (free && nanosToWait(part, now) == 0) {
+        if (free && nanosToWait(part, now) == 0 && !kept.test(part.name())) {
           part.move(PartState.DELETING);
           taken.add(part);
         }

@@ -570,6 +570,7 @@ public record TableSettings(
     } catch (IOException e) {
       throw new UncheckedIOException("the list of settings inside the library", e);
     }
+    known.put("replicated_format_version", "UInt64"); // the one that ClickHouse has not
     return Map.copyOf(known);
   }
 }

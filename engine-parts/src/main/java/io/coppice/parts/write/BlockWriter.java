@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.IntSummaryStatistics;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -105,11 +106,8 @@ final class BlockWriter implements AutoCloseable {
     try (TableKeys.Evaluated partition = keys.evaluate(keys.partition(), block, rows, allocator);
         TableKeys.Evaluated sorting = keys.evaluate(keys.sorting(), block, rows, allocator);
         SkipIndexes.Inputs indexInputs = skipIndexes.evaluate(block, rows, allocator)) {
-      List<DataType> partitionTypes =
-          keys.partition().stream().map(k -> k.expression().type()).toList();
-      PartitionId ids =
-          new PartitionId(
-              partitionTypes, partition.vectors(), table.settings().profile() == Profile.CLASSIC);
+      List<DataType> partitionTypes = partitionTypes();
+      PartitionId ids = ids(partition);
       TtlTimes.Evaluated times = ttl.over(block, rows, allocator);
       List<int[]> selections = PartitionSplitter.split(partition.vectors(), rows);
       limit.check(table.name(), rows, selections.size());
@@ -149,6 +147,27 @@ final class BlockWriter implements AutoCloseable {
       } finally {
         Arrays.stream(made).filter(Objects::nonNull).forEach(taking);
       }
+    }
+  }
+
+  private List<DataType> partitionTypes() {
+    return keys.partition().stream().map(k -> k.expression().type()).toList();
+  }
+
+  private PartitionId ids(TableKeys.Evaluated partition) {
+    return new PartitionId(
+        partitionTypes(), partition.vectors(), table.settings().profile() == Profile.CLASSIC);
+  }
+
+  /** How many rows of a block each partition gets. */
+  Map<String, Integer> rowsByPartition(List<FieldVector> block, int rows) {
+    try (TableKeys.Evaluated partition = keys.evaluate(keys.partition(), block, rows, allocator)) {
+      PartitionId ids = ids(partition);
+      Map<String, Integer> counts = new LinkedHashMap<>();
+      for (int[] selection : PartitionSplitter.split(partition.vectors(), rows)) {
+        counts.put(ids.of(selection[0]), selection.length);
+      }
+      return counts;
     }
   }
 

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.FieldVector;
@@ -75,6 +76,7 @@ public final class PartBuilder implements AutoCloseable {
   private boolean hashing;
   private List<String> hashed = List.of();
   private long blockCount;
+  private Optional<BiConsumer<Hash128, Map<String, Integer>>> survey = Optional.empty();
   private Optional<Hash128> blockHash = Optional.empty();
   private final List<Block> blocks = new ArrayList<>();
 
@@ -238,6 +240,15 @@ public final class PartBuilder implements AutoCloseable {
     return this;
   }
 
+  /**
+   * Writes nothing, but tells of each block its hash and how many rows each partition would get.
+   * Before the first batch, and after {@link #hashingBlocks}.
+   */
+  public PartBuilder surveying(BiConsumer<Hash128, Map<String, Integer>> told) {
+    survey = Optional.of(told);
+    return this;
+  }
+
   /** For each part that was written, the block that it is of; none unless asked for before. */
   public List<Block> blocks() {
     return List.copyOf(blocks);
@@ -315,7 +326,11 @@ public final class PartBuilder implements AutoCloseable {
 
   private void writeBlock(List<FieldVector> block, int rows) throws IOException {
     blockHash = hashing ? Optional.of(hash(block, rows)) : Optional.empty();
-    writer.write(block, rows, nextBlock, partitions, this::keep);
+    if (survey.isPresent()) {
+      survey.get().accept(blockHash.orElseThrow(), writer.rowsByPartition(block, rows));
+    } else {
+      writer.write(block, rows, nextBlock, partitions, this::keep);
+    }
     blockCount++;
   }
 

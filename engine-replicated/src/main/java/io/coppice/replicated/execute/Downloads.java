@@ -1,0 +1,125 @@
+package io.coppice.replicated.execute;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Coordinator;
+import io.coppice.parts.name.PartName;
+import io.coppice.replicated.exchange.PartReceiver;
+import io.coppice.replicated.exchange.PartStream;
+import io.coppice.replicated.replica.Peer;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.znode.PartHeader;
+import io.coppice.replicated.znode.ReplicaAddress;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+
+/**
+ * Brings the files of parts from other replicas, and remembers which of these do well. Thread-safe.
+ */
+public final class Downloads {
+  private final Replica replica;
+  private final Map<String, FetchInfo> running = new ConcurrentSkipListMap<>();
+
+  /** Fetches that failed in a row, by the path of their source. */
+  private final Map<String, Integer> failures = new ConcurrentHashMap<>();
+
+  /** A part that a replica says it has. */
+  public record Offer(Peer peer, PartName part, PartHeader header) {}
+
+  /** A part that has come whole; the directory is the caller's. */
+  public record Received(String directory, PartName part, PartHeader header) {}
+
+  public Downloads(Replica replica) {
+    this.replica = replica;
+  }
+
+  /** Those that are going on. */
+  public List<FetchInfo> now() {
+    return List.copyOf(running.values());
+  }
+
+  /**
+   * Replicas that serve parts: those that fail least first, then by bytes that they are sending.
+   */
+  public List<Peer> best(List<Peer> peers) {
+    Map<String, Integer> failed = Map.copyOf(failures);
+    Map<String, Long> sending = new HashMap<>();
+    now()
+        .forEach(
+            fetch ->
+                sending.merge(
+                    fetch.sourcePath(), 1 + fetch.totalBytes() - fetch.doneBytes(), Long::sum));
+    return peers.stream()
+        .filter(Peer::serving)
+        .sorted(
+            Comparator.comparing((Peer peer) -> failed.getOrDefault(peer.paths().root(), 0))
+                .thenComparing(peer -> sending.getOrDefault(peer.paths().root(), 0L)))
+        .toList();
+  }
+
+  /** The first of some replicas that has this very part. */
+  public static Optional<Offer> offer(Coordinator session, List<Peer> peers, PartName part) {
+    for (Peer peer : peers) {
+      Optional<PartHeader> header = peer.header(session, part);
+      if (header.isPresent()) {
+        return Optional.of(new Offer(peer, part, header.get()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Fetches a part, and compares it with what its source has told the coordinator.
+   *
+   * @param between run while bytes come; what it throws ends the fetch
+   */
+  public Received fetch(Offer offer, boolean toDetached, Runnable between) throws IOException {
+    PartName part = offer.part();
+    String source = offer.peer().paths().root();
+    ReplicaAddress address = ReplicaAddress.parse(offer.peer().host());
+    String directory = replica.registry().temporary("tmp-fetch", part);
+    Disk disk = replica.local().directory();
+    long started = replica.time().monotonicNanos();
+    running.put(directory, new FetchInfo(part, source, address, toDetached, started, 0, 0));
+    try (PartStream stream =
+        replica
+            .services()
+            .transport()
+            .fetch(address, source, part, replica.services().receiveTimeout())) {
+      PartHeader header =
+          PartReceiver.receive(
+              stream,
+              disk,
+              directory,
+              replica.local().durable(),
+              (done, total) -> {
+                between.run();
+                running.put(
+                    directory,
+                    new FetchInfo(part, source, address, toDetached, started, done, total));
+              });
+      if (!header.sameColumns(offer.header()) || !header.sameData(offer.header())) {
+        disk.deleteRecursively(directory);
+        throw replica.error(
+            ErrorCode.CHECKSUM_DOESNT_MATCH,
+            "part %s has other checksums than %s says it has; CHECK TABLE there",
+            part,
+            source);
+      }
+      failures.remove(source);
+      return new Received(directory, part, header);
+    } catch (IOException | EngineException e) {
+      failures.merge(source, 1, Integer::sum);
+      throw e;
+    } finally {
+      running.remove(directory);
+    }
+  }
+}

@@ -1,0 +1,235 @@
+package io.coppice.replicated.execute;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.SecondNames;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.MultiResult.Refused;
+import io.coppice.coordination.Op;
+import io.coppice.parts.format.MetadataVersionFile;
+import io.coppice.parts.name.PartName;
+import io.coppice.replicated.log.Action;
+import io.coppice.replicated.probe.Probe;
+import io.coppice.replicated.queue.Activity;
+import io.coppice.replicated.queue.QueueEntry;
+import io.coppice.replicated.queue.VirtualParts;
+import io.coppice.replicated.replica.PartRegistry;
+import io.coppice.replicated.replica.Peer;
+import io.coppice.replicated.replica.Quorums;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.Tenure;
+import io.coppice.replicated.replica.Znodes;
+import io.coppice.replicated.znode.PartHeader;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** Gets parts from replicas that have them, or have made larger ones of them. Thread-safe. */
+final class Fetching {
+  private final Tenure tenure;
+  private final Replica replica;
+  private final SchemaFollower schema;
+  private final Downloads downloads;
+  private final LostParts lost;
+
+  /** The replicas as they were last read: good for a guess, and forgotten when it was wrong. */
+  private volatile List<Peer> others = List.of();
+
+  Fetching(Tenure tenure, SchemaFollower schema, Downloads downloads) {
+    this.tenure = tenure;
+    this.replica = tenure.replica();
+    this.schema = schema;
+    this.downloads = downloads;
+    this.lost = new LostParts(tenure);
+  }
+
+  /** Carries out GET_PART and ATTACH_PART. */
+  void get(QueueEntry entry) throws IOException {
+    PartName part = entry.produces().get(0);
+    Optional<String> twin =
+        entry.action() instanceof Action.AttachPart attach ? detached(attach) : Optional.empty();
+    boolean attached = twin.isPresent() && attach(entry, twin.get());
+    if (!attached && !fetch(entry)) {
+      lost.judge(entry, part);
+    }
+    if (twin.isPresent() && replica.parts().covering(part).isPresent()) {
+      replica.parts().dropDetached(twin.get());
+    }
+  }
+
+  /**
+   * The directory below detached/ that has the same files as a part that was attached elsewhere.
+   */
+  private Optional<String> detached(Action.AttachPart attach) throws IOException {
+    for (PartName part : Replica.partNames(replica.parts().detached())) {
+      try {
+        if (part.partition().equals(attach.part().partition())
+            && PartHeader.of(replica.local().directory().within("detached/" + part))
+                .totalChecksumHex()
+                .equalsIgnoreCase(attach.checksum())) {
+          return Optional.of(part.text());
+        }
+      } catch (IOException | EngineException e) {
+        replica.log(Level.DEBUG, "detached/%s is of no use: %s", part, e);
+      }
+    }
+    return Optional.empty();
+  }
+
+  private boolean attach(QueueEntry entry, String twin) throws IOException {
+    if (replica.local().history().version() > 0) {
+      return false; // which version the part was attached as, only its files elsewhere tell
+    }
+    PartName part = entry.produces().get(0);
+    Disk disk = replica.local().directory();
+    String directory = replica.registry().temporary("tmp_attach", part);
+    try {
+      SecondNames.ofDirectory(disk, "detached/" + twin, directory);
+      replica.local().history().stamp(disk.within(directory));
+      commit(
+          entry,
+          List.of(new Downloads.Received(directory, part, PartHeader.of(disk.within(directory)))));
+      return true;
+    } catch (EngineException e) {
+      if (e.code().kind() != ErrorCode.Kind.CORRUPTION) {
+        throw e;
+      }
+      return false;
+    } finally {
+      disk.deleteRecursively(directory);
+    }
+  }
+
+  /** Brings the one part of an entry; false if no active replica has it. */
+  boolean fetch(QueueEntry entry) throws IOException {
+    Optional<Downloads.Received> received = download(entry, entry.produces().get(0));
+    if (received.isPresent()) {
+      try {
+        commit(entry, List.of(received.get()));
+      } finally {
+        replica.local().directory().deleteRecursively(received.get().directory());
+      }
+    }
+    return received.isPresent();
+  }
+
+  /** Brings the files of a part, or of one that covers it; empty if no active replica has any. */
+  Optional<Downloads.Received> download(QueueEntry entry, PartName part) throws IOException {
+    if (replica.stopped().contains(Activity.FETCHES)) {
+      throw replica.error(
+          ErrorCode.NO_REPLICA_HAS_PART, "part %s has to be fetched; SYSTEM START FETCHES", part);
+    }
+    Optional<Downloads.Offer> offer = find(part);
+    if (offer.isEmpty()) {
+      return Optional.empty();
+    }
+    PartName found = offer.get().part();
+    if (!found.equals(part)) {
+      if (!tenure.queue().widen(entry, found)) {
+
+        throw replica.error(
+            ErrorCode.PART_IS_TEMPORARILY_LOCKED,
+            "part %s comes with %s, which another entry is busy with",
+            part,
+            found);
+      }
+      replica.hit(Probe.FETCHED_COVERING_PART);
+    }
+    try {
+      return Optional.of(downloads.fetch(offer.get(), false, () -> requireWanted(entry)));
+    } catch (IOException | EngineException e) {
+      others = List.of();
+      throw e;
+    }
+  }
+
+  /** Throws if an entry that runs should stop. */
+  void requireWanted(QueueEntry entry) {
+    tenure.requireGoing();
+    if (entry.cancelled()) {
+      throw replica.error(ErrorCode.ABORTED, "%s was cancelled", entry);
+    }
+  }
+
+  private Optional<Downloads.Offer> find(PartName part) {
+    Coordinator session = tenure.session();
+    List<Peer> guessed = downloads.best(others);
+    PartName future = tenure.queue().future(part);
+    PartName wanted = future.equals(part) || mostlyHere(future) ? part : future;
+    Optional<Downloads.Offer> offer = Downloads.offer(session, guessed, wanted);
+    if (offer.isPresent()) {
+      return offer;
+    }
+    List<Peer> all = tenure.others();
+    others = all;
+    List<Peer> peers = downloads.best(all);
+    Set<PartName> covers =
+        new TreeSet<>(
+            Comparator.comparingLong(VirtualParts::blocks)
+                .thenComparing(Comparator.naturalOrder()));
+    Peer.parts(session, peers)
+        .values()
+        .forEach(parts -> parts.stream().filter(there -> there.covers(part)).forEach(covers::add));
+    // The widest that spares fetching its pieces; the narrowest if there is none of that sort.
+    Optional<PartName> chosen =
+        covers.stream().reduce((narrow, wide) -> mostlyHere(wide) ? narrow : wide);
+    if (chosen.isPresent() && !chosen.get().equals(part) && !tenure.queue().awaits(chosen.get())) {
+      tenure.log().pull(); // what was dropped before that part was made is to be dropped here first
+    }
+    return chosen.flatMap(name -> Downloads.offer(session, peers, name));
+  }
+
+  private boolean mostlyHere(PartName cover) {
+    return 2
+            * PartRegistry.within(replica.parts().active(), cover).stream()
+                .mapToLong(VirtualParts::blocks)
+                .sum()
+        >= VirtualParts.blocks(cover);
+  }
+
+  /** Makes parts that have come the replica's, together with dropping what the entry drops. */
+  void commit(QueueEntry entry, List<Downloads.Received> parts) throws IOException {
+    List<PartRegistry.Placed> placed = new ArrayList<>();
+    try {
+      List<Op> ops = new ArrayList<>();
+      for (Downloads.Received part : parts) {
+        if (replica.parts().covering(part.part()).isEmpty()) {
+          schema.require(
+              MetadataVersionFile.of(replica.local().directory().within(part.directory())));
+          placed.add(replica.registry().place(tenure, part.directory(), part.part()));
+          ops.addAll(PartRegistry.creation(replica, part.part(), part.header()));
+        }
+      }
+      if (placed.isEmpty() || register(entry, ops)) {
+        replica.registry().accept(placed, entry.drops());
+      }
+    } finally {
+      replica.registry().abandon(tenure, placed);
+    }
+  }
+
+  /** False if the part does not count, as its quorum has failed. */
+  private boolean register(QueueEntry entry, List<Op> creation) {
+    if (!entry.gets() || entry.entry().quorum() == 0 && !entry.entry().sourceReplica().isEmpty()) {
+      tenure.commit(creation);
+      return true;
+    }
+    for (int attempt = 0; attempt < Znodes.MOST_ATTEMPTS; attempt++) {
+      List<Op> ops = Quorums.read(tenure).joining(entry.produces().get(0), replica.name());
+      ops.addAll(creation);
+      if (!(tenure.multi(ops) instanceof Refused refused)) {
+        return true;
+      }
+      if (refused.index() == 0) {
+        return false;
+      }
+    }
+    throw Znodes.overtaken("count " + replica + " in a quorum");
+  }
+}

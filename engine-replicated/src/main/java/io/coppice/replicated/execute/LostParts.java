@@ -1,0 +1,208 @@
+package io.coppice.replicated.execute;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.MultiResult.Refused;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.Znode;
+import io.coppice.parts.name.PartName;
+import io.coppice.replicated.insert.DedupIds;
+import io.coppice.replicated.log.Action;
+import io.coppice.replicated.probe.Probe;
+import io.coppice.replicated.queue.QueueEntry;
+import io.coppice.replicated.replica.PartRegistry;
+import io.coppice.replicated.replica.Peer;
+import io.coppice.replicated.replica.Quorums;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.TablePaths;
+import io.coppice.replicated.replica.Tenure;
+import io.coppice.replicated.replica.Znodes;
+import io.coppice.replicated.znode.PartHeader;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What becomes of a part that no active replica has. Mostly it is waited for. It is lost only when
+ * all replicas are there to say that they neither have it nor will make it; then a part without
+ * rows takes its place, and its ids go in the same transaction, so that the rows can be sent again.
+ * Thread-safe.
+ */
+final class LostParts {
+  private final Tenure tenure;
+  private final Replica replica;
+  private final TablePaths paths;
+
+  LostParts(Tenure tenure) {
+    this.tenure = tenure;
+    this.replica = tenure.replica();
+    this.paths = tenure.paths();
+  }
+
+  /**
+   * Returns if the entry is done.
+   *
+   * @throws EngineException NO_REPLICA_HAS_PART saying what is waited for
+   */
+  void judge(QueueEntry entry, PartName part) throws IOException {
+    Coordinator session = tenure.session();
+    session.sync();
+    Quorums quorums = Quorums.read(tenure);
+    if (session.get(Quorums.failure(paths, part)).isPresent()) {
+      return;
+    }
+    int logVersion = tenure.log().pull();
+    long logEnd = tenure.log().pointer();
+    List<Peer> others = tenure.others();
+    List<Op> ops = new ArrayList<>(List.of(Op.set(paths.log(), "", logVersion)));
+    others.forEach(peer -> ops.add(peer.unchanged()));
+    if (replica.parts().covering(part).isPresent()) {
+      return;
+    }
+    if (tenure.queue().drops(part)) {
+      throw waiting(part, "it is being dropped");
+    }
+    if (quorums.required(part) > 0) {
+      requireNobodyHas(others.stream().filter(Peer::active).toList(), part, ops);
+      ops.addAll(quorums.ending(part));
+      ops.addAll(DedupIds.forgetting(tenure, part));
+      ops.add(Op.create(Quorums.failure(paths, part), ""));
+      commit(part, ops);
+      replica.hit(Probe.QUORUM_FAILED);
+      replica.log(
+          Level.WARNING, "part %s will never have its quorum: no active replica has it", part);
+      return;
+    }
+    if (makeAgain(part)) {
+      return;
+    }
+    for (Peer peer : others) {
+      if (peer.active() ? peer.lost() || peer.logPointer() < logEnd : !peer.lost()) {
+        throw waiting(
+            part,
+            "replica "
+                + peer.name()
+                + " is away or behind, and may; start it, or SYSTEM DROP REPLICA");
+      }
+      if (peer.active() && peer.queue(session).stream().anyMatch(other -> makes(other, part))) {
+        throw waiting(part, "replica " + peer.name() + " has yet to make it");
+      }
+    }
+    requireNobodyHas(others, part, ops); // after the queues: an entry goes when its part is there
+    giveUp(entry, part, others, ops);
+  }
+
+  private static boolean makes(QueueEntry entry, PartName part) {
+    return !entry.sources().isEmpty() && entry.produces().contains(part);
+  }
+
+  private void requireNobodyHas(List<Peer> peers, PartName part, List<Op> ops) {
+    Peer.parts(tenure.session(), peers)
+        .forEach(
+            (peer, parts) -> {
+              if (parts.stream().anyMatch(there -> there.covers(part))) {
+                throw waiting(
+                    part, "replica " + peer.name() + " has it; start it, or SYSTEM DROP REPLICA");
+              }
+              ops.add(Op.checkAbsent(peer.paths().part(part)));
+            });
+  }
+
+  /** Leaves a part to the merge or mutation that made it, if that can be done here. */
+  private boolean makeAgain(PartName part) {
+    if (!tenure.queue().open(other -> makes(other, part)).isEmpty()) {
+      return true;
+    }
+    List<PartName> pieces = PartRegistry.within(replica.parts().active(), part);
+    if (pieces.isEmpty()) {
+      return false;
+    }
+    Optional<String> made =
+        Znodes.data(tenure.session(), paths.log()).values().stream()
+            .map(node -> new QueueEntry("", node.text()))
+            .filter(old -> makes(old, part) && pieces.containsAll(old.sources()))
+            .map(QueueEntry::text)
+            .findFirst();
+    made.ifPresent(text -> tenure.log().enqueue(List.of(text), List.of()));
+    return made.isPresent();
+  }
+
+  private void giveUp(QueueEntry entry, PartName part, List<Peer> others, List<Op> ops)
+      throws IOException {
+    Optional<Znode> count = tenure.session().get(paths.of("lost_part_count"));
+    count.ifPresent(
+        node ->
+            ops.add(
+                Op.set(
+                    paths.of("lost_part_count"),
+                    Long.toString(Znodes.number(count) + 1),
+                    node.version())));
+    Optional<String> empty = replica.local().emptyPart(part);
+    if (empty.isPresent()) {
+      replace(part, empty.get(), ops);
+    } else {
+      drop(part, others, ops);
+    }
+    replica.hit(Probe.PART_LOST);
+    replica.log(
+        Level.ERROR,
+        "part %s of %s is lost: no replica has it. Its rows may be inserted again; detached/ may have what is left of it",
+        part,
+        entry);
+    if (empty.isEmpty()) {
+      throw waiting(part, "it is being dropped");
+    }
+  }
+
+  private void replace(PartName part, String directory, List<Op> ops) throws IOException {
+    Disk disk = replica.local().directory();
+    List<PartRegistry.Placed> placed = new ArrayList<>();
+    try {
+      ops.addAll(DedupIds.forgetting(tenure, part));
+      ops.addAll(PartRegistry.creation(replica, part, PartHeader.of(disk.within(directory))));
+      placed.add(replica.registry().place(tenure, directory, part));
+      commit(part, ops);
+      try {
+        for (PartName piece : PartRegistry.within(replica.parts().active(), part)) {
+          replica.parts().detach(piece, Optional.of("covered-by-broken"));
+        }
+      } finally {
+        replica.registry().accept(placed, Optional.empty());
+      }
+    } finally {
+      replica.registry().abandon(tenure, placed);
+      disk.deleteRecursively(directory);
+    }
+  }
+
+  /** No part is left to tell the partition's value: all that was to come of this one is dropped. */
+  private void drop(PartName part, List<Peer> others, List<Op> ops) {
+    PartName whole = tenure.queue().future(part);
+    Peer.parts(tenure.session(), others)
+        .forEach(
+            (peer, parts) -> {
+              if (parts.stream().anyMatch(there -> !there.disjoint(whole) && !part.covers(there))) {
+                throw waiting(part, "its neighbours have yet to come from replica " + peer.name());
+              }
+            });
+    ops.addAll(DedupIds.forgetting(tenure, whole));
+    ops.addAll(Quorums.read(tenure).ending(whole));
+    ops.add(replica.append(replica.entry(new Action.DropRange(whole, true))));
+    commit(part, ops);
+  }
+
+  private void commit(PartName part, List<Op> ops) {
+    if (tenure.multi(ops) instanceof Refused refused) {
+      throw waiting(part, ops.get(refused.index()).path() + " changed while it was looked for");
+    }
+  }
+
+  private EngineException waiting(PartName part, String why) {
+    return replica.error(
+        ErrorCode.NO_REPLICA_HAS_PART, "no active replica has part %s: %s", part, why);
+  }
+}

@@ -1,0 +1,231 @@
+package io.coppice.replicated.execute;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.hash.SipHash;
+import io.coppice.coordination.MultiResult.Committed;
+import io.coppice.coordination.Op;
+import io.coppice.language.statement.Alter.Command;
+import io.coppice.merge.mutate.MutationTask;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.LoadedPart;
+import io.coppice.parts.set.Part;
+import io.coppice.replicated.log.Action;
+import io.coppice.replicated.log.MutationEntry;
+import io.coppice.replicated.probe.Probe;
+import io.coppice.replicated.queue.Activity;
+import io.coppice.replicated.queue.QueueEntry;
+import io.coppice.replicated.replica.PartRegistry;
+import io.coppice.replicated.replica.Peer;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.ReplicaSettings;
+import io.coppice.replicated.replica.SchemaHistory;
+import io.coppice.replicated.replica.Tenure;
+import io.coppice.replicated.replica.Znodes;
+import io.coppice.replicated.znode.PartHeader;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Carries out merges and mutations, or fetches their results. The first result that is committed
+ * under a name is the one: a replica whose bytes differ throws them away. Thread-safe.
+ */
+final class Making {
+  private final Tenure tenure;
+  private final Replica replica;
+  private final Fetching fetching;
+  private final Consumer<PartName> suspect;
+
+  Making(Tenure tenure, Fetching fetching, Consumer<PartName> suspect) {
+    this.tenure = tenure;
+    this.replica = tenure.replica();
+    this.fetching = fetching;
+    this.suspect = suspect;
+  }
+
+  /** Carries out MERGE_PARTS and MUTATE_PART. */
+  void make(QueueEntry entry) throws IOException {
+    PartName result = entry.produces().get(0);
+    Optional<String> against = against(entry);
+    if ((against.isPresent() || ratherFetched(entry)) && fetch(entry)) {
+      return;
+    }
+    if (against.isPresent()) {
+      askForSources(entry);
+      throw replica.error(
+          ErrorCode.NO_REPLICA_HAS_PART,
+          "part %s is not made here, as %s, and no active replica has it yet",
+          result,
+          against.get());
+    }
+    String directory;
+    try {
+      directory = write(entry, result);
+    } catch (EngineException | IOException e) {
+      fetching.requireWanted(entry);
+      if (!(e instanceof EngineException known)
+          || known.code().kind() == ErrorCode.Kind.CORRUPTION) {
+        entry.sources().forEach(suspect);
+      }
+      if (!replica.stopped().contains(Activity.FETCHES) && fetch(entry)) {
+        return;
+      }
+      throw e;
+    }
+    if (!commit(directory, result) && !fetch(entry)) {
+      throw replica.error(
+          ErrorCode.NO_REPLICA_HAS_PART,
+          "part %s has other bytes on a replica that is not active; start it, or SYSTEM DROP REPLICA",
+          result);
+    }
+  }
+
+  private boolean fetch(QueueEntry entry) throws IOException {
+    boolean fetched = fetching.fetch(entry);
+    if (fetched) {
+      replica.hit(Probe.FETCHED_INSTEAD_OF_MAKING);
+    }
+    return fetched;
+  }
+
+  /** Why this replica does not do it now. */
+  private Optional<String> against(QueueEntry entry) {
+    PartName result = entry.produces().get(0);
+    for (PartName source : entry.sources()) {
+      if (replica.parts().covering(source).filter(part -> part.name().equals(source)).isEmpty()) {
+        return Optional.of("its source " + source + " is not here");
+      }
+    }
+    if (result.patch()
+        || entry.action() instanceof Action.MergeParts merge && !merge.patches().isEmpty()
+        || replica.parts().active().stream()
+            .anyMatch(
+                part -> part.name().patchedPartition().equals(Optional.of(result.partition())))) {
+      return Optional.of("patches are left to the replicas that write them");
+    }
+    if (replica.settings().flag(ReplicaSettings.ALWAYS_FETCH)
+        && entry.action() instanceof Action.MergeParts) {
+      return Optional.of("always_fetch_merged_part is set");
+    }
+    if (leftToOne(entry).isEmpty()) {
+      return Optional.empty();
+    }
+    List<String> active = tenure.peers().stream().filter(Peer::serving).map(Peer::name).toList();
+    long hash =
+        SipHash.hash128((replica.paths().root() + result).getBytes(StandardCharsets.UTF_8)).low();
+    return active.stream()
+        .skip(Math.floorMod(hash, Math.max(1, active.size())))
+        .findFirst()
+        .filter(chosen -> !chosen.equals(replica.name()))
+        .map(chosen -> "it is left to replica " + chosen);
+  }
+
+  /** For how long a merge is still left to one replica. */
+  Optional<Duration> leftToOne(QueueEntry entry) {
+    Duration left = replica.settings().time(ReplicaSettings.SINGLE_REPLICA).minus(age(entry));
+    return Optional.of(left)
+        .filter(time -> entry.action() instanceof Action.MergeParts && time.toMillis() > 0);
+  }
+
+  private Duration age(QueueEntry entry) {
+    return Duration.ofMillis(
+        Math.max(0, replica.time().wallMillis() - 1000 * entry.entry().createTimeSeconds()));
+  }
+
+  private boolean ratherFetched(QueueEntry entry) {
+    long bytes =
+        entry.sources().stream()
+            .flatMap(source -> replica.parts().covering(source).flatMap(Part::loaded).stream())
+            .mapToLong(LoadedPart::sizeBytes)
+            .sum();
+    return bytes >= replica.settings().number(ReplicaSettings.PREFER_FETCH_BYTES)
+        && age(entry).compareTo(replica.settings().time(ReplicaSettings.PREFER_FETCH_AGE)) >= 0
+        && !replica.stopped().contains(Activity.FETCHES);
+  }
+
+  private void askForSources(QueueEntry entry) {
+    List<String> wishes =
+        entry.sources().stream()
+            .filter(
+                source ->
+                    !tenure.queue().awaits(source) && replica.parts().covering(source).isEmpty())
+            .map(tenure.log()::wish)
+            .toList();
+    if (!wishes.isEmpty()) {
+      tenure.log().enqueue(wishes, List.of());
+    }
+  }
+
+  private String write(QueueEntry entry, PartName result) throws IOException {
+    Runnable between = () -> fetching.requireWanted(entry);
+    long seconds = entry.entry().createTimeSeconds();
+    if (entry.action() instanceof Action.MergeParts merge) {
+      return replica.local().merge(merge, seconds, between);
+    }
+    PartName source = entry.sources().get(0);
+    List<Command> commands = new ArrayList<>();
+    for (MutationEntry mutation :
+        tenure.log().mutations().pending(source).headMap(result.mutation(), true).values()) {
+      mutation
+          .parsedCommands()
+          .filter(all -> all.stream().allMatch(MutationTask::serves))
+          .orElseThrow(
+              () ->
+                  replica.error(
+                      ErrorCode.NOT_IMPLEMENTED,
+                      "%s is not served here; a ClickHouse replica has to do it",
+                      mutation.commands()))
+          .stream()
+          .filter(command -> mutation.alterVersion() < 0 || !SchemaHistory.keeps(command))
+          .forEach(commands::add);
+    }
+    return replica.local().mutate(source, result, commands, seconds, between);
+  }
+
+  /** False if another replica has committed other bytes. */
+  private boolean commit(String directory, PartName result) throws IOException {
+    Disk disk = replica.local().directory();
+    List<PartRegistry.Placed> placed = new ArrayList<>();
+    try {
+      PartHeader header = PartHeader.of(disk.within(directory));
+      for (int attempt = 0; attempt < Znodes.MOST_ATTEMPTS; attempt++) {
+        List<Peer> others = tenure.others().stream().filter(peer -> !peer.lost()).toList();
+        Optional<Downloads.Offer> first = Downloads.offer(tenure.session(), others, result);
+        if (replica.parts().covering(result).isPresent()) {
+          return true;
+        }
+        List<Op> ops = new ArrayList<>(PartRegistry.creation(replica, result, header));
+        if (first.isEmpty()) {
+          others.forEach(peer -> ops.add(Op.checkAbsent(peer.paths().part(result))));
+        } else if (!header.sameColumns(first.get().header())
+            || !header.sameData(first.get().header())) {
+          replica.hit(Probe.RESULT_DIFFERED);
+          replica.log(
+              header.sameColumns(first.get().header()) ? Level.WARNING : Level.DEBUG,
+              "part %s came out other than on replica %s, whose bytes count; compare versions and settings",
+              result,
+              first.get().peer().name());
+          return false;
+        }
+        if (placed.isEmpty()) {
+          placed.add(replica.registry().place(tenure, directory, result));
+        }
+        if (tenure.multi(ops) instanceof Committed) {
+          replica.registry().accept(placed, Optional.empty());
+          return true;
+        }
+      }
+      throw Znodes.overtaken("commit part " + result);
+    } finally {
+      replica.registry().abandon(tenure, placed);
+      disk.deleteRecursively(directory);
+    }
+  }
+}

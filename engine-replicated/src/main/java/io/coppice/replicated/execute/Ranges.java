@@ -1,0 +1,104 @@
+package io.coppice.replicated.execute;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.parts.format.ChecksumsFile;
+import io.coppice.parts.name.PartName;
+import io.coppice.replicated.log.Action;
+import io.coppice.replicated.queue.QueueEntry;
+import io.coppice.replicated.queue.VirtualParts;
+import io.coppice.replicated.replica.PartRegistry;
+import io.coppice.replicated.replica.Peer;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.Tenure;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+
+/** Carries out the entries that drop parts, with or without others in their place. Thread-safe. */
+final class Ranges {
+  private final Tenure tenure;
+  private final Replica replica;
+  private final Fetching fetching;
+
+  Ranges(Tenure tenure, Fetching fetching) {
+    this.tenure = tenure;
+    this.replica = tenure.replica();
+    this.fetching = fetching;
+  }
+
+  /** DROP_RANGE and DROP_PART. */
+  void drop(Action.DropRange drop) throws IOException {
+    if (drop.detach()) {
+      for (PartName part : PartRegistry.within(replica.parts().active(), drop.range())) {
+        if (!detachedAlready(part)) {
+          replica.parts().detach(part, Optional.empty());
+        }
+      }
+    }
+    replica.registry().accept(List.of(), Optional.of(drop.range()));
+    replica.registry().purge(tenure, drop.range());
+  }
+
+  /** Whether an attempt before a crash has come so far. */
+  private boolean detachedAlready(PartName part) throws IOException {
+    Disk disk = replica.local().directory();
+    String sums = part + "/" + ChecksumsFile.NAME;
+    return disk.exists("detached/" + sums)
+        && Arrays.equals(
+            disk.readAll(sums, ChecksumsFile.LIMIT_BYTES),
+            disk.readAll("detached/" + sums, ChecksumsFile.LIMIT_BYTES));
+  }
+
+  /**
+   * REPLACE_RANGE. The new parts come from replicas, never from the table that they were copied
+   * from, which may be gone. The old rows are read until all of the new ones are here; a part that
+   * no replica even claims to have is asked for by itself, to be found lost.
+   */
+  void replace(QueueEntry entry) throws IOException {
+    List<Downloads.Received> received = new ArrayList<>();
+    try {
+      List<PartName> missing = new ArrayList<>();
+      for (PartName part : entry.produces()) {
+        boolean here =
+            replica.parts().covering(part).isPresent()
+                || received.stream().anyMatch(one -> one.part().covers(part));
+        if (!here && !tenure.queue().drops(part)) {
+          fetching.download(entry, part).ifPresentOrElse(received::add, () -> missing.add(part));
+        }
+      }
+      if (!missing.isEmpty()) {
+        requireGone(missing);
+        tenure.log().enqueue(missing.stream().map(tenure.log()::wish).toList(), List.of());
+        replica.log(Level.WARNING, "%s goes on without %s, which no replica has", entry, missing);
+      }
+      List<PartName> widest =
+          VirtualParts.of(received.stream().map(Downloads.Received::part).toList()).names();
+      fetching.commit(entry, received.stream().filter(one -> widest.contains(one.part())).toList());
+      if (entry.drops().isPresent()) {
+        replica.registry().purge(tenure, entry.drops().get());
+      }
+    } finally {
+      for (Downloads.Received one : received) {
+        replica.local().directory().deleteRecursively(one.directory());
+      }
+    }
+  }
+
+  private void requireGone(List<PartName> missing) {
+    Peer.parts(tenure.session(), tenure.others())
+        .forEach(
+            (peer, parts) -> {
+              if (parts.stream().anyMatch(there -> missing.stream().anyMatch(there::covers))) {
+                throw replica.error(
+                    ErrorCode.NO_REPLICA_HAS_PART,
+                    "parts %s are on replica %s, which is not active",
+                    missing,
+                    peer.name());
+              }
+            });
+  }
+}

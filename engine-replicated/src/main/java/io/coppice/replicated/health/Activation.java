@@ -1,0 +1,118 @@
+package io.coppice.replicated.health;
+
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.hash.SipHash;
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.MultiResult;
+import io.coppice.coordination.MultiResult.Reason;
+import io.coppice.coordination.MultiResult.Refused;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.Znode;
+import io.coppice.language.statement.TableName;
+import io.coppice.replicated.probe.Probe;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.ReplicaSettings;
+import io.coppice.replicated.replica.TablePaths;
+import io.coppice.replicated.replica.Znodes;
+import io.coppice.replicated.znode.ReplicaAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+
+/** Says to the coordinator that a replica is active, and that it is not. Stateless. */
+public final class Activation {
+  private Activation() {}
+
+  /** Where a replica serves parts. It has no native port. */
+  public static ReplicaAddress address(Replica replica) {
+    TableName table = replica.local().create().name();
+    return new ReplicaAddress(
+        replica.services().host(),
+        replica.services().port(),
+        0,
+        table.database().orElse(""),
+        table.table(),
+        "http");
+  }
+
+  /**
+   * The same for all runs over one directory, so that a restart need not wait for an old session.
+   */
+  private static String identity(Replica replica) {
+    byte[] who = (replica.identity() + replica.services().host()).getBytes(StandardCharsets.UTF_8);
+    return "pid: 0, random: " + Long.toUnsignedString(SipHash.hash128(who).low());
+  }
+
+  /**
+   * Makes a replica active, which fences off all that it sent before.
+   *
+   * @return the version of its host
+   * @throws EngineException NO_SUCH_REPLICA when its znodes are gone; REPLICA_IS_ALREADY_ACTIVE
+   */
+  public static int begin(Replica replica, Coordinator session, ReplicaAddress address) {
+    TablePaths.OfReplica own = replica.own();
+    session.sync();
+    Znode host =
+        session
+            .get(own.host())
+            .orElseThrow(
+                () ->
+                    replica.error(
+                        ErrorCode.NO_SUCH_REPLICA,
+                        "its znodes are not there; check the coordinator's address, or SYSTEM RESTORE REPLICA"));
+    boolean classic = replica.settings().classic();
+    List<Op> layout = Membership.layout(replica.paths(), classic, replica.identity());
+    if (!classic) {
+      layout.add(
+          Op.create(own.metadataVersion(), Integer.toString(replica.local().history().version())));
+    }
+    Iterator<Optional<Znode>> there =
+        session.read(layout.stream().map(op -> Read.data(op.path())).toList()).iterator();
+    Znodes.each(session, layout.stream().filter(op -> there.next().isEmpty()).toList());
+    List<Op> ops = leaving(replica, session);
+    if (!ops.isEmpty()) {
+      replica.hit(Probe.STALE_ACTIVE_NODE);
+    }
+    ops.add(Op.create(Op.Kind.CREATE_EPHEMERAL, own.active(), identity(replica)));
+    ops.add(Op.set(own.host(), address.text(), host.version()));
+    if (classic && replica.settings().flag(ReplicaSettings.CAN_LEAD)) {
+      ops.add(
+          Op.create(
+              Op.Kind.CREATE_EPHEMERAL_SEQUENTIAL,
+              replica.paths().leaderElection() + "/leader_election-",
+              replica.name()));
+    }
+    MultiResult result = session.multi(ops);
+    if (result instanceof Refused refused && refused.reason() == Reason.NODE_EXISTS) {
+      throw replica.error(
+          ErrorCode.REPLICA_IS_ALREADY_ACTIVE,
+          "another process is active under this name; each replica needs its own");
+    }
+    Znodes.committed(ops, result);
+    return host.version() + 1;
+  }
+
+  /** Deletes the nodes that say that a replica is active, if they are its own. */
+  public static void end(Replica replica, Coordinator session) {
+    Znodes.each(session, leaving(replica, session));
+  }
+
+  private static List<Op> leaving(Replica replica, Coordinator session) {
+    List<Op> ops = new ArrayList<>();
+    if (Znodes.text(session.get(replica.own().active())).equals(identity(replica))) {
+      String election = replica.paths().leaderElection();
+      Znodes.data(session, election)
+          .forEach(
+              (name, node) -> {
+                if (node.text().equals(replica.name())) {
+                  ops.add(Op.delete(election + "/" + name));
+                }
+              });
+      ops.add(Op.delete(replica.own().active()));
+    }
+    return ops;
+  }
+}

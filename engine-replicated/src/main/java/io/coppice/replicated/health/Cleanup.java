@@ -1,0 +1,216 @@
+package io.coppice.replicated.health;
+
+import io.coppice.base.duty.Duty;
+import io.coppice.base.duty.Scheduler.Lane;
+import io.coppice.coordination.MultiResult.Refused;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.SequentialName;
+import io.coppice.replicated.insert.DedupIds;
+import io.coppice.replicated.log.MutationEntry;
+import io.coppice.replicated.probe.Probe;
+import io.coppice.replicated.queue.Activity;
+import io.coppice.replicated.replica.Peer;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.ReplicaSettings;
+import io.coppice.replicated.replica.TablePaths;
+import io.coppice.replicated.replica.Tenure;
+import io.coppice.replicated.replica.Znodes;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Deletes what is old: parts, entries of the log, ids of blocks, mutations. Every replica does, and
+ * a transaction that another was faster than is refused and left at that. Thread-safe.
+ */
+public final class Cleanup {
+  private final Tenure tenure;
+  private final Replica replica;
+  private final TablePaths paths;
+  private final Duty duty;
+
+  /**
+   * When ids were made, by directory. Confined to the duty; a guess, read again before deleting.
+   */
+  private final Map<String, Map<String, Born>> births = new HashMap<>();
+
+  private record Born(long zxid, long millis) {}
+
+  public Cleanup(Tenure tenure) {
+    this.tenure = tenure;
+    this.replica = tenure.replica();
+    this.paths = tenure.paths();
+    this.duty = tenure.duty("clean up", Lane.COORDINATION, this::run);
+  }
+
+  /** Cleans up when the period has passed, and so on. */
+  public void start() {
+    duty.wakeIn(
+        Collections.max(
+            List.of(
+                Duration.ofSeconds(1), replica.settings().time(ReplicaSettings.CLEANUP_PERIOD))));
+  }
+
+  private void run() throws IOException {
+    start();
+    if (replica.stopped().contains(Activity.CLEANUP)) {
+      return;
+    }
+    replica
+        .registry()
+        .forget(
+            tenure,
+            replica.parts().expired().stream()
+                .filter(part -> replica.parts().covering(part).isPresent())
+                .toList());
+    int replicasVersion = tenure.require(Read.data(paths.replicas())).version();
+    List<String> entries = tenure.session().children(paths.log());
+    List<Peer> peers = tenure.peers();
+    if (peers.stream().noneMatch(peer -> peer.active() && peer.lost())) { // else one is cloning
+      trimLog(entries, peers, replicasVersion);
+      trimMutations(peers);
+    }
+    for (String directory : TablePaths.ID_DIRECTORIES) {
+      trimIds(directory);
+    }
+  }
+
+  /**
+   * Keeps what active replicas need, and for those that are away up to a limit: beyond it they are
+   * lost.
+   */
+  private void trimLog(List<String> entries, List<Peer> peers, int replicasVersion) {
+    long least = Math.max(1, replica.settings().number(ReplicaSettings.MIN_LOGS));
+    if (entries.size() <= least) {
+      return;
+    }
+    long most =
+        Math.min(
+            entries.size(), Math.max(least, replica.settings().number(ReplicaSettings.MAX_LOGS)));
+    long horizon = SequentialName.number(entries.get((int) (entries.size() - most)));
+    long first =
+        peers.stream()
+            .filter(peer -> !peer.lost() && (peer.active() || peer.logPointer() >= horizon))
+            .mapToLong(Peer::logPointer)
+            .reduce(SequentialName.number(entries.get((int) (entries.size() - least))), Math::min);
+    List<Peer> left =
+        peers.stream().filter(peer -> !peer.lost() && peer.logPointer() < first).toList();
+    List<Op> guards = new ArrayList<>(List.of(Op.check(paths.replicas(), replicasVersion)));
+    peers.stream().filter(peer -> !peer.active()).forEach(peer -> guards.add(peer.unchanged()));
+    left.forEach(peer -> guards.add(Op.set(peer.paths().lost(), "1")));
+    for (List<Op> piece :
+        tenure.pieces(
+            entries.stream()
+                .filter(name -> SequentialName.number(name) < first)
+                .map(name -> Op.delete(paths.log() + "/" + name))
+                .toList())) {
+      List<Op> ops = Stream.concat(guards.stream(), piece.stream()).toList();
+      if (tenure.multi(ops) instanceof Refused refused) {
+        replica.log(
+            Level.DEBUG, "the log is not trimmed now: %s changed", ops.get(refused.index()).path());
+        return;
+      }
+      replica.hit(Probe.LOG_TRIMMED);
+      for (Peer peer : left) {
+        replica.hit(Probe.REPLICA_MARKED_LOST);
+        replica.log(
+            Level.WARNING,
+            "replica %s is too far behind; it will clone another when it is back",
+            peer.name());
+      }
+    }
+  }
+
+  private void trimMutations(List<Peer> peers) throws IOException {
+    long kept = replica.settings().number(ReplicaSettings.KEPT_MUTATIONS);
+    NavigableMap<String, MutationEntry> all = tenure.log().mutations().entries();
+    if (kept == 0 || all.size() <= kept) {
+      return;
+    }
+    String done =
+        peers.stream()
+            .filter(peer -> !peer.lost())
+            .map(Peer::mutationPointer)
+            .min(Comparator.naturalOrder())
+            .orElse("");
+    NavigableMap<String, MutationEntry> finished = all.headMap(done, true);
+    int oldest = replica.oldestPartVersion();
+    // New replicas learn from the mutation of an ALTER how to read the parts from before it.
+    Znodes.each(
+        tenure.session(),
+        finished.entrySet().stream()
+            .limit(Math.max(0, finished.size() - kept))
+            .filter(one -> one.getValue().alterVersion() <= oldest)
+            .map(one -> Op.delete(paths.mutations() + "/" + one.getKey()))
+            .toList());
+  }
+
+  private void trimIds(String directory) {
+    String path = paths.of(directory);
+    List<String> ids = tenure.session().children(path);
+    Map<String, Born> born = births.computeIfAbsent(directory, any -> new HashMap<>());
+    born.keySet().retainAll(new HashSet<>(ids));
+    if (ids.isEmpty()) {
+      return;
+    }
+    Znodes.data(tenure.session(), path, ids.stream().filter(id -> !born.containsKey(id)).toList())
+        .forEach((id, node) -> born.put(id, new Born(node.createdZxid(), node.createdMillis())));
+    boolean gathered = directory.equals("async_blocks");
+    long window =
+        replica
+            .settings()
+            .number(gathered ? ReplicaSettings.ASYNC_DEDUP_WINDOW : ReplicaSettings.DEDUP_WINDOW);
+    long since =
+        coordinatorMillis()
+            - replica
+                .settings()
+                .time(
+                    gathered ? ReplicaSettings.ASYNC_DEDUP_SECONDS : ReplicaSettings.DEDUP_SECONDS)
+                .toMillis();
+    List<String> newestFirst =
+        ids.stream()
+            .filter(born::containsKey)
+            .sorted(Comparator.comparingLong(id -> -born.get(id).zxid()))
+            .toList();
+    List<String> old =
+        IntStream.range(0, newestFirst.size())
+            .filter(i -> i >= window || born.get(newestFirst.get(i)).millis() < since)
+            .mapToObj(newestFirst::get)
+            .toList();
+    if (old.isEmpty()) {
+      return;
+    }
+    int version = tenure.require(Read.data(paths.blocks())).version();
+    List<Op> deletions = new ArrayList<>();
+    Znodes.data(tenure.session(), path, old)
+        .forEach(
+            (id, node) -> {
+              if (born.remove(id).zxid() == node.createdZxid()) {
+                deletions.add(Op.delete(path + "/" + id));
+              }
+            });
+    for (List<Op> piece : tenure.pieces(deletions)) {
+      if (tenure.multi(DedupIds.guarded(paths, piece, version++)) instanceof Refused) {
+        return;
+      }
+    }
+  }
+
+  /** The coordinator tells its time only by what it writes. */
+  private long coordinatorMillis() {
+    String node = replica.own().of("flags");
+    tenure.commit(List.of(Op.set(node, "")));
+    return tenure.require(Read.data(node)).modifiedMillis();
+  }
+}

@@ -1,0 +1,274 @@
+package io.coppice.replicated.health;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.MultiResult.Committed;
+import io.coppice.coordination.MultiResult.Reason;
+import io.coppice.coordination.MultiResult.Refused;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.Znode;
+import io.coppice.replicated.plan.Leader;
+import io.coppice.replicated.replica.TablePaths;
+import io.coppice.replicated.replica.Znodes;
+import io.coppice.replicated.znode.TableSchema;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Makes and deletes the znodes of tables and replicas. Each step may be repeated. Stateless. */
+public final class Membership {
+  private static final List<String> OF_TABLES =
+      List.of(
+          "log",
+          "blocks",
+          "block_numbers",
+          "nonincrement_block_numbers",
+          "leader_election",
+          "temp",
+          "temp/abandonable_lock-insert",
+          "temp/abandonable_lock-other",
+          "quorum",
+          "quorum/last_part",
+          "quorum/failed_parts",
+          "mutations");
+  private static final List<String> OF_NEWER_TABLES =
+      List.of(
+          "quorum/parallel",
+          "async_blocks",
+          "deduplication_hashes",
+          "alter_partition_version",
+          "lost_part_count",
+          "part_moves_shard",
+          "lightweight_updates",
+          "lightweight_updates/in_progress");
+  private static final List<String> OF_REPLICAS =
+      List.of(
+          "host",
+          "log_pointer",
+          "queue",
+          "parts",
+          "flags",
+          "min_unprocessed_insert_time",
+          "max_processed_insert_time",
+          "mutation_pointer");
+
+  private Membership() {}
+
+  /**
+   * A table that is there.
+   *
+   * @param modern whether a version later than 18.16 has been at it
+   */
+  public record Existing(TableSchema schema, boolean modern) {}
+
+  /** What a coordinator says of a table; empty if there is none. */
+  public static Optional<Existing> find(Coordinator session, TablePaths paths) {
+    session.sync();
+    List<Optional<Znode>> nodes =
+        session.read(
+            Stream.of(
+                    paths.metadata(),
+                    paths.columns(),
+                    paths.replicas(),
+                    paths.leaderElection() + "/" + Leader.EVERYBODY)
+                .map(Read::data)
+                .toList());
+    return nodes
+        .get(0)
+        .filter(metadata -> nodes.get(2).isPresent())
+        .map(
+            metadata ->
+                new Existing(
+                    new TableSchema(metadata.text(), Znodes.text(nodes.get(1))),
+                    nodes.get(3).isPresent()));
+  }
+
+  /** What makes the nodes of a table that are the same for all, parents first. */
+  static List<Op> layout(TablePaths paths, boolean classic, UUID identity) {
+    List<Op> ops = new ArrayList<>();
+    OF_TABLES.forEach(node -> ops.add(Op.create(paths.of(node), "")));
+    if (!classic) {
+      OF_NEWER_TABLES.forEach(node -> ops.add(Op.create(paths.of(node), "")));
+      ops.add(Op.create(paths.of("pinned_part_uuids"), "{\"part_uuids\":\"[]\"}"));
+      ops.add(Op.create(paths.of("table_shared_id"), identity.toString()));
+    }
+    return ops;
+  }
+
+  /**
+   * Makes a replica, and its table if it is the first. One that has never been active is what an
+   * earlier attempt left, and is taken over.
+   *
+   * @throws EngineException REPLICA_ALREADY_EXISTS; METADATA_MISMATCH or INCOMPATIBLE_COLUMNS when
+   *     the table is defined otherwise
+   */
+  public static void join(
+      Coordinator session,
+      TablePaths paths,
+      String name,
+      UUID identity,
+      TableSchema schema,
+      boolean classic) {
+    TablePaths.OfReplica own = paths.replica(name);
+    for (int attempt = 0; attempt < Znodes.MOST_ATTEMPTS; attempt++) {
+      Optional<Existing> table = find(session, paths);
+      table.ifPresent(there -> schema.requireSame(there.schema()));
+      List<Optional<Znode>> nodes =
+          session.read(
+              Stream.of(paths.replicas(), own.root(), own.host()).map(Read::data).toList());
+      if (nodes.get(2).isPresent()) {
+        if (nodes.get(2).get().text().isEmpty()) {
+          return;
+        }
+        throw EngineException.of(
+            ErrorCode.REPLICA_ALREADY_EXISTS,
+            "replica %s exists already; choose another name, or if it is gone for good: SYSTEM DROP REPLICA '%s' FROM ZKPATH '%s'",
+            own.root(),
+            name,
+            paths.root());
+      }
+      if (nodes.get(1).isPresent()) {
+        leave(session, paths, name); // it was being dropped
+        continue;
+      }
+      String last = "last added replica: " + name;
+      List<Op> ops = new ArrayList<>();
+      if (table.isPresent() && nodes.get(0).isPresent()) {
+        if (nodes.get(0).get().childCount() == 0) {
+          dropTable(session, paths);
+          continue;
+        }
+        ops.add(Op.set(paths.replicas(), last, nodes.get(0).get().version()));
+      } else {
+        ops.addAll(table(session, paths, schema, classic, identity));
+        ops.add(Op.create(paths.replicas(), last));
+      }
+      ops.add(Op.create(own.root(), ""));
+      OF_REPLICAS.forEach(node -> ops.add(Op.create(own.of(node), "")));
+      ops.add(Op.create(own.lost(), table.isPresent() && nodes.get(0).isPresent() ? "1" : "0"));
+      ops.add(Op.create(own.of("metadata"), schema.metadata()));
+      ops.add(Op.create(own.of("columns"), schema.columns()));
+      if (!classic) {
+        ops.add(Op.create(own.metadataVersion(), "0"));
+        ops.add(Op.create(own.of("creator_info"), identity + "|" + new UUID(0, 0)));
+      }
+      if (!(Znodes.answered(session.multi(ops)) instanceof Refused refused)) {
+        return;
+      }
+      if (refused.reason() == Reason.NO_AUTH || attempt == Znodes.MOST_ATTEMPTS - 1) {
+        throw Znodes.unexpected(ops, refused);
+      }
+    }
+    throw Znodes.overtaken("create replica " + own.root());
+  }
+
+  private static List<Op> table(
+      Coordinator session, TablePaths paths, TableSchema schema, boolean classic, UUID identity) {
+    finishDrop(session, paths);
+    String root = paths.root() + "/";
+    Znodes.each(
+        session,
+        IntStream.range(1, root.length())
+            .filter(i -> root.charAt(i) == '/')
+            .mapToObj(i -> Op.create(root.substring(0, i), ""))
+            .toList());
+    List<Op> ops =
+        new ArrayList<>(
+            List.of(
+                Op.checkAbsent(paths.of("dropped")),
+                Op.create(paths.metadata(), schema.metadata()),
+                Op.create(paths.columns(), schema.columns())));
+    ops.addAll(layout(paths, classic, identity));
+    if (!classic) {
+      ops.add(
+          Op.create(paths.leaderElection() + "/" + Leader.EVERYBODY, "all (multiple leaders Ok)"));
+    }
+    return ops;
+  }
+
+  /**
+   * Deletes a replica, and with the last one its table.
+   *
+   * @return false if there was no such replica
+   * @throws EngineException TABLE_WAS_NOT_DROPPED if it is active
+   */
+  public static boolean leave(Coordinator session, TablePaths paths, String name) {
+    TablePaths.OfReplica replica = paths.replica(name);
+    if (name.isEmpty() || name.contains("/")) {
+      throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "'%s' is no name of a replica", name);
+    }
+    // Without its host nobody clones it or waits for it, and it cannot become active.
+    List<Op> ops =
+        List.of(
+            Op.check(replica.root(), Op.ANY),
+            Op.checkAbsent(replica.active()),
+            Op.set(replica.lost(), "1"),
+            Op.delete(replica.host()));
+    int refusedAt =
+        Znodes.answered(session.multi(ops)) instanceof Refused refused ? refused.index() : -1;
+    if (refusedAt == 1) {
+      throw EngineException.of(
+          ErrorCode.TABLE_WAS_NOT_DROPPED,
+          "can't drop replica %s: it is active; stop it, or DROP TABLE there",
+          replica.root());
+    }
+    delete(session, List.of(replica.root()));
+    if (session.get(paths.metadata()).isPresent()) {
+      dropTable(session, paths);
+    }
+    return refusedAt != 0;
+  }
+
+  private static void dropTable(Coordinator session, TablePaths paths) {
+    Znodes.answered(
+        session.multi(
+            List.of(
+                Op.delete(paths.replicas()),
+                Op.create(paths.of("dropped"), "")))); // refused while there are replicas
+    finishDrop(session, paths);
+  }
+
+  /** One at a time: who is late must not delete what is of a new table. */
+  private static void finishDrop(Coordinator session, TablePaths paths) {
+    String dropped = paths.of("dropped");
+    String lock = dropped + "/lock";
+    if (Znodes.answered(session.multi(List.of(Op.create(Op.Kind.CREATE_EPHEMERAL, lock, ""))))
+        instanceof Committed) {
+      // Only what tables have: the path of another table may lie below this one's.
+      Set<String> own =
+          new TreeSet<>(
+              List.of(
+                  paths.metadata(),
+                  paths.columns(),
+                  paths.of("zero_copy_s3"),
+                  paths.of("zero_copy_hdfs")));
+      layout(paths, false, new UUID(0, 0)).forEach(op -> own.add(op.path()));
+      delete(
+          session,
+          session.children(paths.root()).stream().map(paths::of).filter(own::contains).toList());
+      session
+          .pipeline(
+              List.of(
+                  List.of(Op.delete(lock), Op.delete(dropped)), List.of(Op.delete(paths.root()))))
+          .forEach(Znodes::answered);
+    }
+  }
+
+  private static void delete(Coordinator session, List<String> roots) {
+    for (int attempt = 0; attempt < Znodes.MOST_ATTEMPTS; attempt++) {
+      List<Op> ops = Znodes.deletion(session, roots);
+      if (ops.isEmpty()) {
+        return;
+      }
+      session.pipeline(Op.split(ops, session.requestLimitBytes())).forEach(Znodes::answered);
+    }
+    throw Znodes.overtaken("delete " + roots);
+  }
+}

@@ -1,0 +1,286 @@
+package io.coppice.replicated.health;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.MultiResult.Refused;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.Znode;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartSet;
+import io.coppice.parts.set.PartState;
+import io.coppice.replicated.probe.Probe;
+import io.coppice.replicated.queue.VirtualParts;
+import io.coppice.replicated.replica.PartRegistry;
+import io.coppice.replicated.replica.Peer;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.TablePaths;
+import io.coppice.replicated.replica.Tenure;
+import io.coppice.replicated.replica.Znodes;
+import io.coppice.replicated.znode.PartHeader;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * Brings disk, znodes and queue of a replica into agreement at the beginning of a tenure, while
+ * nothing else works on them. Rows are never deleted on suspicion: they go to {@code detached/}.
+ * Confined to one thread.
+ */
+public final class Recovery {
+  private static final int CLONE_READS = 5;
+
+  private final Tenure tenure;
+  private final Replica replica;
+  private final PartSet parts;
+  private final PartRegistry registry;
+
+  public Recovery(Tenure tenure) {
+    this.tenure = tenure;
+    this.replica = tenure.replica();
+    this.parts = replica.parts();
+    this.registry = replica.registry();
+  }
+
+  /**
+   * Does it.
+   *
+   * @param broken parts that were found damaged; emptied
+   * @throws EngineException TOO_MANY_UNEXPECTED_DATA_PARTS; ALL_REPLICAS_LOST
+   */
+  public void run(Set<PartName> broken) throws IOException {
+    registry.load(tenure);
+    boolean lost = tenure.require(Read.data(replica.own().lost())).text().equals("1");
+    Optional<Peer> model = lost ? Optional.of(imitate()) : Optional.empty();
+    tenure.log().load();
+    tenure.log().pull();
+    List<PartName> unexpected = unexpected();
+    requireFew(unexpected);
+    for (PartName part : unexpected) {
+      setAside(part);
+    }
+    registry.trust();
+    for (PartName part :
+        Replica.partNames(tenure.session().children(replica.paths().quorumFailed()))) {
+      detach(part, "noquorum");
+      if (registry.registered().contains(part)) {
+        registry.forget(tenure, List.of(part));
+      }
+    }
+    for (PartName part : List.copyOf(broken)) {
+      replica.hit(Probe.BROKEN_PART);
+      detach(part, "broken");
+    }
+    if (model.isPresent()) {
+      dropWhatIsGone(model.get());
+    }
+    askForMissing(broken);
+    broken.clear();
+    registry.refreshRewritten(tenure);
+    if (model.isPresent()) {
+      tenure.commit(
+          List.of(
+              Op.check(model.get().paths().lost(), model.get().lostVersion()),
+              Op.set(replica.own().lost(), "0")));
+      replica.hit(Probe.REPLICA_CLONED);
+    }
+  }
+
+  private boolean active(PartName part) {
+    return parts.part(part).filter(there -> there.state() == PartState.ACTIVE).isPresent();
+  }
+
+  private void detach(PartName part, String reason) throws IOException {
+    if (active(part)) {
+      replica.log(
+          Level.WARNING,
+          "part %s is moved to detached/%s",
+          part,
+          parts.detach(part, Optional.of(reason)).text());
+    }
+  }
+
+  private List<PartName> unexpected() {
+    Set<PartName> registered = registry.registered();
+    return parts.active().stream()
+        .map(Part::name)
+        .filter(part -> !registered.contains(part))
+        .toList();
+  }
+
+  private boolean dropped(PartName part) throws IOException {
+    return tenure.queue().drops(part)
+        || replica.local().directory().exists(part + "/" + PartRegistry.DROPPED_MARK);
+  }
+
+  /**
+   * A crash leaves inserts that were not committed, and results of entries. Much else is no crash.
+   */
+  private void requireFew(List<PartName> unexpected) throws IOException {
+    VirtualParts awaited = awaited();
+    long strange = 0;
+    for (PartName part : unexpected) {
+      if (VirtualParts.blocks(part) > 1 && awaited.holding(part).isEmpty() && !dropped(part)) {
+        strange += rows(parts.part(part).orElseThrow());
+      }
+    }
+    long all = parts.active().stream().mapToLong(Recovery::rows).sum();
+    String flag = replica.own().of("flags/force_restore_data");
+    if (strange > all * replica.settings().wrongPartsRatio()
+        && tenure.multi(List.of(Op.delete(flag))) instanceof Refused) {
+      throw replica.error(
+          ErrorCode.TOO_MANY_UNEXPECTED_DATA_PARTS,
+          "%d of %d rows are in parts that the coordinator does not know, such as %s. Is this the right path and replica? To have them detached, raise replicated_max_ratio_of_wrong_parts or create the znode %s",
+          strange,
+          all,
+          unexpected.get(0),
+          flag);
+    }
+  }
+
+  private static long rows(Part part) {
+    return part.loaded().orElseThrow().rowCount();
+  }
+
+  private VirtualParts awaited() {
+    return VirtualParts.of(
+        tenure.queue().open(entry -> true).stream()
+            .flatMap(entry -> entry.produces().stream())
+            .toList());
+  }
+
+  private void setAside(PartName part) throws IOException {
+    replica.hit(Probe.UNEXPECTED_PART);
+    if (dropped(part)) {
+      parts.remove(part);
+    } else {
+      detach(part, "ignored");
+    }
+  }
+
+  /** A part with a znode is here, or is asked for in the transaction that deletes the znode. */
+  private void askForMissing(Set<PartName> broken) throws IOException {
+    List<PartName> widestFirst = new ArrayList<>(registry.registered());
+    widestFirst.sort(
+        Comparator.comparingLong(VirtualParts::blocks)
+            .thenComparing(Comparator.naturalOrder())
+            .reversed());
+    List<PartName> gone = new ArrayList<>();
+    VirtualParts asked = new VirtualParts();
+    for (PartName part : widestFirst) {
+      boolean files = parts.part(part).isPresent() && !broken.contains(part);
+      boolean needed = parts.covering(part).isEmpty() && !tenure.queue().drops(part);
+      if (files && (!needed || revive(part))) {
+        continue;
+      }
+      gone.add(part);
+      if (needed && asked.holding(part).isEmpty()) {
+        asked.add(part);
+        replica.hit(Probe.MISSING_PART);
+        replica.log(Level.WARNING, "part %s is not here, and will be fetched", part);
+        tenure
+            .log()
+            .enqueue(
+                List.of(tenure.log().wish(part)),
+                Znodes.deletion(tenure.session(), List.of(replica.own().part(part))));
+      }
+    }
+    Set<PartName> registered = registry.registered();
+    parts.parts().stream()
+        .map(Part::name)
+        .filter(part -> !registered.contains(part))
+        .forEach(gone::add);
+    registry.forget(tenure, gone);
+  }
+
+  private boolean revive(PartName part) {
+    try {
+      boolean revived = parts.revive(part);
+      if (revived) {
+        replica.hit(Probe.PART_REVIVED);
+      }
+      return revived;
+    } catch (EngineException | IOException e) {
+      replica.log(Level.WARNING, "part %s is broken: %s", part, e.getMessage());
+      return false;
+    }
+  }
+
+  /**
+   * Gives a replica that is new or lost the pointer and queue of another, and entries for its
+   * parts. They are read in this order, in which things move: so some come twice, and none is
+   * missed.
+   */
+  private Peer imitate() {
+    Coordinator session = tenure.session();
+    Peer model =
+        tenure.others().stream()
+            .filter(peer -> !peer.lost())
+            .max(Comparator.comparing(Peer::active).thenComparingLong(Peer::logPointer))
+            .orElseThrow(
+                () ->
+                    replica.error(
+                        ErrorCode.ALL_REPLICAS_LOST,
+                        "there is no replica to clone: all are lost; set the znode is_lost of the best one to 0"));
+    String queue = model.paths().queue();
+    NavigableMap<String, Znode> entries = new TreeMap<>();
+    List<PartName> had = List.of();
+    for (int round = 0; round < CLONE_READS; round++) {
+      // The queue once more, for a part that broke has gone the other way.
+      List<Optional<Znode>> lists =
+          session.read(Stream.of(queue, model.paths().parts(), queue).map(Read::children).toList());
+      Set<String> names = new TreeSet<>(Znodes.names(lists.get(0)));
+      names.addAll(Znodes.names(lists.get(2)));
+      had = Replica.partNames(Znodes.names(lists.get(1)));
+      entries.keySet().retainAll(names);
+      entries.putAll(
+          Znodes.data(
+              session, queue, names.stream().filter(name -> !entries.containsKey(name)).toList()));
+      if (entries.size() == names.size()) {
+        break;
+      }
+    }
+    TablePaths.OfReplica own = replica.own();
+    List<Op> ops = new ArrayList<>();
+    session.children(own.queue()).forEach(name -> ops.add(Op.delete(own.queue() + "/" + name)));
+    ops.add(Op.set(own.logPointer(), Long.toString(model.logPointer())));
+    VirtualParts.of(had)
+        .names()
+        .forEach(part -> ops.add(tenure.log().queued(tenure.log().wish(part))));
+    entries.values().forEach(node -> ops.add(tenure.log().queued(node.text())));
+    tenure.pieces(ops).forEach(tenure::commit);
+    return model;
+  }
+
+  /**
+   * What the new queue does not lead to was dropped, or made otherwise, while this one was away.
+   */
+  private void dropWhatIsGone(Peer model) throws IOException {
+    VirtualParts awaited = awaited();
+    List<PartName> gone = new ArrayList<>();
+    for (PartName part : registry.registered()) {
+      if (awaited.holding(part).isEmpty() || differs(model, part)) {
+        detach(part, "clone");
+        gone.add(part);
+      }
+    }
+    registry.forget(tenure, gone);
+  }
+
+  private boolean differs(Peer model, PartName part) throws IOException {
+    Optional<PartHeader> theirs =
+        active(part) ? model.header(tenure.session(), part) : Optional.empty();
+    return theirs.isPresent()
+        && !PartHeader.of(replica.local().directory().within(part.text())).sameData(theirs.get());
+  }
+}

@@ -1,0 +1,267 @@
+package io.coppice.replicated.insert;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.MultiResult;
+import io.coppice.coordination.MultiResult.Committed;
+import io.coppice.coordination.MultiResult.Reason;
+import io.coppice.coordination.MultiResult.Refused;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.SessionLostException;
+import io.coppice.coordination.Znode;
+import io.coppice.parts.name.PartName;
+import io.coppice.replicated.log.Action;
+import io.coppice.replicated.probe.Probe;
+import io.coppice.replicated.queue.ReplicationQueue;
+import io.coppice.replicated.replica.BlockLocks;
+import io.coppice.replicated.replica.PartRegistry;
+import io.coppice.replicated.replica.Quorums;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.TablePaths;
+import io.coppice.replicated.replica.Tenure;
+import io.coppice.replicated.replica.Tenures;
+import io.coppice.replicated.replica.Znodes;
+import io.coppice.replicated.znode.QuorumEntry;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The parts of one insert on their way through the coordinator, all in the same two round trips:
+ *
+ * <pre>
+ *   1  [ no id is there, take a block number ]             refused: read whose the ids are
+ *      the part gets its name on the disk
+ *   2  [ ids, part, log entry, give the number back ]      refused: begin anew
+ *                                                          no answer: the next tenure finds out
+ * </pre>
+ *
+ * <p>Each part is committed by itself, as in ClickHouse: after an error some may be in the table,
+ * and the same insert again adds the others. Confined to one thread, used once.
+ */
+public final class InsertCommit {
+  private final Tenures tenures;
+  private final Replica replica;
+  private final ReplicatedInsert asked;
+  private final QuorumWait quorum;
+  private int roundTrips;
+
+  /**
+   * What became of a part.
+   *
+   * @param part its name in the table; empty if it was not taken
+   * @param known those of its ids that were there, with the parts that got their rows
+   */
+  public record Outcome(Optional<PartName> part, Map<String, String> known) {}
+
+  /** The outcome of each part, and how often the coordinator was waited for, quorums apart. */
+  public record Result(List<Outcome> outcomes, int roundTrips) {}
+
+  private static final class Slice {
+    final NewPart part;
+    Optional<PartRegistry.Placed> placed = Optional.empty();
+    final Map<String, String> known = new LinkedHashMap<>();
+
+    Slice(NewPart part) {
+      this.part = part;
+    }
+
+    Optional<PartName> taken() {
+      return placed.filter(one -> one.committed().orElse(false)).map(PartRegistry.Placed::name);
+    }
+
+    boolean open() {
+      return known.isEmpty() && taken().isEmpty();
+    }
+
+    boolean inDoubt() {
+      return placed.filter(one -> one.committed().isEmpty()).isPresent();
+    }
+  }
+
+  public InsertCommit(Tenures tenures, ReplicatedInsert asked) {
+    this.tenures = tenures;
+    this.replica = tenures.replica();
+    this.asked = asked;
+    this.quorum = new QuorumWait(tenures, asked);
+  }
+
+  /**
+   * Commits parts.
+   *
+   * @throws EngineException TABLE_IS_READ_ONLY; TOO_FEW_LIVE_REPLICAS and
+   *     UNSATISFIED_QUORUM_FOR_PREVIOUS_WRITE; UNKNOWN_STATUS_OF_INSERT when the coordinator stays
+   *     away or the quorum does not come: the same insert may be sent again
+   */
+  public Result run(List<NewPart> parts) {
+    List<Slice> slices = parts.stream().map(Slice::new).toList();
+    for (List<Slice> together :
+        quorum.inLine() ? slices.stream().map(List::of).toList() : List.of(slices)) {
+      commit(together);
+      together.forEach(slice -> slice.taken().ifPresent(part -> quorum.expect(part, 0)));
+      quorum.await();
+    }
+    return new Result(
+        slices.stream().map(slice -> new Outcome(slice.taken(), slice.known)).toList(), roundTrips);
+  }
+
+  private void commit(List<Slice> slices) {
+    for (int attempt = 0; slices.stream().anyMatch(Slice::open); attempt++) {
+      if (attempt == Znodes.MOST_ATTEMPTS) {
+        throw Znodes.overtaken("commit a part of " + replica);
+      }
+      try {
+        quorum.prepare();
+        tenures.during(tenure -> attempt(tenure, slices.stream().filter(Slice::open).toList()));
+      } catch (SessionLostException e) {
+        boolean back = tenures.await(replica.progress(), asked.patience(), tenure -> true);
+        if (slices.stream().anyMatch(Slice::inDoubt)) {
+          throw new EngineException(
+              ErrorCode.UNKNOWN_STATUS_OF_INSERT,
+              "%s: it is not known whether the insert was committed; send the same again, it counts once: %s"
+                  .formatted(replica, e.getMessage()),
+              e);
+        }
+        if (!back && slices.stream().anyMatch(Slice::open)) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private Void attempt(Tenure tenure, List<Slice> slices) throws IOException {
+    Map<Slice, BlockLocks.Lock> numbered = new LinkedHashMap<>();
+    BlockLocks locks = new BlockLocks(tenure);
+    try (locks) {
+      Iterator<Optional<BlockLocks.Lock>> taken =
+          locks
+              .take(slices.stream().map(slice -> slice.part.wish(replica.paths())).toList())
+              .iterator(); // 1 RTT
+      slices.forEach(slice -> taken.next().ifPresent(lock -> numbered.put(slice, lock)));
+      if (!numbered.isEmpty()) {
+        publish(tenure, numbered, locks);
+      }
+    } finally {
+      roundTrips += locks.roundTrips();
+    }
+    readKnown(tenure, slices.stream().filter(slice -> !numbered.containsKey(slice)).toList());
+    return null;
+  }
+
+  private void publish(Tenure tenure, Map<Slice, BlockLocks.Lock> numbered, BlockLocks locks)
+      throws IOException {
+    List<Slice> slices = List.copyOf(numbered.keySet());
+    List<PartName> names =
+        slices.stream().map(slice -> slice.part.named(numbered.get(slice).number())).toList();
+    List<PartRegistry.Placed> placed = new ArrayList<>();
+    try (ReplicationQueue.Claim claim = tenure.queue().claim(names)) {
+      List<List<Op>> transactions = new ArrayList<>();
+      for (int i = 0; i < slices.size(); i++) {
+        Slice slice = slices.get(i);
+        transactions.add(transaction(slice.part, names.get(i), numbered.get(slice)));
+        try {
+          placed.add(replica.registry().place(tenure, slice.part.directory(), names.get(i)));
+        } catch (EngineException e) {
+          // Only a number that is not held any more can be inside another part.
+          if (tenure.session().get(numbered.get(slice).path()).isPresent()) {
+            throw e;
+          }
+          return;
+        }
+        slice.placed = Optional.of(placed.get(i));
+      }
+      roundTrips++;
+      List<MultiResult> results = tenure.pipeline(transactions); // 1 RTT
+      List<PartRegistry.Placed> committed = new ArrayList<>();
+      for (int i = 0; i < slices.size(); i++) {
+        if (results.get(i) instanceof Committed) {
+          locks.used(numbered.get(slices.get(i)));
+          committed.add(placed.get(i));
+        }
+      }
+      replica.registry().accept(committed, Optional.empty());
+      for (int i = 0; i < slices.size(); i++) {
+        if (Znodes.answered(results.get(i)) instanceof Refused refused) {
+          explain(slices.get(i).part, transactions.get(i), refused);
+        }
+      }
+      if (committed.size() < slices.size()) {
+        tenure.requireGoing();
+      }
+    } finally {
+      try {
+        for (PartRegistry.Placed one : placed) {
+          if (one.committed().isEmpty()) {
+            one.keepCopy();
+          }
+        }
+      } finally {
+        replica.registry().abandon(tenure, placed);
+      }
+    }
+  }
+
+  private List<Op> transaction(NewPart part, PartName name, BlockLocks.Lock lock) {
+    Action action =
+        part.attached() && !replica.settings().classic()
+            ? new Action.AttachPart(name, part.header().totalChecksumHex())
+            : new Action.GetPart(name);
+    String id = part.ids().isEmpty() ? "" : TablePaths.name(part.ids().get(0));
+    List<Op> ops = new ArrayList<>(part.creation(replica, name));
+    ops.add(
+        replica.append(
+            replica
+                .entry(action)
+                .withBlockId(id)
+                .withQuorum(quorum.required())
+                .withCompact(part.compact())));
+    ops.add(Op.delete(lock.path()));
+    quorum.opening(name).ifPresent(ops::add);
+    return ops;
+  }
+
+  /** Throws unless a refusal is one that another attempt gets over. */
+  private void explain(NewPart part, List<Op> ops, Refused refused) {
+    Op op = ops.get(refused.index());
+    if (refused.index() < part.ids().size() && refused.reason() == Reason.NODE_EXISTS) {
+      replica.hit(Probe.INSERT_RACE_LOST);
+    } else if (op.kind() == Op.Kind.DELETE) {
+      replica.hit(Probe.INSERT_NUMBER_TAKEN_AWAY);
+    } else if (!op.path().equals(replica.paths().quorumStatus())) {
+      throw Znodes.unexpected(ops, refused);
+    }
+  }
+
+  /** Finds out where the rows are. If that part still waits for a quorum it may yet fail. */
+  private void readKnown(Tenure tenure, List<Slice> slices) {
+    if (slices.isEmpty()) {
+      return;
+    }
+    List<Read> reads = new ArrayList<>(Quorums.reads(replica.paths()));
+    int first = reads.size();
+    slices.forEach(
+        slice -> slice.part.ids().forEach(id -> reads.add(Read.data(replica.paths().of(id)))));
+    roundTrips++;
+    List<Optional<Znode>> nodes = tenure.session().read(reads); // 1 RTT
+    Set<String> waiting = new HashSet<>(Znodes.names(nodes.get(2)));
+    nodes.get(1).ifPresent(status -> waiting.add(QuorumEntry.parse(status.text()).part().text()));
+    Iterator<Optional<Znode>> ids = nodes.listIterator(first);
+    for (Slice slice : slices) {
+      slice
+          .part
+          .ids()
+          .forEach(id -> ids.next().ifPresent(node -> slice.known.put(id, node.text())));
+      for (PartName part : Replica.partNames(List.copyOf(slice.known.values()))) {
+        replica.hit(Probe.INSERT_DUPLICATE);
+        quorum.expect(part, waiting.contains(part.text()) ? 1 : 0);
+      }
+    }
+  }
+}

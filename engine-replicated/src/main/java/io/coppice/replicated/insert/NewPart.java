@@ -1,0 +1,50 @@
+package io.coppice.replicated.insert;
+
+import io.coppice.coordination.Op;
+import io.coppice.parts.name.PartName;
+import io.coppice.replicated.replica.BlockLocks;
+import io.coppice.replicated.replica.PartRegistry;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.TablePaths;
+import io.coppice.replicated.znode.PartHeader;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A part that was written and is to become one of a replicated table.
+ *
+ * @param directory in the table's, with a temporary name; what is left of it is its writer's
+ * @param like a name with its partition, level and mutation
+ * @param ids of its rows, see {@link DedupIds}: if one is there the part is not taken
+ * @param attached whether it comes from {@code detached/}, where other replicas may have it too
+ */
+public record NewPart(
+    String directory,
+    PartName like,
+    boolean compact,
+    PartHeader header,
+    List<String> ids,
+    boolean attached) {
+  public NewPart {
+    ids = List.copyOf(ids);
+  }
+
+  /** Its name with a block number. */
+  public PartName named(long block) {
+    return new PartName(like.partition(), block, block, like.level(), like.mutation());
+  }
+
+  /** The wish for that number, which is granted if none of its ids is there. */
+  public BlockLocks.Wish wish(TablePaths paths) {
+    return new BlockLocks.Wish(
+        like.partition(), true, ids.stream().map(paths::of).map(Op::checkAbsent).toList());
+  }
+
+  /** What makes its ids, which come first, and its znodes. */
+  public List<Op> creation(Replica replica, PartName name) {
+    List<Op> ops = new ArrayList<>();
+    ids.forEach(id -> ops.add(Op.create(replica.paths().of(id), name.text())));
+    ops.addAll(PartRegistry.creation(replica, name, header));
+    return ops;
+  }
+}

@@ -1,0 +1,165 @@
+package io.coppice.replicated.insert;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
+import io.coppice.parts.name.PartName;
+import io.coppice.replicated.probe.Probe;
+import io.coppice.replicated.replica.Peer;
+import io.coppice.replicated.replica.Quorums;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.Tenure;
+import io.coppice.replicated.replica.Tenures;
+import io.coppice.replicated.replica.Znodes;
+import io.coppice.replicated.znode.QuorumEntry;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * The quorum of one insert. It is reached when so many replicas say that they have the part, not
+ * when a node has gone: that happens when it fails, too. Confined to one thread.
+ */
+final class QuorumWait {
+  private final Tenures tenures;
+  private final Replica replica;
+  private final ReplicatedInsert asked;
+  private final long startedNanos;
+  private final Map<PartName, Integer> expected = new TreeMap<>();
+  private int required;
+
+  QuorumWait(Tenures tenures, ReplicatedInsert asked) {
+    this.tenures = tenures;
+    this.replica = tenures.replica();
+    this.asked = asked;
+    this.startedNanos = replica.time().monotonicNanos();
+  }
+
+  private boolean wanted() {
+    return asked.quorum() > 1 || asked.quorum() == ReplicatedInsert.MAJORITY;
+  }
+
+  /** Whether parts go one at a time; 18.16 knows no other way. */
+  boolean inLine() {
+    return wanted() && (!asked.parallel() || replica.settings().classic());
+  }
+
+  /** Replicas that must have a part; 0 if this one is enough. */
+  int required() {
+    return required;
+  }
+
+  private Duration left() {
+    Duration left =
+        asked.quorumTimeout().minusNanos(replica.time().monotonicNanos() - startedNanos);
+    return left.isNegative() ? Duration.ZERO : left;
+  }
+
+  /** Refuses a quorum that cannot come, and waits for the insert that is first in line. */
+  void prepare() {
+    if (!wanted()) {
+      return;
+    }
+    List<Peer> peers =
+        tenures.during(
+            tenure -> {
+              tenure.session().sync();
+              return tenure.peers();
+            });
+    int count = asked.quorum() == ReplicatedInsert.MAJORITY ? peers.size() / 2 + 1 : asked.quorum();
+    required = count > 1 ? count : 0;
+    long active = peers.stream().filter(Peer::active).count();
+    if (active < required) {
+      throw replica.error(
+          ErrorCode.TOO_FEW_LIVE_REPLICAS,
+          "%d of %d replicas are active, the quorum is %d; start others or lower insert_quorum",
+          active,
+          peers.size(),
+          required);
+    }
+    if (inLine() && !tenures.await(replica.news(), left(), this::first)) {
+      throw replica.error(
+          ErrorCode.UNSATISFIED_QUORUM_FOR_PREVIOUS_WRITE,
+          "an earlier insert has not got its quorum within %s; see system.replication_queue of the other replicas",
+          asked.quorumTimeout());
+    }
+  }
+
+  private boolean first(Tenure tenure) {
+    boolean first = Quorums.watch(tenure).sequential().isEmpty();
+    if (!first) {
+      replica.hit(Probe.QUORUM_WAITED_IN_LINE);
+    }
+    return first;
+  }
+
+  /** What says that a part waits for its quorum. */
+  Optional<Op> opening(PartName part) {
+    if (required == 0) {
+      return Optional.empty();
+    }
+    String path =
+        inLine()
+            ? replica.paths().quorumStatus()
+            : replica.paths().quorumParallel() + "/" + part.text();
+    return Optional.of(
+        Op.create(
+            path, new QuorumEntry(part, required, new TreeSet<>(Set.of(replica.name()))).text()));
+  }
+
+  /** Notes a part that has rows of the insert, and must be on at least so many replicas. */
+  void expect(PartName part, int atLeast) {
+    if (Math.max(required, atLeast) > 0) {
+      expected.put(part, Math.max(required, atLeast));
+    }
+  }
+
+  /** Waits for the parts that were noted. */
+  void await() {
+    expected.forEach(
+        (part, count) -> {
+          if (!tenures.await(replica.news(), left(), tenure -> reached(tenure, part, count))) {
+            replica.hit(Probe.QUORUM_TIMED_OUT);
+            throw unknown(part, "has not got its quorum within " + asked.quorumTimeout());
+          }
+        });
+    expected.clear();
+  }
+
+  private boolean reached(Tenure tenure, PartName part, int count) {
+    if (Quorums.watch(tenure).required(part) > 0) {
+      return false;
+    }
+    if (tenure.session().get(Quorums.failure(replica.paths(), part)).isPresent()) {
+      throw unknown(part, "was given up, as no active replica had it");
+    }
+    List<Read> reads =
+        tenure.session().children(replica.paths().replicas()).stream()
+            .map(name -> tenure.watched(Read.children(replica.paths().replica(name).parts())))
+            .toList();
+    long holders =
+        tenure.session().read(reads).stream()
+            .filter(
+                node ->
+                    Replica.partNames(Znodes.names(node)).stream()
+                        .anyMatch(there -> there.covers(part)))
+            .count();
+    if (holders == 0) {
+      throw unknown(part, "was dropped meanwhile");
+    }
+    return holders >= count;
+  }
+
+  private EngineException unknown(PartName part, String what) {
+    return replica.error(
+        ErrorCode.UNKNOWN_STATUS_OF_INSERT,
+        "part %s %s; send the same insert again, it counts once",
+        part,
+        what);
+  }
+}

@@ -1,0 +1,280 @@
+package io.coppice.replicated.plan;
+
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.MultiResult.Committed;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.Znode;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.Alter.Command;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.replicated.execute.SchemaFollower;
+import io.coppice.replicated.log.Action;
+import io.coppice.replicated.log.MutationEntry;
+import io.coppice.replicated.queue.MutationList;
+import io.coppice.replicated.queue.QueueInfo;
+import io.coppice.replicated.replica.BlockLocks;
+import io.coppice.replicated.replica.Peer;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.SchemaHistory;
+import io.coppice.replicated.replica.TablePaths;
+import io.coppice.replicated.replica.Tenure;
+import io.coppice.replicated.replica.Tenures;
+import io.coppice.replicated.replica.Znodes;
+import io.coppice.replicated.znode.TableSchema;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** ALTERs of a replicated table's definition, and mutations of its rows. Thread-safe. */
+public final class Alters {
+  private final Tenures tenures;
+  private final Replica replica;
+  private final TablePaths paths;
+  private final Function<Tenure, SchemaFollower> followers;
+
+  /**
+   * What a statement makes of a table.
+   *
+   * @param mutation what parts have to go through; none if they stay
+   */
+  public record Change(CreateTable create, List<Command> mutation) {}
+
+  /** Finds out what a statement makes of the local definition, or refuses it. */
+  public interface Plan {
+    /** Called anew when another statement came between, with the mutations that are not done. */
+    Change of(Map<String, MutationEntry> unfinished) throws IOException;
+  }
+
+  /** What was committed, and so can be waited for. */
+  private record Begun(
+      Optional<Waiting.Logged> entry, OptionalLong schemaZxid, Optional<String> mutation) {}
+
+  public Alters(Tenures tenures, Function<Tenure, SchemaFollower> followers) {
+    this.tenures = tenures;
+    this.replica = tenures.replica();
+    this.paths = replica.paths();
+    this.followers = followers;
+  }
+
+  /** Whether some replica knows ALTER only as 18.16 does. */
+  public boolean classic() {
+    return tenures.during(this::classic);
+  }
+
+  private boolean classic(Tenure tenure) {
+    return replica.settings().classic() || tenure.peers().stream().anyMatch(Peer::classic);
+  }
+
+  /**
+   * Commits the new definition, its entry and its mutation at once.
+   *
+   * @throws EngineException UNFINISHED when it is committed but not carried out; KEEPER_EXCEPTION
+   *     when it is not known whether it is committed
+   */
+  public void run(Plan plan, Awaited awaited) {
+    Begun begun = tenures.insisting("alter the table", tenure -> attempt(tenure, plan));
+    Waiting waiting = new Waiting(tenures, awaited);
+    begun.entry().ifPresent(waiting::forEntry);
+    begun
+        .schemaZxid()
+        .ifPresent(
+            zxid ->
+                waiting.everywhere("ALTER", true, (tenure, peer) -> followed(tenure, peer, zxid)));
+    begun
+        .mutation()
+        .ifPresent(
+            name -> {
+              waiting.here("mutation " + name, tenure -> through(tenure, name));
+              waiting.everywhere(
+                  "mutation " + name,
+                  false,
+                  (tenure, peer) ->
+                      Znodes.text(
+                                  tenure
+                                      .session()
+                                      .read(
+                                          List.of(
+                                              tenure.watched(
+                                                  Read.data(peer.paths().mutationPointer()))))
+                                      .get(0))
+                              .compareTo(name)
+                          >= 0);
+            });
+  }
+
+  private static boolean followed(Tenure tenure, Peer peer, long zxid) {
+    return tenure
+        .session()
+        .read(
+            Stream.of("columns", "metadata")
+                .map(peer.paths()::of)
+                .map(Read::data)
+                .map(tenure::watched)
+                .toList())
+        .stream()
+        .flatMap(Optional::stream)
+        .anyMatch(node -> node.modifiedZxid() > zxid);
+  }
+
+  private boolean through(Tenure tenure, String name) {
+    MutationEntry mutation = tenure.log().mutations().entries().get(name);
+    if (tenure.log().mutationPointer().compareTo(name) >= 0) {
+      return true;
+    }
+    if (mutation == null) {
+      throw replica.error(ErrorCode.UNFINISHED, "mutation %s was killed", name);
+    }
+    Optional<QueueInfo> failed = failure(tenure, mutation);
+    if (failed.isPresent()) {
+      throw replica.error(
+          ErrorCode.UNFINISHED,
+          "a part could not go through mutation %s: %s. It is tried again; KILL MUTATION WHERE mutation_id = '%s' ends that",
+          name,
+          failed.get().failure().orElseThrow().getMessage(),
+          name);
+    }
+    return false;
+  }
+
+  /** An entry that a mutation waits for, and that has failed by what it was asked to do. */
+  public static Optional<QueueInfo> failure(Tenure tenure, MutationEntry mutation) {
+    return tenure.queue().info().stream()
+        .filter(
+            info ->
+                info.entry().action() instanceof Action.MutatePart mutate
+                    && MutationList.awaits(mutation, mutate.source()))
+        .filter(
+            info ->
+                info.failure()
+                    .filter(why -> why.code().kind() != ErrorCode.Kind.COORDINATION)
+                    .isPresent())
+        .findFirst();
+  }
+
+  private Optional<Begun> attempt(Tenure tenure, Plan plan) throws IOException {
+    tenure.session().sync();
+    // Before block numbers are taken: mutations have them in the order in which they are committed.
+    int mutationsVersion = tenure.require(Read.data(paths.mutations())).version();
+    tenure.log().pull();
+    SchemaFollower.Versioned before = followers.apply(tenure).follow();
+    Change change = plan.of(tenure.log().unfinished());
+    boolean classic = classic(tenure);
+    TableSchema after =
+        TableSchema.of(change.create(), replica.local().profile(), replica.settings().format());
+    boolean altered =
+        !after.equals(replica.schema())
+            || change.mutation().stream().anyMatch(SchemaHistory::keeps);
+    List<Command> mutation = classic && altered ? unlogged(change.mutation()) : change.mutation();
+    int alterVersion = altered && !classic ? before.metadataVersion() + 1 : -1;
+    boolean keys = altered && (!classic || !after.metadata().equals(before.schema().metadata()));
+    List<Op> ops = new ArrayList<>();
+    ops.add(
+        keys
+            ? Op.set(paths.metadata(), after.metadata(), before.metadataVersion())
+            : Op.check(paths.metadata(), before.metadataVersion()));
+    ops.add(
+        altered
+            ? Op.set(paths.columns(), after.columns(), before.columnsVersion())
+            : Op.check(paths.columns(), before.columnsVersion()));
+    ops.add(Op.set(paths.mutations(), "", mutationsVersion));
+    int entryIndex = ops.size();
+    if (alterVersion >= 0) {
+      ops.add(
+          replica.append(
+              replica.entry(
+                  new Action.AlterMetadata(
+                      alterVersion, !mutation.isEmpty(), after.columns(), after.metadata()))));
+    }
+    try (BlockLocks locks = new BlockLocks(tenure)) {
+      if (!mutation.isEmpty() && !addMutation(tenure, locks, mutation, alterVersion, ops)) {
+        return Optional.empty();
+      }
+      if (!(tenure.multi(ops) instanceof Committed committed)) {
+        return Optional.empty();
+      }
+      locks.usedAll();
+      OptionalLong zxid =
+          altered && classic
+              ? OptionalLong.of(tenure.require(Read.data(paths.columns())).modifiedZxid())
+              : OptionalLong.empty();
+      tenure.log().pull();
+      followers.apply(tenure).follow();
+      return Optional.of(
+          new Begun(
+              alterVersion < 0
+                  ? Optional.empty()
+                  : Optional.of(Waiting.Logged.at(entryIndex, ops, committed)),
+              zxid,
+              mutation.isEmpty()
+                  ? Optional.empty()
+                  : Optional.of(TablePaths.name(committed.paths().get(ops.size() - 1)))));
+    }
+  }
+
+  /** What is left for a mutation where replicas tell by the new columns what to do with parts. */
+  private List<Command> unlogged(List<Command> commands) {
+    if (commands.stream().anyMatch(Alter.RenameColumn.class::isInstance)) {
+      throw replica.error(
+          ErrorCode.SUPPORT_IS_DISABLED,
+          "can't rename a column while a replica keeps to the forms of 18.16; raise replicated_format_version on all");
+    }
+    return commands.stream().filter(command -> !SchemaHistory.keeps(command)).toList();
+  }
+
+  private boolean addMutation(
+      Tenure tenure, BlockLocks locks, List<Command> commands, int alterVersion, List<Op> ops) {
+    Znode counters = tenure.require(Read.children(paths.blockNumbers()));
+    tenure.partitions().addAll(counters.children());
+    SortedMap<String, Long> numbers = new TreeMap<>();
+    List<Op> noNewPartition = List.of(Op.check(paths.blockNumbers(), counters.version()));
+    for (Optional<BlockLocks.Lock> lock :
+        locks.take(
+            counters.children().stream()
+                .map(partition -> new BlockLocks.Wish(partition, false, noNewPartition))
+                .toList())) {
+      if (lock.isEmpty()) {
+        return false;
+      }
+      numbers.put(lock.get().partition(), lock.get().number());
+    }
+    int format = replica.settings().format();
+    MutationEntry entry =
+        new MutationEntry(
+            replica.nowSeconds(),
+            replica.name(),
+            numbers,
+            MutationEntry.commandsText(commands, format),
+            alterVersion);
+    ops.addAll(locks.release());
+    ops.add(Op.create(Op.Kind.CREATE_SEQUENTIAL, paths.mutations() + "/", entry.text(format)));
+    return true;
+  }
+
+  /**
+   * Ends a mutation on all replicas; false for that of an ALTER, which the definition relies on.
+   */
+  public boolean kill(String name) {
+    return tenures.during(
+        tenure -> {
+          String path = paths.mutations() + "/" + name;
+          if (tenure
+              .session()
+              .get(path)
+              .filter(node -> MutationEntry.parse(node.text()).alterVersion() >= 0)
+              .isPresent()) {
+            return false;
+          }
+          tenure.multi(List.of(Op.delete(path))); // refused if another was faster
+          tenure.log().pull();
+          return true;
+        });
+  }
+}

@@ -1,0 +1,129 @@
+package io.coppice.replicated.plan;
+
+import io.coppice.merge.select.MergeDecision;
+import io.coppice.parts.name.PartName;
+import io.coppice.replicated.queue.Activity;
+import io.coppice.replicated.queue.VirtualParts;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.Tenure;
+import io.coppice.replicated.replica.Tenures;
+import io.coppice.replicated.replica.Znodes;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * OPTIMIZE of a replicated table.
+ *
+ * @param partition the id of one, which is merged whole
+ * @param last FINAL: all partitions unless one is named, also those that are one part
+ * @param deduplicateBy columns; none for all
+ */
+public record Optimizing(
+    Optional<String> partition,
+    boolean last,
+    boolean skipMerged,
+    boolean deduplicate,
+    List<String> deduplicateBy,
+    boolean cleanup) {
+  /** How often it waits for entries that were planned for the partition meanwhile. */
+  private static final int MOST_WAITS = 10;
+
+  public Optimizing {
+    deduplicateBy = List.copyOf(deduplicateBy);
+  }
+
+  /** Plans the merges and waits for them; says why none was planned, or not for each partition. */
+  public Optional<String> run(Tenures tenures, Awaited awaited) {
+    Replica replica = tenures.replica();
+    List<Optional<String>> partitions =
+        tenures.during(
+            tenure -> {
+              Leader.requireNoServer(tenure, "optimize");
+              tenure.session().sync();
+              tenure.log().pull();
+              return partition.isPresent() || !last
+                  ? List.of(partition)
+                  : tenure.queue().virtualParts().names().stream()
+                      .filter(part -> !part.patch() && !VirtualParts.range(part))
+                      .map(PartName::partition)
+                      .distinct()
+                      .map(Optional::of)
+                      .toList();
+            });
+    List<Waiting.Logged> entries = new ArrayList<>();
+    List<String> reasons = new ArrayList<>();
+    for (Optional<String> one : partitions) {
+      boolean decided = false;
+      for (int attempt = 0; !decided; attempt++) {
+        if (attempt == Znodes.MOST_ATTEMPTS) {
+          throw Znodes.overtaken("optimize " + replica);
+        }
+        // A whole partition can be merged only when what is planned for it is done.
+        boolean calm =
+            one.isPresent()
+                && replica.stopped().stream().allMatch(Activity.CLEANUP::equals)
+                && tenures.await(replica.progress(), awaited.limit(), awaiting(one.get()));
+        boolean patient = calm && attempt < MOST_WAITS;
+        decided = tenures.during(tenure -> attempt(tenure, one, patient, entries, reasons));
+      }
+    }
+    entries.forEach(new Waiting(tenures, awaited)::forEntry);
+    return reasons.stream().findFirst();
+  }
+
+  private static Predicate<Tenure> awaiting(String partition) {
+    return tenure ->
+        tenure
+            .queue()
+            .open(
+                entry ->
+                    entry.touches().stream().anyMatch(part -> part.partition().equals(partition)))
+            .isEmpty();
+  }
+
+  private boolean attempt(
+      Tenure tenure,
+      Optional<String> one,
+      boolean patient,
+      List<Waiting.Logged> entries,
+      List<String> reasons)
+      throws IOException {
+    Outlook outlook = Outlook.read(tenure);
+    MergeDecision decision =
+        tenure
+            .replica()
+            .local()
+            .choose(
+                outlook.parts(),
+                outlook,
+                (chooser, now) ->
+                    one.isPresent()
+                        ? chooser.wholePartition(now, one.get(), last, skipMerged)
+                        : chooser.optimize(now));
+    if (decision instanceof MergeDecision.Nothing nothing) {
+      if (patient
+          && (!awaiting(one.orElseThrow()).test(tenure)
+              || !outlook.parts().equals(tenure.replica().parts().active()))) {
+        return false;
+      }
+      reasons.add(nothing.reason());
+    }
+    if (decision.merge().isEmpty()) {
+      return true;
+    }
+    Optional<Waiting.Logged> entry =
+        outlook.commit(
+            tenure,
+            List.of(),
+            List.of(
+                MergePlanner.action(decision.merge().get(), deduplicate, deduplicateBy, cleanup)));
+    if (entry.isPresent()) {
+      entries.add(entry.get());
+      tenure.log().pull();
+    }
+    return entry.isPresent();
+  }
+}

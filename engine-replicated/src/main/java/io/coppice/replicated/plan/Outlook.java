@@ -1,0 +1,153 @@
+package io.coppice.replicated.plan;
+
+import io.coppice.coordination.MultiResult.Committed;
+import io.coppice.coordination.Op;
+import io.coppice.merge.select.CandidatePart;
+import io.coppice.merge.select.MergePredicate;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
+import io.coppice.replicated.log.Action;
+import io.coppice.replicated.probe.Probe;
+import io.coppice.replicated.queue.MutationList;
+import io.coppice.replicated.queue.VirtualParts;
+import io.coppice.replicated.replica.BlockLocks;
+import io.coppice.replicated.replica.Quorums;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.Tenure;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/**
+ * What may be planned with the parts of this replica. It is read in this order: the parts, the
+ * block numbers in use, the log. So a number between two of these parts is in use, or in the log,
+ * or will never be a part. Confined to one thread.
+ *
+ * @param logVersion that a transaction requires which acts on this
+ * @param held parts that a quorum keeps as they are
+ */
+record Outlook(
+    List<Part> parts,
+    Map<String, NavigableSet<Long>> inUse,
+    int logVersion,
+    VirtualParts virtual,
+    MutationList mutations,
+    Predicate<PartName> held,
+    Predicate<PartName> changing)
+    implements MergePredicate {
+
+  /** Without asking the coordinator: what is not possible by this is not at all. */
+  static Outlook hoped(Tenure tenure) {
+    return of(tenure, tenure.replica().parts().active(), Map.of(), Op.ANY, part -> false);
+  }
+
+  /** 3 RTT. */
+  static Outlook read(Tenure tenure) {
+    List<Part> parts = tenure.replica().parts().active();
+    Set<String> partitions = new TreeSet<>();
+    parts.forEach(part -> partitions.add(part.name().partition()));
+    Map<String, NavigableSet<Long>> inUse = BlockLocks.inUse(tenure, partitions);
+    int logVersion = tenure.log().pull();
+    Quorums quorums = Quorums.read(tenure);
+    // 18.16 looks for the last part of a quorum by its very name.
+    Collection<PartName> last =
+        tenure.replica().settings().classic() ? quorums.lastParts().values() : List.of();
+    return of(
+        tenure,
+        parts,
+        inUse,
+        logVersion,
+        part -> quorums.required(part) > 0 || last.contains(part));
+  }
+
+  private static Outlook of(
+      Tenure tenure,
+      List<Part> parts,
+      Map<String, NavigableSet<Long>> inUse,
+      int logVersion,
+      Predicate<PartName> held) {
+    Set<String> patched = new HashSet<>();
+    parts.forEach(part -> part.name().patchedPartition().ifPresent(patched::add));
+    List<PartName> ranges =
+        tenure.queue().open(entry -> true).stream()
+            .flatMap(entry -> entry.drops().or(entry::clears).stream())
+            .toList();
+    return new Outlook(
+        parts.stream().filter(part -> !part.name().patch()).toList(),
+        inUse,
+        logVersion,
+        tenure.queue().virtualParts(),
+        tenure.log().mutations(),
+        held,
+        part ->
+            patched.contains(part.partition())
+                || ranges.stream().anyMatch(range -> !range.disjoint(part)));
+  }
+
+  /** Why no entry may take a part now. */
+  Optional<String> against(PartName part) {
+    if (changing.test(part)) {
+      return Optional.of("part " + part + " is being dropped, cleared or patched");
+    }
+    Optional<PartName> future = virtual.holding(part);
+    if (!future.equals(Optional.of(part))) {
+      return Optional.of(
+          "part " + part + future.map(name -> " is to become " + name).orElse(" is gone"));
+    }
+    return held.test(part)
+        ? Optional.of("part " + part + " is the last of a quorum")
+        : Optional.empty();
+  }
+
+  @Override
+  public Optional<String> against(CandidatePart part) {
+    return against(part.name());
+  }
+
+  @Override
+  public Optional<String> against(CandidatePart leftPart, CandidatePart rightPart) {
+    PartName left = leftPart.name();
+    PartName right = rightPart.name();
+    if (!left.partition().equals(right.partition())) {
+      return Optional.of("parts " + left + " and " + right + " are of different partitions");
+    }
+    Long number =
+        inUse
+            .getOrDefault(left.partition(), Collections.emptyNavigableSet())
+            .higher(left.maxBlock());
+    if (number != null && number < right.minBlock()) {
+      return Optional.of("block " + number + " behind part " + left + " is being committed");
+    }
+    List<PartName> between =
+        virtual.within(left.partition(), left.maxBlock() + 1, right.minBlock() - 1);
+    if (!between.isEmpty()) {
+      return Optional.of("part " + between.get(0) + " is not here yet");
+    }
+    return mutations.pending(left).keySet().equals(mutations.pending(right).keySet())
+        ? Optional.empty()
+        : Optional.of("parts " + left + " and " + right + " have different mutations before them");
+  }
+
+  /**
+   * Appends entries, unless another that takes parts has come since this was read; tells the last.
+   */
+  Optional<Waiting.Logged> commit(Tenure tenure, List<Op> with, List<? extends Action> actions) {
+    Replica replica = tenure.replica();
+    List<Op> ops = new ArrayList<>(with);
+    ops.add(Op.set(tenure.paths().log(), "", logVersion));
+    actions.forEach(action -> ops.add(replica.append(replica.entry(action))));
+    if (tenure.multi(ops) instanceof Committed committed) {
+      return Optional.of(Waiting.Logged.last(ops, committed));
+    }
+    replica.hit(Probe.LOG_MOVED_WHILE_PLANNING);
+    return Optional.empty();
+  }
+}

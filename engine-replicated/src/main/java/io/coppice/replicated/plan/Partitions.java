@@ -1,0 +1,468 @@
+package io.coppice.replicated.plan;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.MultiResult.Committed;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.name.PartName;
+import io.coppice.replicated.insert.DedupIds;
+import io.coppice.replicated.insert.NewPart;
+import io.coppice.replicated.log.Action;
+import io.coppice.replicated.log.LogEntry;
+import io.coppice.replicated.queue.ReplicationQueue;
+import io.coppice.replicated.queue.VirtualParts;
+import io.coppice.replicated.replica.BlockLocks;
+import io.coppice.replicated.replica.PartRegistry;
+import io.coppice.replicated.replica.Peer;
+import io.coppice.replicated.replica.Quorums;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.TablePaths;
+import io.coppice.replicated.replica.Tenure;
+import io.coppice.replicated.replica.Tenures;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Commands about whole partitions and parts of a replicated table.
+ *
+ * <p>A partition is dropped by taking a block number: the range is all below it. Inserts that hold
+ * lower numbers lose them, so nothing comes into the range once it is in the log. Thread-safe.
+ */
+public final class Partitions {
+  /** The mutation in the name of a range, since 19.x: it holds parts whatever they went through. */
+  private static final long ANY_MUTATION = 999_999_999;
+
+  private final Tenures tenures;
+  private final Replica replica;
+  private final TablePaths paths;
+
+  /** Copies the active parts in a range of another table into this one's directory. */
+  public interface Copying {
+    /** The copies, each {@code like} the part that it is of. */
+    List<NewPart> of(PartName range) throws IOException;
+  }
+
+  public Partitions(Tenures tenures) {
+    this.tenures = tenures;
+    this.replica = tenures.replica();
+    this.paths = replica.paths();
+  }
+
+  /** The ids of all that ever had a part. */
+  public List<String> ids() {
+    return tenures.during(
+        tenure -> {
+          tenure.session().sync();
+          return tenure.session().children(paths.blockNumbers());
+        });
+  }
+
+  /** DROP and DETACH PARTITION, and TRUNCATE. The rows are not known again afterwards. */
+  public void drop(List<String> partitions, boolean detach, Awaited awaited) {
+    ranges(partitions, true, range -> replica.entry(new Action.DropRange(range, detach)), awaited);
+  }
+
+  /** CLEAR COLUMN as 18.16 knows it. */
+  public void clear(List<String> partitions, String column, Awaited awaited) {
+    ranges(
+        partitions,
+        false,
+        range -> LogEntry.of(replica.nowSeconds(), "", new Action.ClearColumn(column, range)),
+        awaited);
+  }
+
+  private void ranges(
+      List<String> partitions,
+      boolean dropping,
+      Function<PartName, LogEntry> entry,
+      Awaited awaited) {
+    List<String> known = ids();
+    List<Waiting.Logged> entries = new ArrayList<>();
+    for (String partition : partitions.stream().filter(known::contains).toList()) {
+      entries.add(
+          tenures.insisting(
+              "change partition " + partition,
+              tenure -> {
+                try (BlockLocks locks = new BlockLocks(tenure)) {
+                  PartName range = below(tenure, locks, partition);
+                  List<Op> ops =
+                      dropping
+                          ? forgetting(tenure, range)
+                          : new ArrayList<>(List.of(Op.set(paths.log(), "")));
+                  ops.addAll(locks.release());
+                  ops.add(replica.append(entry.apply(range)));
+                  if (!(tenure.multi(ops) instanceof Committed committed)) {
+                    return Optional.empty();
+                  }
+                  locks.usedAll();
+                  tenure.log().wake();
+                  return Optional.of(Waiting.Logged.last(ops, committed));
+                }
+              }));
+    }
+    entries.forEach(new Waiting(tenures, awaited)::forEntry);
+  }
+
+  /** Takes a number, and names all that is below it. */
+  private PartName below(Tenure tenure, BlockLocks locks, String partition) {
+    Leader.requireNoServer(tenure, "change partition " + partition);
+    BlockLocks.Lock lock = locks.take(partition);
+    locks.overtake(lock);
+    long mutation = ANY_MUTATION;
+    if (replica.settings().classic()) {
+      tenure.log().pull();
+      mutation = tenure.log().mutations().version(partition);
+    }
+    return new PartName(
+        partition, 0, Math.max(0, lock.number() - 1), PartName.LEGACY_MAX_LEVEL, mutation);
+  }
+
+  /** What goes with a range: the ids of its rows, its quorums, and plans that are being made. */
+  private List<Op> forgetting(Tenure tenure, PartName range) {
+    List<Op> ops = new ArrayList<>(DedupIds.forgetting(tenure, range));
+    ops.addAll(Quorums.read(tenure).ending(range));
+    if (VirtualParts.range(range)) {
+      ops.add(Op.set(paths.log(), ""));
+    }
+    if (!replica.settings().classic()) {
+      ops.add(Op.set(paths.of("alter_partition_version"), ""));
+    }
+    return ops;
+  }
+
+  /**
+   * DROP and DETACH PART.
+   *
+   * @throws EngineException NO_SUCH_DATA_PART; PART_IS_TEMPORARILY_LOCKED when an entry has taken
+   *     it
+   */
+  public void dropPart(PartName part, boolean detach, Awaited awaited) {
+    new Waiting(tenures, awaited)
+        .forEntry(
+            tenures.insisting(
+                "drop part " + part,
+                tenure -> {
+                  Leader.requireNoServer(tenure, "drop a part");
+                  Outlook outlook = Outlook.read(tenure);
+                  if (outlook.parts().stream().noneMatch(there -> there.name().equals(part))) {
+                    throw replica.error(
+                        ErrorCode.NO_SUCH_DATA_PART, "there is no active part %s", part);
+                  }
+                  Optional<String> against = outlook.against(part);
+                  if (against.isPresent()) {
+                    throw replica.error(
+                        ErrorCode.PART_IS_TEMPORARILY_LOCKED,
+                        "can't drop it now: %s",
+                        against.get());
+                  }
+                  return outlook.commit(
+                      tenure,
+                      forgetting(tenure, part),
+                      List.of(new Action.DropRange(part, detach)));
+                }));
+  }
+
+  /** The highest version of a mutation in a partition; 0 if there is none. */
+  public long mutationVersion(String partition) {
+    return tenures.during(
+        tenure -> {
+          tenure.log().pull();
+          return tenure.log().mutations().version(partition);
+        });
+  }
+
+  /**
+   * REPLACE PARTITION FROM, or ATTACH PARTITION FROM, which leaves out parts that came this way
+   * before.
+   */
+  public void copy(
+      String partition, TableName from, Copying copying, boolean replace, Awaited awaited) {
+    new Waiting(tenures, awaited)
+        .forEntry(
+            tenures.insisting(
+                "copy partition " + partition,
+                tenure -> {
+                  List<NewPart> parts = new ArrayList<>();
+                  Set<String> ids = new HashSet<>();
+                  tenure.session().sync();
+                  for (NewPart part :
+                      copying.of(new PartName(partition, 0, Long.MAX_VALUE, PartName.MAX_LEVEL))) {
+                    String id =
+                        "blocks/" + partition + "_replace_from_" + part.header().totalChecksumHex();
+                    if (replace || tenure.session().get(paths.of(id)).isEmpty()) {
+                      parts.add(
+                          replace || !ids.add(id)
+                              ? part
+                              : new NewPart(
+                                  part.directory(),
+                                  part.like(),
+                                  part.compact(),
+                                  part.header(),
+                                  List.of(id),
+                                  false));
+                    }
+                  }
+                  List<Op> ops = new ArrayList<>();
+                  return receive(tenure, partition, from, parts, replace, ops)
+                      .map(committed -> Waiting.Logged.last(ops, committed));
+                }));
+  }
+
+  /** MOVE PARTITION TO TABLE: one transaction takes the rows out here and puts them in there. */
+  public void move(String partition, Partitions to, Copying copying, Awaited awaited) {
+    if (!replica.ensemble().equals(to.replica.ensemble()) || paths.equals(to.paths)) {
+      throw replica.error(
+          ErrorCode.NOT_IMPLEMENTED,
+          "can't move a partition to %s: expected another table of the same ZooKeeper",
+          to.replica);
+    }
+    List<Waiting.Logged> entries =
+        tenures.insisting(
+            "move partition " + partition,
+            tenure -> {
+              try (BlockLocks locks = new BlockLocks(tenure)) {
+                PartName range = below(tenure, locks, partition);
+                // From here on another drop, or a mutation that the copies would miss, is in the
+                // way.
+                List<Op> ops = forgetting(tenure, range);
+                ops.add(
+                    Op.check(
+                        paths.mutations(), tenure.require(Read.data(paths.mutations())).version()));
+                tenure.log().pull();
+                awaitWhole(tenure, range, awaited.limit());
+                ops.add(tenure.fence());
+                ops.addAll(locks.release());
+                int dropIndex = ops.size();
+                ops.add(replica.append(replica.entry(new Action.DropRange(range, false))));
+                List<NewPart> parts = copying.of(range);
+                Optional<Committed> result =
+                    to.tenures.during(
+                        other ->
+                            to.receive(
+                                other,
+                                partition,
+                                replica.local().create().name(),
+                                parts,
+                                false,
+                                ops));
+                result.ifPresent(committed -> locks.usedAll());
+                return result.map(
+                    committed ->
+                        List.of(
+                            Waiting.Logged.at(dropIndex, ops, committed),
+                            Waiting.Logged.last(ops, committed)));
+              }
+            });
+    new Waiting(tenures, awaited).forEntry(entries.get(0));
+    new Waiting(to.tenures, awaited).forEntry(entries.get(1));
+  }
+
+  private void awaitWhole(Tenure tenure, PartName range, Duration limit) {
+    boolean whole =
+        replica
+            .progress()
+            .await(
+                limit,
+                () -> {
+                  tenure.requireGoing();
+                  return tenure
+                          .queue()
+                          .open(
+                              entry ->
+                                  entry.sources().isEmpty()
+                                      && entry.touches().stream()
+                                          .anyMatch(part -> !part.disjoint(range)))
+                          .isEmpty()
+                      && PartRegistry.within(replica.parts().active(), range).stream()
+                          .allMatch(part -> tenure.log().mutations().pending(part).isEmpty());
+                });
+    if (!whole) {
+      throw replica.error(
+          ErrorCode.TIMEOUT_EXCEEDED,
+          "partition %s has not all its parts here, or not mutated, after %s; nothing was moved, see system.replication_queue",
+          range.partition(),
+          limit);
+    }
+  }
+
+  /** Commits parts of another table behind some operations, to which it adds its own. */
+  private Optional<Committed> receive(
+      Tenure tenure,
+      String partition,
+      TableName from,
+      List<NewPart> parts,
+      boolean replace,
+      List<Op> ops)
+      throws IOException {
+    try (BlockLocks locks = new BlockLocks(tenure)) {
+      BlockLocks.Lock first = locks.take(partition);
+      long number = first.number();
+      Optional<PartName> dropped = Optional.empty();
+      if (replace && number > 0) {
+        Leader.requireNoServer(tenure, "replace a partition");
+        locks.overtake(first);
+        dropped =
+            Optional.of(
+                new PartName(
+                    partition,
+                    0,
+                    number,
+                    PartName.MAX_LEVEL,
+                    replica.settings().classic() ? 0 : ANY_MUTATION));
+        ops.addAll(forgetting(tenure, dropped.get()));
+      }
+      List<PartName> names = new ArrayList<>();
+      for (Optional<BlockLocks.Lock> lock :
+          locks.take(parts.stream().map(part -> part.wish(paths)).toList())) {
+        if (lock.isEmpty()) {
+          return Optional.empty();
+        }
+        NewPart part = parts.get(names.size());
+        PartName name =
+            new PartName(partition, lock.get().number(), lock.get().number(), part.like().level());
+        names.add(name);
+        ops.addAll(part.creation(replica, name));
+      }
+      ops.addAll(locks.release());
+      ops.add(
+          replica.append(
+              replica.entry(
+                  new Action.ReplaceRange(
+                      dropped.orElse(new PartName(partition, number, number, PartName.MAX_LEVEL)),
+                      from.database().orElse(""),
+                      from.table(),
+                      parts.stream().map(NewPart::like).toList(),
+                      names,
+                      parts.stream().map(part -> part.header().totalChecksumHex()).toList(),
+                      tenure.require(Read.data(paths.columns())).version()))));
+      Optional<Committed> result = swap(tenure, parts, names, dropped, ops);
+      result.ifPresent(committed -> locks.usedAll());
+      return result;
+    }
+  }
+
+  /** Commits, and has readers here see the new parts instead of the old ones at once. */
+  private Optional<Committed> swap(
+      Tenure tenure,
+      List<NewPart> parts,
+      List<PartName> names,
+      Optional<PartName> dropped,
+      List<Op> ops)
+      throws IOException {
+    List<PartRegistry.Placed> placed = new ArrayList<>();
+    try (ReplicationQueue.Claim claim =
+        tenure.queue().claim(Stream.concat(names.stream(), dropped.stream()).toList())) {
+      if (dropped.isPresent()) {
+        tenure.queue().cancelWithin(dropped.get());
+        if (!replica
+            .progress()
+            .await(Awaited.DEFAULT.limit(), () -> tenure.queue().idle(dropped.get()))) {
+          return Optional.empty();
+        }
+      }
+      for (NewPart part : parts) {
+        placed.add(replica.registry().place(tenure, part.directory(), names.get(placed.size())));
+      }
+      if (!(tenure.multi(ops) instanceof Committed committed)) {
+        return Optional.empty();
+      }
+      try {
+        tenure.log().pull(); // its entry keeps others out of the range when the claim has ended
+      } finally {
+        boolean detaching =
+            tenure
+                .queue()
+                .has(entry -> entry.action() instanceof Action.DropRange drop && drop.detach());
+        replica.registry().accept(placed, dropped.filter(range -> !detaching));
+      }
+      return Optional.of(committed);
+    } finally {
+      replica.registry().abandon(tenure, placed);
+    }
+  }
+
+  /**
+   * FORGET PARTITION: deletes the counter of a partition. Its numbers begin anew, so all that
+   * speaks of the old ones must be gone, or goes with it.
+   *
+   * @throws EngineException CANNOT_FORGET_PARTITION saying what is left of it
+   */
+  public void forget(String partition) {
+    tenures.insisting(
+        "forget partition " + partition,
+        tenure -> {
+          Coordinator session = tenure.session();
+          session.sync();
+          if (session.get(paths.blockNumbers(partition)).isEmpty()) {
+            throw unforgettable(partition, "it is not known");
+          }
+          try (BlockLocks locks = new BlockLocks(tenure)) {
+            BlockLocks.Lock lock = locks.take(partition);
+            if (session.children(paths.blockNumbers(partition)).size() > 1) {
+              throw unforgettable(partition, "a block number is in use");
+            }
+            List<Op> ops =
+                forgetting(tenure, new PartName(partition, 0, lock.number(), PartName.MAX_LEVEL));
+            ops.add(
+                Op.check(
+                    paths.mutations(), tenure.require(Read.data(paths.mutations())).version()));
+            tenure.log().pull();
+            long logEnd = tenure.log().pointer();
+            List<String> mutations =
+                tenure.log().mutations().entries().entrySet().stream()
+                    .filter(one -> one.getValue().blockNumbers().containsKey(partition))
+                    .map(Map.Entry::getKey)
+                    .toList();
+            for (Peer peer : tenure.peers()) {
+              requireNothing(session, peer, partition, logEnd, mutations);
+            }
+            mutations.forEach(name -> ops.add(Op.delete(paths.mutations() + "/" + name)));
+            session.children(paths.quorumFailed()).stream()
+                .filter(part -> part.startsWith(partition + "_"))
+                .forEach(part -> ops.add(Op.delete(paths.quorumFailed() + "/" + part)));
+            // No entry was appended meanwhile. The probe costs a number of the log, which is then
+            // no entry's.
+            ops.add(Op.checkAbsent(paths.logEntry(logEnd)));
+            ops.addAll(
+                List.of(
+                    Op.delete(lock.path()),
+                    Op.delete(paths.blockNumbers(partition)),
+                    Op.set(paths.blockNumbers(), "")));
+            return Optional.of(tenure.multi(ops)).filter(Committed.class::isInstance);
+          }
+        });
+  }
+
+  private void requireNothing(
+      Coordinator session, Peer peer, String partition, long logEnd, List<String> mutations) {
+    if (peer.lost()
+        || peer.logPointer() < logEnd
+        || mutations.stream().anyMatch(name -> name.compareTo(peer.mutationPointer()) > 0)) {
+      throw unforgettable(
+          partition, "replica " + peer.name() + " is behind; SYSTEM SYNC REPLICA there");
+    }
+    List<PartName> parts = new ArrayList<>();
+    peer.queue(session).forEach(entry -> parts.addAll(entry.touches()));
+    parts.addAll(Replica.partNames(session.children(peer.paths().parts())));
+    if (parts.stream().anyMatch(part -> part.partition().equals(partition))) {
+      throw unforgettable(
+          partition, "replica " + peer.name() + " has or awaits parts of it; DROP PARTITION first");
+    }
+  }
+
+  private EngineException unforgettable(String partition, String why) {
+    return replica.error(
+        ErrorCode.CANNOT_FORGET_PARTITION, "can't forget partition %s: %s", partition, why);
+  }
+}

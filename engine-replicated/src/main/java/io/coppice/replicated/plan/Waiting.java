@@ -1,0 +1,149 @@
+package io.coppice.replicated.plan;
+
+import io.coppice.base.duty.Signal;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.MultiResult.Committed;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.SequentialName;
+import io.coppice.coordination.Znode;
+import io.coppice.replicated.log.LogEntry;
+import io.coppice.replicated.replica.Peer;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.Tenure;
+import io.coppice.replicated.replica.Tenures;
+import io.coppice.replicated.replica.Znodes;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiPredicate;
+import java.util.function.Predicate;
+
+/** Waits until replicas have done what a statement has asked of them. Thread-safe. */
+public final class Waiting {
+  private final Tenures tenures;
+  private final Replica replica;
+  private final Awaited awaited;
+
+  /** An entry that was appended to the log. */
+  public record Logged(long number, String text) {
+    /** That of a transaction whose last operation appended it. */
+    static Logged last(List<Op> ops, Committed committed) {
+      return at(ops.size() - 1, ops, committed);
+    }
+
+    static Logged at(int index, List<Op> ops, Committed committed) {
+      return new Logged(
+          SequentialName.number(committed.paths().get(index)),
+          new String(ops.get(index).data(), StandardCharsets.UTF_8));
+    }
+  }
+
+  public Waiting(Tenures tenures, Awaited awaited) {
+    this.tenures = tenures;
+    this.replica = tenures.replica();
+    this.awaited = awaited;
+  }
+
+  /**
+   * Waits for an entry.
+   *
+   * @throws EngineException UNFINISHED naming who has not done it
+   */
+  public void forEntry(Logged entry) {
+    String what =
+        LogEntry.parse(entry.text()).action().type()
+            + " "
+            + replica.paths().logEntry(entry.number());
+    here(
+        what,
+        tenure ->
+            tenure.log().pointer() > entry.number()
+                && !tenure.queue().has(queued -> queued.text().equals(entry.text())));
+    everywhere(
+        what,
+        false,
+        (tenure, peer) -> {
+          List<Optional<Znode>> nodes =
+              tenure
+                  .session()
+                  .read(
+                      List.of(
+                          tenure.watched(Read.data(peer.paths().logPointer())),
+                          tenure.watched(Read.children(peer.paths().queue()))));
+          return Znodes.number(nodes.get(0)) > entry.number()
+              && Znodes.data(tenure.session(), peer.paths().queue(), Znodes.names(nodes.get(1)))
+                  .values()
+                  .stream()
+                  .noneMatch(node -> node.text().equals(entry.text()));
+        });
+  }
+
+  /** Waits for something that this replica knows without asking. */
+  void here(String what, Predicate<Tenure> done) {
+    if (awaited.who() != Awaited.Who.NOBODY && !patiently(replica.progress(), done)) {
+      throw unfinished(what, List.of(replica.name()));
+    }
+  }
+
+  /**
+   * Waits for something that znodes tell, on which the condition leaves watches.
+   *
+   * @param self whether this replica's are asked too
+   */
+  void everywhere(String what, boolean self, BiPredicate<Tenure, Peer> done) {
+    if (awaited.who() == Awaited.Who.NOBODY || awaited.who() == Awaited.Who.SELF && !self) {
+      return;
+    }
+    List<String> behind = new ArrayList<>();
+    boolean all =
+        patiently(
+            replica.news(),
+            tenure -> {
+              behind.clear();
+              for (Peer peer : tenure.peers()) {
+                if ((peer.name().equals(replica.name()) ? self : counts(tenure, peer))
+                    && !done.test(tenure, peer)) {
+                  behind.add(peer.name());
+                }
+              }
+              return behind.isEmpty();
+            });
+    if (!all) {
+      throw unfinished(what, behind);
+    }
+  }
+
+  private boolean counts(Tenure tenure, Peer peer) {
+    return awaited.who() == Awaited.Who.ALL
+        || awaited.who() == Awaited.Who.ACTIVE
+            && tenure
+                .session()
+                .read(List.of(tenure.watched(Read.data(peer.paths().active()))))
+                .get(0)
+                .isPresent();
+  }
+
+  /** A merge may take hours: the limit begins anew while entries are being carried out. */
+  private boolean patiently(Signal signal, Predicate<Tenure> done) {
+    while (!tenures.await(signal, awaited.limit(), done)) {
+      if (awaited.limit().isZero()
+          || !tenures.await(signal, Duration.ZERO, tenure -> tenure.queue().working())) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private EngineException unfinished(String what, List<String> behind) {
+    return replica.error(
+        ErrorCode.UNFINISHED,
+        "%s is not done on replicas %s after %d s; it goes on by itself, system.replication_queue and system.mutations say how",
+        what,
+        behind,
+        awaited.limit().toSeconds());
+  }
+}

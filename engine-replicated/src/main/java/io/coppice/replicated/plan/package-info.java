@@ -1,0 +1,6 @@
+/**
+ * What writes entries into the log, inserts apart: merges ({@link
+ * io.coppice.replicated.plan.MergePlanner}), ALTERs and mutations, commands about partitions. Each
+ * reads, decides, and commits on condition that what it read still holds.
+ */
+package io.coppice.replicated.plan;

@@ -1,0 +1,444 @@
+package io.coppice.replicated.queue;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.check.Check;
+import io.coppice.base.duty.Scheduler.Lane;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.time.Backoff;
+import io.coppice.base.time.TimeSource;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartSet;
+import io.coppice.replicated.log.Action;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * What a replica has yet to do, copied from the shared log and run out of order.
+ *
+ * <p>Thread-safe. Its lock comes before that of the set of parts; nothing waits under it.
+ */
+public final class ReplicationQueue {
+  /*
+   * Invariant: each block that the pulled log has added and not dropped is in an active part, or in
+   * what an open entry produces. So a part becomes active before its entry is done. Virtual parts
+   * are computed from the two, and never kept.
+   *
+   * An entry that is tried goes to the tail: one that keeps failing holds up no other. Entries
+   * that are not about one part (drops, replacements, ALTERs) are barriers for what they touch.
+   * Nothing that runs waits for another entry, so that there is no deadlock to be had.
+   *
+   * The znodes of entries that are done are deleted together, in the order in which they were
+   * done: after a crash some run once more, which changes nothing.
+   */
+  private final PartSet parts;
+  private final TimeSource time;
+  private final Runnable changed;
+
+  /** Entries that are not done, by lane, in the order in which they are tried. */
+  @GuardedBy("this")
+  private final Map<Lane, Set<QueueEntry>> open = new EnumMap<>(Lane.class);
+
+  @GuardedBy("this")
+  private final Set<QueueEntry> barriers = new LinkedHashSet<>();
+
+  @GuardedBy("this")
+  private final Set<QueueEntry> running = new LinkedHashSet<>();
+
+  @GuardedBy("this")
+  private final List<QueueEntry> done = new ArrayList<>();
+
+  /** How many open entries produce a part. */
+  @GuardedBy("this")
+  private final Map<PartName, Integer> awaited = new HashMap<>();
+
+  /** Names that statements are working on. */
+  @GuardedBy("this")
+  private final List<PartName> claims = new ArrayList<>();
+
+  /** Keeps entries away from some names until it is closed. */
+  public interface Claim extends AutoCloseable {
+    @Override
+    void close();
+  }
+
+  /** An empty queue, which runs {@code changed}, without its lock, when entries come or end. */
+  public ReplicationQueue(PartSet parts, TimeSource time, Runnable changed) {
+    this.parts = parts;
+    this.time = time;
+    this.changed = changed;
+    for (Lane lane : Lane.values()) {
+      open.put(lane, new LinkedHashSet<>());
+    }
+  }
+
+  /** Adds entries whose znodes are there. What runs inside a range that they drop is cancelled. */
+  public void add(List<QueueEntry> entries) {
+    synchronized (this) {
+      for (QueueEntry entry : entries) {
+        entry.notBeforeNanos = time.monotonicNanos();
+        open.get(entry.lane()).add(entry);
+        entry.produces().forEach(part -> awaited.merge(part, 1, Integer::sum));
+        if (!entry.ofOnePart()) {
+          barriers.add(entry);
+        }
+        entry.drops().ifPresent(this::cancelWithin);
+      }
+    }
+    changed.run();
+  }
+
+  /** Cancels fetches, merges and mutations inside a range; what waits there looks again at once. */
+  public synchronized void cancelWithin(PartName range) {
+    retry(entry -> entry.produces().stream().anyMatch(part -> VirtualParts.holds(range, part)));
+  }
+
+  /** Cancels some entries if they run, and ends their back-off. */
+  public synchronized void retry(Predicate<QueueEntry> which) {
+    for (QueueEntry entry : open(which)) {
+      entry.cancelled = entry.executing;
+      entry.failure = Optional.empty();
+      entry.notBeforeNanos = time.monotonicNanos();
+    }
+  }
+
+  /** Keeps entries from beginning to work on names; some may be at it already. */
+  public Claim claim(List<PartName> names) {
+    synchronized (this) {
+      claims.addAll(names);
+    }
+    return () -> {
+      synchronized (this) {
+        names.forEach(claims::remove);
+      }
+      changed.run();
+    };
+  }
+
+  /** Whether no running entry touches a range. */
+  public synchronized boolean idle(PartName range) {
+    return running.stream().noneMatch(entry -> meet(entry.claimed, List.of(range)));
+  }
+
+  /**
+   * Lets a running entry bring a part that covers what it is about.
+   *
+   * @return false if another is at it, or something inside it has to be dropped first
+   */
+  public synchronized boolean widen(QueueEntry entry, PartName cover) {
+    List<PartName> wanted = List.of(cover);
+    boolean brought =
+        running.stream()
+            .filter(other -> other != entry)
+            .flatMap(other -> other.claimed.stream())
+            .anyMatch(name -> name.covers(cover));
+    boolean free =
+        !meet(claims, wanted)
+            && barriers.stream()
+                .noneMatch(
+                    other ->
+                        other != entry
+                            && meet(other.drops().or(other::clears).stream().toList(), wanted))
+            && !brought;
+    if (free) {
+      entry.claimed.add(cover);
+    } else if (brought) {
+      entry.cancelled = true; // no failure: it waits in the queue until the other has ended
+    }
+    return free;
+  }
+
+  private static boolean meet(List<PartName> some, List<PartName> others) {
+    for (PartName one : some) {
+      for (PartName other : others) {
+        if (!one.disjoint(other)) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  /** Whether a lane has entries that do not run. */
+  public synchronized boolean waiting(Lane lane) {
+    return open.get(lane).stream().anyMatch(entry -> !entry.executing);
+  }
+
+  /**
+   * Takes the next entry of a lane that may run; the caller tells what became of it. Entries that
+   * it finds to have nothing left to do are done.
+   */
+  public Optional<QueueEntry> next(Lane lane, Set<Activity> stopped) {
+    Optional<QueueEntry> chosen = Optional.empty();
+    List<QueueEntry> needless = new ArrayList<>();
+    synchronized (this) {
+      for (QueueEntry entry : open.get(lane)) {
+        if (entry.executing) {
+          continue;
+        }
+        if (entry.ofOnePart()
+            && !stopped.contains(Activity.REPLICATION_QUEUES)
+            && parts.covering(entry.produces().get(0)).isPresent()) {
+          needless.add(entry);
+          continue;
+        }
+        Optional<String> reason = against(entry, stopped);
+        if (reason.isEmpty()) {
+          chosen = Optional.of(entry);
+          break;
+        }
+        entry.postponed++;
+        entry.postponeReason = reason.get();
+        entry.postponeMillis = time.wallMillis();
+      }
+      for (QueueEntry entry : needless) {
+        close(entry);
+      }
+      if (chosen.isPresent()) {
+        begin(chosen.get());
+      }
+    }
+    if (!needless.isEmpty()) {
+      changed.run();
+    }
+    return chosen;
+  }
+
+  @GuardedBy("this")
+  private Optional<String> against(QueueEntry entry, Set<Activity> stopped) {
+    if (entry.action() instanceof Action.Unknown unknown) {
+      return Optional.of("parked, a newer version may know what to do: " + unknown.why());
+    }
+    if (stopped.contains(Activity.REPLICATION_QUEUES)) {
+      return Optional.of("the queue is stopped; SYSTEM START REPLICATION QUEUES");
+    }
+    if (entry.gets() && stopped.contains(Activity.FETCHES)) {
+      return Optional.of("fetches are stopped; SYSTEM START FETCHES");
+    }
+    if (!entry.sources().isEmpty() && stopped.contains(Activity.MERGES)) {
+      return Optional.of("merges and mutations are stopped; SYSTEM START MERGES");
+    }
+    if (entry.notBeforeNanos - time.monotonicNanos() > 0) {
+      return Optional.of("backs off after its last try");
+    }
+    List<PartName> touched = entry.touches();
+    if (meet(claims, touched)) {
+      return Optional.of("a statement is working on these blocks");
+    }
+    for (QueueEntry other : running) {
+      if (meet(other.claimed, touched)) {
+        return Optional.of("an entry for the same blocks is running: " + other.node());
+      }
+    }
+    for (QueueEntry other : entry.clears().isPresent() ? open(any -> true) : barriers) {
+      if (other != entry && before(other, entry)) {
+        return Optional.of("waits for " + other.action().type() + " " + other.node());
+      }
+    }
+    return entry.sources().stream()
+        .filter(source -> awaited.containsKey(source) && parts.covering(source).isEmpty())
+        .findFirst()
+        .map(source -> "its source " + source + " is not there yet");
+  }
+
+  /** Whether one entry has to be done before another, of which at least one is a barrier. */
+  private static boolean before(QueueEntry first, QueueEntry second) {
+    boolean older = first.node().compareTo(second.node()) < 0;
+    if (first.action() instanceof Action.AlterMetadata) {
+      return older;
+    }
+    if (second.ofOnePart() && meet(first.drops().stream().toList(), second.touches())) {
+      return true;
+    }
+    if (first.clears().isPresent() && second.drops().isPresent()) {
+      return false; // it may be waiting for what the drop takes away
+    }
+    return older && meet(first.touches(), second.touches());
+  }
+
+  @GuardedBy("this")
+  private void begin(QueueEntry entry) {
+    open.get(entry.lane()).remove(entry);
+    open.get(entry.lane()).add(entry);
+    running.add(entry);
+    entry.executing = true;
+    entry.cancelled = false;
+    entry.claimed.addAll(entry.touches());
+    entry.tries++;
+    entry.lastAttemptMillis = time.wallMillis();
+  }
+
+  @GuardedBy("this")
+  private void end(QueueEntry entry) {
+    running.remove(entry);
+    entry.executing = false;
+    entry.claimed.clear();
+  }
+
+  @GuardedBy("this")
+  private void close(QueueEntry entry) {
+    end(entry);
+    open.get(entry.lane()).remove(entry);
+    barriers.remove(entry);
+    for (PartName part : entry.produces()) {
+      awaited.computeIfPresent(part, (name, count) -> count == 1 ? null : count - 1);
+    }
+    done.add(entry);
+  }
+
+  /**
+   * An entry is done.
+   *
+   * @return entries that are done with it, as it dropped what they would bring
+   */
+  public List<QueueEntry> finished(QueueEntry entry) {
+    List<QueueEntry> dropped;
+    synchronized (this) {
+      dropped =
+          entry
+              .drops()
+              .map(
+                  range ->
+                      open(
+                          other ->
+                              other.ofOnePart()
+                                  && VirtualParts.holds(range, other.produces().get(0))))
+              .orElse(List.of());
+      for (QueueEntry other : dropped) {
+        close(other);
+      }
+      close(entry);
+    }
+    changed.run();
+    return dropped;
+  }
+
+  /** An entry could not be done, and waits: longer each time, not at all if it was cancelled. */
+  public void failed(QueueEntry entry, EngineException why, Backoff backoff) {
+    synchronized (this) {
+      end(entry);
+      if (!entry.cancelled) {
+        entry.failure = Optional.of(why);
+        entry.failureMillis = time.wallMillis();
+        entry.notBeforeNanos = time.monotonicNanos() + backoff.after(++entry.failures).toNanos();
+      }
+    }
+    changed.run();
+  }
+
+  /** How long after a moment the first entry of a lane that backed off then may be tried again. */
+  public synchronized Optional<Duration> nextTry(Lane lane, long nanos) {
+    return open.get(lane).stream()
+        .map(entry -> entry.notBeforeNanos - nanos)
+        .filter(left -> left > 0)
+        .min(Long::compare)
+        .map(Duration::ofNanos);
+  }
+
+  /** Entries that are done and still have znodes, in the order in which they were done. */
+  public synchronized List<QueueEntry> done() {
+    return List.copyOf(done);
+  }
+
+  /** The znodes of the first so many of {@link #done} are gone. */
+  public void forget(int count) {
+    synchronized (this) {
+      done.subList(0, count).clear();
+    }
+    changed.run();
+  }
+
+  /** Some of the entries that are not done. */
+  public synchronized List<QueueEntry> open(Predicate<QueueEntry> which) {
+    return open.values().stream().flatMap(Set::stream).filter(which).toList();
+  }
+
+  /** Whether such an entry still has a znode. */
+  public synchronized boolean has(Predicate<QueueEntry> which) {
+    return done.stream().anyMatch(which)
+        || open.values().stream().anyMatch(lane -> lane.stream().anyMatch(which));
+  }
+
+  /** Whether an entry is running that has not failed before. */
+  public synchronized boolean working() {
+    return running.stream().anyMatch(entry -> entry.failures == 0);
+  }
+
+  /** The name of the last znode; empty if there is none. */
+  public synchronized String newest() {
+    return Stream.concat(done.stream(), open(any -> true).stream())
+        .map(QueueEntry::node)
+        .max(Comparator.naturalOrder())
+        .orElse("");
+  }
+
+  /** Whether an open entry produces this very part. */
+  public synchronized boolean awaits(PartName part) {
+    return awaited.containsKey(part);
+  }
+
+  /** Whether an open entry drops a part. */
+  public synchronized boolean drops(PartName part) {
+    return barriers.stream()
+        .anyMatch(
+            entry -> entry.drops().filter(range -> VirtualParts.holds(range, part)).isPresent());
+  }
+
+  /** The last of the parts that open merges and mutations make of a part; else that part. */
+  public synchronized PartName future(PartName part) {
+    PartName widest = part;
+    for (QueueEntry entry : open.get(Lane.MERGE)) {
+      for (PartName made : entry.produces()) {
+        widest = made.covers(widest) ? made : widest;
+      }
+    }
+    return widest;
+  }
+
+  /** The active parts and what open entries make of them. */
+  public synchronized VirtualParts virtualParts() {
+    VirtualParts virtual = VirtualParts.of(parts.active().stream().map(Part::name).toList());
+    for (QueueEntry entry : open(any -> true)) {
+      entry.produces().forEach(virtual::add);
+      entry.drops().ifPresent(virtual::add);
+    }
+    return virtual;
+  }
+
+  /** The entries that are not done, in the order of their znodes. */
+  public synchronized List<QueueInfo> info() {
+    return open(any -> true).stream()
+        .map(QueueEntry::info)
+        .sorted(Comparator.comparing(QueueInfo::node))
+        .toList();
+  }
+
+  /** Fails unless parts and what entries produce are nested or apart, and the books agree. */
+  public synchronized void checkInvariants() {
+    Map<PartName, Integer> counted = new HashMap<>();
+    for (QueueEntry entry : open(any -> true)) {
+      entry.produces().forEach(part -> counted.merge(part, 1, Integer::sum));
+      Check.invariant(entry.executing == running.contains(entry), "%s runs and does not", entry);
+    }
+    Check.invariant(counted.equals(awaited), "awaited %s, produced %s", awaited, counted);
+    VirtualParts virtual = virtualParts();
+    Stream.concat(parts.active().stream().map(Part::name), counted.keySet().stream())
+        .forEach(
+            part ->
+                Check.invariant(
+                    drops(part) || virtual.holding(part).isPresent(),
+                    "%s overlaps with one of %s",
+                    part,
+                    virtual.names()));
+  }
+}

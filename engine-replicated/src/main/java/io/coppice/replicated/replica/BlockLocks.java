@@ -1,0 +1,168 @@
+package io.coppice.replicated.replica;
+
+import io.coppice.coordination.MultiResult;
+import io.coppice.coordination.MultiResult.Committed;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.SequentialName;
+import io.coppice.coordination.Znode;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * Block numbers that a statement has taken and not yet used. While the node of one is there, no
+ * merge spans it and no later mutation is done. The transaction that uses a number deletes its
+ * node; closing deletes the rest. Confined to one thread.
+ */
+public final class BlockLocks implements AutoCloseable {
+  private final Tenure tenure;
+  private final Set<String> held = new LinkedHashSet<>();
+  private int roundTrips;
+
+  /** A number of a partition, and its node. */
+  public record Lock(String partition, long number, String path) {}
+
+  /**
+   * A wish for a number.
+   *
+   * @param conditions under which alone it is taken
+   */
+  public record Wish(String partition, boolean insert, List<Op> conditions) {}
+
+  public BlockLocks(Tenure tenure) {
+    this.tenure = tenure;
+  }
+
+  /** A number for each wish whose conditions hold. 1 RTT, also for partitions that are new. */
+  public List<Optional<Lock>> take(List<Wish> wishes) {
+    TablePaths paths = tenure.paths();
+    List<List<Op>> transactions = new ArrayList<>();
+    wishes.stream()
+        .map(Wish::partition)
+        .distinct()
+        .filter(partition -> !tenure.partitions().contains(partition))
+        .forEach(
+            partition ->
+                transactions.add(
+                    List.of(
+                        Op.create(paths.blockNumbers(partition), ""),
+                        Op.set(paths.blockNumbers(), ""))));
+    int first = transactions.size();
+    for (Wish wish : wishes) {
+      List<Op> ops = new ArrayList<>(wish.conditions());
+      ops.add(
+          Op.create(
+              Op.Kind.CREATE_EPHEMERAL_SEQUENTIAL,
+              paths.blockNumbers(wish.partition()) + "/block-",
+              paths.lockHolder(wish.insert())));
+      transactions.add(ops);
+    }
+    if (transactions.isEmpty()) {
+      return List.of();
+    }
+    roundTrips++;
+    List<MultiResult> results = tenure.pipeline(transactions);
+    List<Optional<Lock>> locks = new ArrayList<>();
+    for (Wish wish : wishes) {
+      if (results.get(first + locks.size()) instanceof Committed committed) {
+        String path = committed.paths().get(wish.conditions().size());
+        held.add(path);
+        tenure.partitions().add(wish.partition());
+        locks.add(Optional.of(new Lock(wish.partition(), SequentialName.number(path), path)));
+      } else {
+        tenure.partitions().remove(wish.partition()); // it may have been forgotten
+        locks.add(Optional.empty());
+      }
+    }
+    results.forEach(Znodes::answered);
+    return locks;
+  }
+
+  /** A number that is not for a part. */
+  public Lock take(String partition) {
+    for (int attempt = 0; attempt < Znodes.MOST_ATTEMPTS; attempt++) {
+      Optional<Lock> lock = take(List.of(new Wish(partition, false, List.of()))).get(0);
+      if (lock.isPresent()) {
+        return lock.get();
+      }
+    }
+    throw Znodes.overtaken("take a block number of partition " + partition);
+  }
+
+  /** Takes away the numbers below one from inserts that have not committed: they take new ones. */
+  public void overtake(Lock lock) {
+    String counter = tenure.paths().blockNumbers(lock.partition());
+    List<Op> ops = new ArrayList<>();
+    Znodes.data(tenure.session(), counter)
+        .forEach(
+            (name, node) -> {
+              if (SequentialName.number(name) < lock.number()
+                  && !node.text().equals(tenure.paths().lockHolder(false))) {
+                ops.add(Op.delete(counter + "/" + name));
+              }
+            });
+    Znodes.each(tenure.session(), ops);
+  }
+
+  /** What deletes all that are held. */
+  public List<Op> release() {
+    return held.stream().map(Op::delete).toList();
+  }
+
+  /** The node of one was deleted by a transaction. */
+  public void used(Lock lock) {
+    held.remove(lock.path());
+  }
+
+  /** Those of all were. */
+  public void usedAll() {
+    held.clear();
+  }
+
+  /** How often the coordinator was waited for, to take numbers and to give them back. */
+  public int roundTrips() {
+    return roundTrips;
+  }
+
+  /** The numbers that anybody holds, by partition. 1 RTT. */
+  public static Map<String, NavigableSet<Long>> inUse(
+      Tenure tenure, Collection<String> partitions) {
+    Iterator<Optional<Znode>> nodes =
+        tenure
+            .session()
+            .read(
+                partitions.stream()
+                    .map(partition -> Read.children(tenure.paths().blockNumbers(partition)))
+                    .toList())
+            .iterator();
+    Map<String, NavigableSet<Long>> numbers = new HashMap<>();
+    for (String partition : partitions) {
+      numbers.put(
+          partition,
+          Znodes.names(nodes.next()).stream()
+              .map(SequentialName::number)
+              .collect(Collectors.toCollection(TreeSet::new)));
+    }
+    return numbers;
+  }
+
+  @Override
+  public void close() {
+    if (!held.isEmpty() && !tenure.session().ended()) {
+      roundTrips++;
+      // Without an answer the session is over, and they go with it.
+      tenure.session().pipeline(release().stream().map(List::of).toList());
+    }
+    held.clear();
+  }
+}

@@ -1,0 +1,88 @@
+package io.coppice.replicated.replica;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.language.statement.Alter.Command;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.merge.select.MergeChooser;
+import io.coppice.merge.select.MergeDecision;
+import io.coppice.merge.select.MergePredicate;
+import io.coppice.merge.select.MergeSituation;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartSet;
+import io.coppice.parts.table.TableSettings.Profile;
+import io.coppice.replicated.log.Action;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.UnaryOperator;
+
+/**
+ * What the protocol needs of the table on this machine: its definition, its parts, and work on
+ * rows. No method asks the coordinator. Directories that are returned lie in the table's, have
+ * temporary names and are the caller's. Thread-safe.
+ */
+public interface LocalTable {
+  /** The definition of now, with the table's name. */
+  CreateTable create();
+
+  /** Which ClickHouse's parts it writes. */
+  Profile profile();
+
+  /** Those of the definition of now. */
+  ReplicaSettings settings();
+
+  /** That of the definition of now. */
+  SchemaHistory history();
+
+  /** Changes definition and history, durably and at once. */
+  void adopt(UnaryOperator<CreateTable> change, SchemaHistory history);
+
+  /** Where the parts are. */
+  Disk directory();
+
+  /** The parts. */
+  PartSet parts();
+
+  /** Whether files are synced before anybody is told of them. */
+  boolean durable();
+
+  /** Deletes the files of parts that nothing keeps any more. */
+  void deleteUnused() throws IOException;
+
+  /** Chooses a merge among parts, in the way that the caller says. */
+  MergeDecision choose(
+      List<Part> among,
+      MergePredicate predicate,
+      BiFunction<MergeChooser, MergeSituation, MergeDecision> how)
+      throws IOException;
+
+  /** A merge that was chosen is in the log. */
+  void planned(MergeDecision.Merge merge);
+
+  /**
+   * Merges active parts.
+   *
+   * @param atSeconds the time that TTLs and expressions see, the same on all replicas
+   * @param between run between steps; what it throws ends the work
+   */
+  String merge(Action.MergeParts merge, long atSeconds, Runnable between) throws IOException;
+
+  /** Writes an active part as the definition is now and as commands say; else as {@link #merge}. */
+  String mutate(
+      PartName source, PartName result, List<Command> commands, long atSeconds, Runnable between)
+      throws IOException;
+
+  /** Whether a part has columns that the table has not, or has with other types. */
+  boolean outOfShape(Part part);
+
+  /** Writes a part without rows; empty if no part tells the value of its partition. */
+  Optional<String> emptyPart(PartName name) throws IOException;
+
+  /** Detaches all parts as they read now, runs something, and attaches them again. */
+  void attachAnew(Runnable between) throws IOException;
+
+  /** Looks through all files of a part, and says what is wrong with them. */
+  Optional<String> damage(PartName part);
+}

@@ -1,0 +1,285 @@
+package io.coppice.replicated.replica;
+
+import io.coppice.base.duty.Duty;
+import io.coppice.base.duty.Scheduler.Lane;
+import io.coppice.base.duty.Turn;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.SequentialName;
+import io.coppice.coordination.Znode;
+import io.coppice.parts.name.PartName;
+import io.coppice.replicated.log.Action;
+import io.coppice.replicated.log.LogEntry;
+import io.coppice.replicated.log.MutationEntry;
+import io.coppice.replicated.queue.Activity;
+import io.coppice.replicated.queue.MutationList;
+import io.coppice.replicated.queue.QueueEntry;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/**
+ * Keeps the queue's znodes: copies entries from the log, together with moving the pointer, and
+ * deletes those that are done. Mutations are read after the log, so that those are known which its
+ * entries speak of. Thread-safe.
+ */
+public final class LogPuller {
+  private static final int FIRST_BATCH = 16;
+  private static final int LARGEST_BATCH = 1024;
+
+  /** Listing the log costs by its length: the duty rests a millisecond for so many entries. */
+  private static final int ENTRIES_PER_MILLISECOND = 20;
+
+  private static final int SHORT_LOG = 200;
+  private static final int LONGEST_REST_MILLIS = 200;
+
+  private final Tenure tenure;
+  private final Replica replica;
+  private final Turn turn;
+  private final Duty pulling;
+  private final Duty settling;
+  private final Runnable watch = this::noticed;
+
+  private volatile boolean started;
+  private volatile long pointer;
+  private volatile int length;
+  private volatile String mutationPointer = "";
+  private volatile long pulledMillis;
+  private volatile MutationList mutations = MutationList.NONE;
+
+  // Confined to the settling duty.
+  private long oldestOpen = -1;
+  private long newestDone;
+
+  LogPuller(Tenure tenure) {
+    this.tenure = tenure;
+    this.replica = tenure.replica();
+    this.turn = new Turn(replica.services().scheduler(), "pull the log");
+    this.pulling = tenure.duty("pull the log", Lane.COORDINATION, this::pullUnlessStopped);
+    this.settling = tenure.duty("delete entries that are done", Lane.COORDINATION, this::settle);
+  }
+
+  /** Reads pointer and queue; before anything else. */
+  public void load() {
+    Znode node = tenure.require(Read.data(replica.own().logPointer()));
+    pointer = Znodes.number(Optional.of(node));
+    if (node.text().isEmpty()) {
+      tenure.commit(List.of(Op.set(replica.own().logPointer(), "0")));
+    }
+    mutationPointer = Znodes.text(tenure.session().get(replica.own().mutationPointer()));
+    List<QueueEntry> entries = new ArrayList<>();
+    Znodes.data(tenure.session(), replica.own().queue())
+        .forEach((name, entry) -> entries.add(new QueueEntry(name, entry.text())));
+    tenure.queue().add(entries);
+  }
+
+  /** Follows the log by itself from now on. */
+  public void start() {
+    started = true;
+    tenure.onChange(settling::wake);
+    pulling.wake();
+  }
+
+  private void noticed() {
+    if (!started) {
+      return;
+    }
+    if (length < SHORT_LOG || tenure.ended()) {
+      pulling.wake();
+    } else {
+      pulling.wakeIn(
+          Duration.ofMillis(Math.min(LONGEST_REST_MILLIS, length / ENTRIES_PER_MILLISECOND)));
+    }
+  }
+
+  /** Looks at the log soon. */
+  public void wake() {
+    pulling.wake();
+  }
+
+  private void pullUnlessStopped() {
+    if (!replica.stopped().contains(Activity.PULLING_REPLICATION_LOG)) {
+      pull();
+    }
+  }
+
+  /** The number of the first entry that is not copied. */
+  public long pointer() {
+    return pointer;
+  }
+
+  /** When the log was last looked at, milliseconds since 1970. */
+  public long pulledMillis() {
+    return pulledMillis;
+  }
+
+  /** Those that there were at the last pull. */
+  public MutationList mutations() {
+    return mutations;
+  }
+
+  /** The name of the last mutation that this replica is through with; empty if there is none. */
+  public String mutationPointer() {
+    return mutationPointer;
+  }
+
+  /** The mutations behind that. */
+  public NavigableMap<String, MutationEntry> unfinished() {
+    return mutations.entries().tailMap(mutationPointer, false);
+  }
+
+  /** Says that this replica is through with all mutations up to one. 1 RTT. */
+  public void finished(String mutation) {
+    tenure.commit(List.of(Op.set(replica.own().mutationPointer(), mutation)));
+    mutationPointer = mutation;
+    replica.progress().raise();
+  }
+
+  /**
+   * Copies all that this session sees in the log.
+   *
+   * @return the version of the log's node: while it holds, no entry that takes parts is unknown
+   *     here
+   * @throws EngineException ABORTED while pulling is stopped
+   */
+  public int pull() {
+    if (started && replica.stopped().contains(Activity.PULLING_REPLICATION_LOG)) {
+      throw replica.error(
+          ErrorCode.ABORTED, "the log is not pulled; SYSTEM START PULLING REPLICATION LOG");
+    }
+    return turn.take(this::pullAlone);
+  }
+
+  private int pullAlone() {
+    TablePaths paths = replica.paths();
+    List<Optional<Znode>> listed =
+        tenure
+            .session()
+            .read(
+                List.of(
+                    Read.children(paths.log()).watched(watch),
+                    Read.children(paths.mutations()).watched(watch)));
+    Znode log = listed.get(0).orElseGet(() -> tenure.require(Read.children(paths.log())));
+    readMutations(Znodes.names(listed.get(1)));
+    length = log.children().size();
+    int found = Collections.binarySearch(log.children(), TablePaths.name(paths.logEntry(pointer)));
+    int from = found < 0 ? -found - 1 : found;
+    for (int batch = FIRST_BATCH; from < length; batch = Math.min(LARGEST_BATCH, 2 * batch)) {
+      int to = Math.min(length, from + batch);
+      copy(log.children().subList(from, to));
+      from = to;
+    }
+    pulledMillis = replica.time().wallMillis();
+    return log.version();
+  }
+
+  private void copy(List<String> names) {
+    List<String> texts =
+        Znodes.data(tenure.session(), replica.paths().log(), names).values().stream()
+            .map(Znode::text)
+            .toList();
+    if (texts.size() < names.size()) {
+      tenure.end("the log was trimmed beyond its pointer");
+      tenure.requireGoing();
+    }
+    int copied = 0;
+    for (List<Op> piece : tenure.pieces(texts.stream().map(this::queued).toList())) {
+      int to = copied + piece.size();
+      long next = SequentialName.number(names.get(to - 1)) + 1;
+      enqueue(
+          texts.subList(copied, to),
+          List.of(Op.set(replica.own().logPointer(), Long.toString(next))));
+      pointer = next;
+      copied = to;
+    }
+    replica.progress().raise();
+  }
+
+  /** What puts an entry into the queue's znodes. */
+  public Op queued(String text) {
+    return Op.create(Op.Kind.CREATE_SEQUENTIAL, replica.own().queue() + "/queue-", text);
+  }
+
+  /** The text of an entry by which this replica asks for a part that it misses. */
+  public String wish(PartName part) {
+    return LogEntry.of(replica.nowSeconds(), "", new Action.GetPart(part))
+        .text(replica.settings().format());
+  }
+
+  /** Puts entries into the queue, in one transaction with other operations. 1 RTT. */
+  public void enqueue(List<String> texts, List<Op> with) {
+    List<String> paths =
+        tenure.commit(Stream.concat(texts.stream().map(this::queued), with.stream()).toList());
+    tenure
+        .queue()
+        .add(
+            IntStream.range(0, texts.size())
+                .mapToObj(i -> new QueueEntry(TablePaths.name(paths.get(i)), texts.get(i)))
+                .toList());
+  }
+
+  private void readMutations(List<String> names) {
+    NavigableMap<String, MutationEntry> before = mutations.entries();
+    if (names.equals(List.copyOf(before.keySet()))) {
+      return;
+    }
+    NavigableMap<String, MutationEntry> now = new TreeMap<>(before);
+    now.keySet().retainAll(new HashSet<>(names));
+    Znodes.data(
+            tenure.session(),
+            replica.paths().mutations(),
+            names.stream().filter(name -> !before.containsKey(name)).toList())
+        .forEach((name, node) -> now.put(name, MutationEntry.parse(node.text())));
+    mutations = new MutationList(now);
+    before.forEach(
+        (name, killed) -> {
+          if (!now.containsKey(name)) {
+            tenure
+                .queue()
+                .retry(
+                    entry ->
+                        entry.action() instanceof Action.MutatePart mutate
+                            && MutationList.awaits(killed, mutate.source()));
+          }
+        });
+    tenure.changed();
+  }
+
+  /**
+   * Deletes the znodes of entries that are done, and tells others how far behind this replica is.
+   */
+  private void settle() {
+    List<QueueEntry> done = tenure.queue().done();
+    long oldest = insertTimes(tenure.queue().open(QueueEntry::gets)).min().orElse(0);
+    long newest = insertTimes(done).max().orElse(0);
+    List<Op> ops = new ArrayList<>();
+    done.forEach(entry -> ops.add(Op.delete(replica.own().queue() + "/" + entry.node())));
+    if (oldest != oldestOpen && (oldest > 0 || newest > 0)) {
+      ops.add(Op.set(replica.own().of("min_unprocessed_insert_time"), Long.toString(oldest)));
+      oldestOpen = oldest;
+    }
+    if (newest > newestDone) {
+      ops.add(Op.set(replica.own().of("max_processed_insert_time"), Long.toString(newest)));
+      newestDone = newest;
+    }
+    tenure.pieces(ops).forEach(tenure::commit);
+    if (!done.isEmpty()) {
+      tenure.queue().forget(done.size());
+    }
+  }
+
+  private static LongStream insertTimes(List<QueueEntry> entries) {
+    return entries.stream()
+        .filter(QueueEntry::gets)
+        .mapToLong(entry -> entry.entry().createTimeSeconds());
+  }
+}

@@ -1,0 +1,256 @@
+package io.coppice.replicated.replica;
+
+import io.coppice.base.disk.AtomicFile;
+import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.SecondNames;
+import io.coppice.coordination.MultiResult.Committed;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartSnapshot;
+import io.coppice.parts.set.PartState;
+import io.coppice.replicated.probe.Probe;
+import io.coppice.replicated.queue.VirtualParts;
+import io.coppice.replicated.znode.PartHeader;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Keeps a replica's parts and their znodes in step. A part gets its name on the disk, then its
+ * znode, then is read; it ceases to be read, loses its znode, then its files. Thread-safe.
+ */
+public final class PartRegistry {
+  /** In a dropped part that a scan still reads: after a crash it is no part that ZooKeeper lost. */
+  public static final String DROPPED_MARK = "delete-on-destroy.txt";
+
+  /** Before the name of a part whose znode may tell of the files that it had before. */
+  private static final String REWRITING = "rewriting_";
+
+  private final LocalTable local;
+  private final Set<PartName> registered = ConcurrentHashMap.newKeySet();
+  private final Map<PartName, Placed> undecided = new ConcurrentSkipListMap<>();
+  private final AtomicLong directories = new AtomicLong();
+  private volatile boolean known;
+
+  PartRegistry(LocalTable local) {
+    this.local = local;
+    local.parts().keep(name -> !known || registered.contains(name));
+  }
+
+  /** A part that lies under its name, and waits for the coordinator's word. */
+  public final class Placed {
+    private final Part part;
+    private final String from;
+    private volatile Optional<Boolean> committed = Optional.empty();
+
+    private Placed(Part part, String from) {
+      this.part = part;
+      this.from = from;
+    }
+
+    public PartName name() {
+      return part.name();
+    }
+
+    /** Whether it counts; empty until that is known, at the latest when the next tenure begins. */
+    public Optional<Boolean> committed() {
+      return committed;
+    }
+
+    /** Has its files where they came from as well, for another attempt. */
+    public void keepCopy() throws IOException {
+      SecondNames.ofDirectory(local.directory(), name().text(), from);
+    }
+  }
+
+  /** A name for a directory that nobody else uses, and that the next start deletes. */
+  public String temporary(String kind, PartName part) {
+    return kind + "_" + directories.incrementAndGet() + "_" + part.text();
+  }
+
+  /**
+   * Gives the part in a directory its name. The caller then accepts or rejects it, if it can tell.
+   */
+  public Placed place(Tenure tenure, String directory, PartName name) throws IOException {
+    if (registered.contains(name) || local.parts().part(name).isPresent()) {
+      if (local.parts().covering(name).isEmpty() && !undecided.containsKey(name)) {
+        forget(tenure, List.of(name)); // what is left of an earlier attempt
+      }
+    }
+    Placed placed = new Placed(local.parts().prepare(directory, name), directory);
+    undecided.put(name, placed);
+    return placed;
+  }
+
+  /** What makes the znodes of a part. */
+  public static List<Op> creation(Replica replica, PartName part, PartHeader header) {
+    String path = replica.own().part(part);
+    return replica.settings().classic()
+        ? List.of(
+            Op.create(path, ""),
+            Op.create(path + "/columns", header.columnsBytes()),
+            Op.create(path + "/checksums", header.checksumsBytes()))
+        : List.of(Op.create(path, header.bytes()));
+  }
+
+  /** Parts have their znodes: they are read from now on, and those in a range no more, at once. */
+  public synchronized void accept(List<Placed> parts, Optional<PartName> dropped) {
+    List<Part> fresh = new ArrayList<>();
+    for (Placed placed : parts) {
+      registered.add(placed.name());
+      if (local.parts().covering(placed.name()).isPresent()) {
+        local.parts().rollback(placed.part); // what was made of it elsewhere came faster
+      } else {
+        fresh.add(placed.part);
+      }
+    }
+    try {
+      local
+          .parts()
+          .replace(
+              fresh, dropped.map(range -> within(local.parts().active(), range)).orElse(List.of()));
+    } finally {
+      parts.forEach(placed -> decide(placed, true));
+    }
+  }
+
+  /** Parts have no znodes and will get none: their files go. */
+  public void reject(List<Placed> parts) throws IOException {
+    for (Placed placed : parts) {
+      local.parts().rollback(placed.part);
+      decide(placed, false);
+    }
+    if (!parts.isEmpty()) {
+      local.deleteUnused();
+    }
+  }
+
+  /**
+   * Rejects those of some parts that were not accepted. If the tenure has ended they may have been
+   * committed, and are left to the next.
+   */
+  public void abandon(Tenure tenure, List<Placed> parts) throws IOException {
+    if (!tenure.ended()) {
+      reject(parts.stream().filter(placed -> placed.committed.isEmpty()).toList());
+    }
+  }
+
+  private void decide(Placed placed, boolean committed) {
+    undecided.remove(placed.name());
+    placed.committed = Optional.of(committed);
+  }
+
+  /** The names of those parts that a range holds. */
+  public static List<PartName> within(List<Part> parts, PartName range) {
+    return parts.stream().map(Part::name).filter(name -> VirtualParts.holds(range, name)).toList();
+  }
+
+  /** Reads which parts have znodes, and decides on those in doubt. At the beginning of a tenure. */
+  public void load(Tenure tenure) throws IOException {
+    Replica replica = tenure.replica();
+    Set<PartName> there =
+        new HashSet<>(
+            Replica.partNames(tenure.require(Read.children(replica.own().parts())).children()));
+    registered.addAll(there);
+    registered.retainAll(there);
+    for (Placed placed : List.copyOf(undecided.values())) {
+      if (there.contains(placed.name())) {
+        replica.hit(Probe.IN_DOUBT_COMMITTED);
+        accept(List.of(placed), Optional.empty());
+      } else {
+        replica.hit(Probe.IN_DOUBT_NOT_COMMITTED);
+        reject(List.of(placed));
+      }
+    }
+  }
+
+  /**
+   * Disk and znodes were found to be of one replica: old parts without znodes may go from now on.
+   */
+  public void trust() {
+    known = true;
+  }
+
+  /** The parts that have znodes, in order. */
+  public NavigableSet<PartName> registered() {
+    return new TreeSet<>(registered);
+  }
+
+  /** Deletes znodes, then files, of parts that are not active. */
+  public void forget(Tenure tenure, Collection<PartName> parts) throws IOException {
+    List<String> paths =
+        parts.stream().filter(registered::contains).map(tenure.replica().own()::part).toList();
+    for (int attempt = 0;
+        !tenure.pieces(Znodes.deletion(tenure.session(), paths)).stream()
+            .allMatch(ops -> tenure.multi(ops) instanceof Committed);
+        attempt++) {
+      if (attempt == Znodes.MOST_ATTEMPTS) {
+        throw Znodes.overtaken("delete the znodes of " + parts);
+      }
+    }
+    for (PartName part : parts) {
+      registered.remove(part);
+      local.parts().expire(part);
+    }
+    local.deleteUnused();
+  }
+
+  /** Notes, durably, that a part is about to get other files under its name. */
+  public void noteRewriting(PartName part) throws IOException {
+    AtomicFile.write(local.directory(), REWRITING + part, new byte[0]);
+  }
+
+  /** Tells the coordinator of the files that such a part has now. */
+  public void refresh(Tenure tenure, PartName part) throws IOException {
+    if (registered.contains(part)) {
+      List<Op> ops = Znodes.deletion(tenure.session(), List.of(tenure.replica().own().part(part)));
+      ops.addAll(
+          creation(tenure.replica(), part, PartHeader.of(local.directory().within(part.text()))));
+      tenure.commit(ops);
+    }
+    local.directory().delete(REWRITING + part);
+  }
+
+  /** The same for all with which the last tenure did not come so far. */
+  public void refreshRewritten(Tenure tenure) throws IOException {
+    List<Disk.Entry> notes = local.directory().list("", name -> name.startsWith(REWRITING));
+    for (PartName part :
+        Replica.partNames(
+            notes.stream().map(note -> note.name().substring(REWRITING.length())).toList())) {
+      refresh(tenure, part);
+    }
+  }
+
+  /** Deletes all that is left of the parts in a range, none of which is active. */
+  public void purge(Tenure tenure, PartName range) throws IOException {
+    Set<PartName> gone =
+        new TreeSet<>(
+            within(
+                local.parts().parts().stream()
+                    .filter(part -> part.state() == PartState.OUTDATED)
+                    .toList(),
+                range));
+    registered.stream().filter(name -> VirtualParts.holds(range, name)).forEach(gone::add);
+    forget(tenure, gone);
+    for (PartName part : gone) {
+      Optional<PartSnapshot> read = local.parts().lend(part);
+      if (read.isPresent()) {
+        try (PartSnapshot held = read.get()) {
+          AtomicFile.write(local.directory(), part.text() + "/" + DROPPED_MARK, new byte[0]);
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,120 @@
+package io.coppice.replicated.replica;
+
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.Znode;
+import io.coppice.parts.name.PartName;
+import io.coppice.replicated.queue.QueueEntry;
+import io.coppice.replicated.znode.PartHeader;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * A replica as the coordinator tells of it.
+ *
+ * @param host its address as text; empty if it never was active
+ * @param hostVersion grows each time that it becomes active
+ * @param classic whether it keeps to 18.16's way of ALTER
+ */
+public record Peer(
+    String name,
+    TablePaths.OfReplica paths,
+    boolean active,
+    boolean lost,
+    int lostVersion,
+    String host,
+    int hostVersion,
+    long logPointer,
+    String mutationPointer,
+    boolean classic) {
+
+  /** All replicas of a table but those that are being dropped. 2 RTT. */
+  public static List<Peer> all(Coordinator session, TablePaths table) {
+    List<String> names = session.children(table.replicas());
+    List<Read> reads = new ArrayList<>();
+    for (String name : names) {
+      TablePaths.OfReplica of = table.replica(name);
+      // The host first: if its version still holds, one that was not active is not now.
+      Stream.of(
+              of.host(),
+              of.active(),
+              of.lost(),
+              of.logPointer(),
+              of.mutationPointer(),
+              of.metadataVersion())
+          .map(Read::data)
+          .forEach(reads::add);
+    }
+    Iterator<Optional<Znode>> nodes = session.read(reads).iterator();
+    List<Peer> peers = new ArrayList<>();
+    for (String name : names) {
+      Optional<Znode> host = nodes.next();
+      boolean active = nodes.next().isPresent();
+      Optional<Znode> lost = nodes.next();
+      long pointer = Znodes.number(nodes.next());
+      String mutation = Znodes.text(nodes.next());
+      boolean classic = nodes.next().isEmpty();
+      if (host.isPresent() && lost.isPresent()) {
+        peers.add(
+            new Peer(
+                name,
+                table.replica(name),
+                active,
+                Znodes.number(lost) == 1,
+                lost.get().version(),
+                host.get().text(),
+                host.get().version(),
+                pointer,
+                mutation,
+                classic));
+      }
+    }
+    return peers;
+  }
+
+  /** The parts that each of some replicas says it has. 1 RTT. */
+  public static Map<Peer, List<PartName>> parts(Coordinator session, List<Peer> peers) {
+    Iterator<Optional<Znode>> nodes =
+        session
+            .read(peers.stream().map(peer -> Read.children(peer.paths.parts())).toList())
+            .iterator();
+    Map<Peer, List<PartName>> parts = new LinkedHashMap<>();
+    peers.forEach(peer -> parts.put(peer, Replica.partNames(Znodes.names(nodes.next()))));
+    return parts;
+  }
+
+  /** Whether parts can be had from it. */
+  public boolean serving() {
+    return active && !lost;
+  }
+
+  /** What requires that it has not become active anew. */
+  public Op unchanged() {
+    return Op.check(paths.host(), hostVersion);
+  }
+
+  /** Its queue. 2 RTT. */
+  public List<QueueEntry> queue(Coordinator session) {
+    return Znodes.data(session, paths.queue()).entrySet().stream()
+        .map(node -> new QueueEntry(node.getKey(), node.getValue().text()))
+        .toList();
+  }
+
+  /** The checksums that it has of a part. 1 RTT. */
+  public Optional<PartHeader> header(Coordinator session, PartName part) {
+    String path = paths.part(part);
+    List<Optional<Znode>> nodes =
+        session.read(
+            List.of(Read.data(path), Read.data(path + "/columns"), Read.data(path + "/checksums")));
+    if (nodes.get(1).isPresent() && nodes.get(2).isPresent()) {
+      return Optional.of(PartHeader.parse(nodes.get(1).get().data(), nodes.get(2).get().data()));
+    }
+    return nodes.get(0).map(Znode::data).filter(data -> data.length > 0).map(PartHeader::parse);
+  }
+}

@@ -1,0 +1,180 @@
+package io.coppice.replicated.replica;
+
+import com.google.errorprone.annotations.FormatMethod;
+import com.google.errorprone.annotations.FormatString;
+import io.coppice.base.duty.Scheduler;
+import io.coppice.base.duty.Signal;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.time.TimeSource;
+import io.coppice.coordination.Ensemble;
+import io.coppice.coordination.Op;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.LoadedPart;
+import io.coppice.parts.set.PartSet;
+import io.coppice.parts.set.PartSnapshot;
+import io.coppice.replicated.exchange.PartTransport;
+import io.coppice.replicated.log.Action;
+import io.coppice.replicated.log.LogEntry;
+import io.coppice.replicated.probe.Probe;
+import io.coppice.replicated.queue.Activity;
+import io.coppice.replicated.znode.TableSchema;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+
+/**
+ * What a replica is and has, from one session with the coordinator to the next. Thread-safe.
+ *
+ * @param name among the table's replicas
+ * @param identity of the table on this machine, by which it knows its own nodes after a crash
+ * @param stopped what SYSTEM STOP has stopped
+ * @param progress raised when the queue has changed, or the replica began or ceased to be active
+ * @param news raised when a node has changed that somebody waits for, or likewise
+ */
+public record Replica(
+    TablePaths paths,
+    String name,
+    UUID identity,
+    LocalTable local,
+    Ensemble ensemble,
+    Services services,
+    PartRegistry registry,
+    Set<Activity> stopped,
+    Signal progress,
+    Signal news) {
+  private static final System.Logger LOG = System.getLogger("io.coppice.replicated");
+
+  /**
+   * What all replicas of an engine share.
+   *
+   * @param host and {@code port}: where others fetch parts
+   * @param receiveTimeout how long a peer may be silent during a fetch
+   * @param merging whether merges are planned without OPTIMIZE
+   */
+  public record Services(
+      Scheduler scheduler,
+      TimeSource time,
+      PartTransport transport,
+      String host,
+      int port,
+      Duration receiveTimeout,
+      boolean merging,
+      Consumer<Probe> probes) {}
+
+  /** A replica that is not active yet. */
+  public static Replica of(
+      TablePaths paths,
+      String name,
+      UUID identity,
+      LocalTable local,
+      Ensemble ensemble,
+      Services services) {
+    return new Replica(
+        paths,
+        name,
+        identity,
+        local,
+        ensemble,
+        services,
+        new PartRegistry(local),
+        ConcurrentHashMap.newKeySet(),
+        services.scheduler().signal(),
+        services.scheduler().signal());
+  }
+
+  /** Its own znodes. */
+  public TablePaths.OfReplica own() {
+    return paths.replica(name);
+  }
+
+  public ReplicaSettings settings() {
+    return local.settings();
+  }
+
+  public PartSet parts() {
+    return local.parts();
+  }
+
+  public TimeSource time() {
+    return services.time();
+  }
+
+  /** Seconds since 1970. */
+  public long nowSeconds() {
+    return time().wallMillis() / 1000;
+  }
+
+  /** The local definition as znodes say it. */
+  public TableSchema schema() {
+    return TableSchema.of(local.create(), local.profile(), settings().format());
+  }
+
+  /** An entry of this replica and this moment. */
+  public LogEntry entry(Action action) {
+    return LogEntry.of(nowSeconds(), name, action);
+  }
+
+  /** What appends an entry to the log. */
+  public Op append(LogEntry entry) {
+    return Op.create(
+        Op.Kind.CREATE_SEQUENTIAL, paths.log() + "/log-", entry.text(settings().format()));
+  }
+
+  /** The oldest version of the schema that an active part was written with. */
+  public int oldestPartVersion() throws IOException {
+    int oldest = local.history().version();
+    try (PartSnapshot snapshot = parts().snapshot()) {
+      for (LoadedPart part : snapshot.loadedParts()) {
+        oldest = Math.min(oldest, part.metadataVersion());
+      }
+    }
+    return oldest;
+  }
+
+  /** The names of parts that znodes have; others are left out. */
+  public static List<PartName> partNames(List<String> nodes) {
+    return nodes.stream().flatMap(node -> PartName.tryParse(node).stream()).toList();
+  }
+
+  /** Notes that a rare path was taken. */
+  public void hit(Probe probe) {
+    services.probes().accept(probe);
+  }
+
+  /** Logs a line that begins with who it is about. */
+  @FormatMethod
+  public void log(Level level, @FormatString String format, Object... values) {
+    if (LOG.isLoggable(level)) {
+      LOG.log(level, this + ": " + String.format(format, values));
+    }
+  }
+
+  /** An error that begins with who it is about. */
+  @FormatMethod
+  public EngineException error(ErrorCode code, @FormatString String format, Object... values) {
+    return new EngineException(code, this + ": " + String.format(format, values));
+  }
+
+  /** Whatever went wrong, with a code. */
+  public EngineException typed(Throwable failure) {
+    return failure instanceof EngineException known
+        ? known
+        : new EngineException(
+            failure instanceof IOException
+                ? ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR
+                : ErrorCode.LOGICAL_ERROR,
+            this + ": " + failure,
+            failure);
+  }
+
+  @Override
+  public String toString() {
+    return "replica " + name + " of " + paths.root();
+  }
+}

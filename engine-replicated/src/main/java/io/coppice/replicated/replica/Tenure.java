@@ -1,0 +1,290 @@
+package io.coppice.replicated.replica;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.duty.Duty;
+import io.coppice.base.duty.Scheduler.Lane;
+import io.coppice.base.time.Backoff;
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.MultiResult;
+import io.coppice.coordination.MultiResult.Committed;
+import io.coppice.coordination.MultiResult.Refused;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.SessionLostException;
+import io.coppice.coordination.Znode;
+import io.coppice.replicated.queue.ReplicationQueue;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+
+/**
+ * One stretch of a replica's being active: one session, one fence, one queue.
+ *
+ * <p>Whatever goes wrong with the coordinator ends the tenure, and the next begins by setting the
+ * node {@code host}. Every transaction requires the version that its tenure gave that node. So from
+ * then on nothing of an earlier tenure can be committed, however late it arrives, and what the
+ * znodes say is final. A lost reply, an expired session and a crash are mended by the same code.
+ *
+ * <p>Thread-safe. Who works with it is between {@link #enter} and {@link #leave}; the next tenure
+ * begins when all have left.
+ */
+public final class Tenure {
+  private static final Backoff DUTY_BACKOFF =
+      new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(1));
+
+  private final Replica replica;
+  private final Coordinator session;
+  private final Op fence;
+  private final Runnable vacated;
+  private final ReplicationQueue queue;
+  private final LogPuller log;
+  private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+  private final Set<String> partitions = ConcurrentHashMap.newKeySet();
+  private final Runnable news;
+
+  @GuardedBy("this")
+  private int users = 1;
+
+  private volatile Optional<String> end = Optional.empty();
+
+  /** Work in the background. */
+  public interface Work {
+    void run() throws IOException;
+  }
+
+  /**
+   * A tenure that the caller has entered.
+   *
+   * @param vacated run when it has ended and all have left
+   */
+  public Tenure(Replica replica, Coordinator session, int hostVersion, Runnable vacated) {
+    this.replica = replica;
+    this.session = session;
+    this.fence = Op.check(replica.own().host(), hostVersion);
+    this.vacated = vacated;
+    this.news = replica.news()::raise;
+    this.queue = new ReplicationQueue(replica.parts(), replica.time(), this::changed);
+    this.log = new LogPuller(this);
+  }
+
+  public Replica replica() {
+    return replica;
+  }
+
+  public TablePaths paths() {
+    return replica.paths();
+  }
+
+  /** For reads, and for what needs no fence. */
+  public Coordinator session() {
+    return session;
+  }
+
+  public ReplicationQueue queue() {
+    return queue;
+  }
+
+  public LogPuller log() {
+    return log;
+  }
+
+  /** Partitions that are believed to have a counter. */
+  public Set<String> partitions() {
+    return partitions;
+  }
+
+  /** A read that raises {@link Replica#news} when its answer changes. */
+  public Read watched(Read read) {
+    return read.watched(news);
+  }
+
+  /** Has something run, which must not wait, whenever queue, mutations or settings change. */
+  public void onChange(Runnable listener) {
+    listeners.add(listener);
+  }
+
+  /** Says that there may be something new to do. */
+  public void changed() {
+    listeners.forEach(Runnable::run);
+    replica.progress().raise();
+  }
+
+  /** Begins to work with it; false if it has ended. */
+  public boolean enter() {
+    if (session.ended()) {
+      end("the session with the coordinator has ended");
+    }
+    synchronized (this) {
+      users += end.isEmpty() ? 1 : 0;
+      return end.isEmpty();
+    }
+  }
+
+  /** Ceases to work with it. */
+  public void leave() {
+    if (session.ended()) {
+      end("the session with the coordinator has ended");
+    }
+    boolean last;
+    synchronized (this) {
+      last = --users == 0 && end.isPresent();
+    }
+    if (last) {
+      vacated.run();
+    }
+  }
+
+  /** Ends it: nothing more begins, and what runs stops soon. Does not wait. */
+  public void end(String why) {
+    boolean empty;
+    synchronized (this) {
+      if (end.isPresent()) {
+        return;
+      }
+      end = Optional.of(why);
+      empty = users == 0;
+    }
+    replica.log(Level.DEBUG, "read-only: %s", why);
+    replica.progress().raise();
+    replica.news().raise();
+    if (empty) {
+      vacated.run();
+    }
+  }
+
+  /** Whether it is over. */
+  public boolean ended() {
+    return end.isPresent() || session.ended();
+  }
+
+  /** Whether it is over and all have left. */
+  public synchronized boolean vacant() {
+    return end.isPresent() && users == 0;
+  }
+
+  /** Throws {@link SessionLostException} if it is over. */
+  public void requireGoing() {
+    if (ended()) {
+      throw new SessionLostException(replica + ": " + end.orElse("the session has ended"));
+    }
+  }
+
+  /** Transactions behind the fence; one that meets it counts as unanswered. 1 RTT. */
+  public List<MultiResult> pipeline(List<List<Op>> transactions) {
+    List<MultiResult> results =
+        new ArrayList<>(
+            session.pipeline(
+                transactions.stream()
+                    .map(ops -> Stream.concat(Stream.of(fence), ops.stream()).toList())
+                    .toList()));
+    results.replaceAll(this::unfenced);
+    return results;
+  }
+
+  private MultiResult unfenced(MultiResult result) {
+    if (result instanceof Committed committed) {
+      return new Committed(committed.paths().subList(1, committed.paths().size()));
+    }
+    if (result instanceof Refused refused && refused.index() > 0) {
+      return new Refused(refused.index() - 1, refused.reason());
+    }
+    String why =
+        result instanceof MultiResult.Unknown unknown
+            ? unknown.why()
+            : "somebody else has changed " + fence.path();
+    end(why);
+    return new MultiResult.Unknown(why);
+  }
+
+  /** What requires that this is still the replica's tenure. */
+  public Op fence() {
+    return fence;
+  }
+
+  /**
+   * One transaction, committed or refused.
+   *
+   * @throws SessionLostException when it is not known which
+   */
+  public MultiResult multi(List<Op> ops) {
+    return Znodes.answered(pipeline(List.of(ops)).get(0));
+  }
+
+  /** One transaction that nothing should be against; if something is, the tenure ends. */
+  public List<String> commit(List<Op> ops) {
+    MultiResult result = multi(ops);
+    if (result instanceof Refused refused) {
+      end(Znodes.unexpected(ops, refused).getMessage());
+    }
+    return Znodes.committed(ops, result);
+  }
+
+  /** Operations in pieces that leave half a request for others. */
+  public List<List<Op>> pieces(List<Op> ops) {
+    return ops.isEmpty()
+        ? List.of()
+        : Op.split(
+            ops,
+            Math.max(
+                session.requestLimitBytes() / 2,
+                ops.stream().mapToInt(Op::sizeBytes).max().orElseThrow()));
+  }
+
+  /** A node that must be there; if it is not, the tenure ends. */
+  public Znode require(Read read) {
+    Optional<Znode> node = session.read(List.of(read)).get(0);
+    if (node.isEmpty()) {
+      end(read.path() + " is gone");
+      requireGoing();
+    }
+    return node.orElseThrow();
+  }
+
+  /** All replicas, this one too. 2 RTT. */
+  public List<Peer> peers() {
+    return Peer.all(session, paths());
+  }
+
+  /** The other replicas. 2 RTT. */
+  public List<Peer> others() {
+    return peers().stream().filter(peer -> !peer.name().equals(replica.name())).toList();
+  }
+
+  /** A duty that runs while this lasts, and again after a while when it has failed. */
+  public Duty duty(String what, Lane lane, Work work) {
+    AtomicReference<Duty> duty = new AtomicReference<>();
+    AtomicInteger failures = new AtomicInteger();
+    duty.set(
+        new Duty(
+            replica.services().scheduler(),
+            replica.time(),
+            lane,
+            () -> {
+              if (!enter()) {
+                return;
+              }
+              try {
+                work.run();
+                failures.set(0);
+              } catch (IOException | RuntimeException e) {
+                if (!ended()) {
+                  Duration wait = DUTY_BACKOFF.after(failures.incrementAndGet());
+                  replica.log(Level.WARNING, "can't %s, tried again in %s: %s", what, wait, e);
+                  duty.get().wakeIn(wait);
+                }
+              } finally {
+                leave();
+              }
+            }));
+    return duty.get();
+  }
+}

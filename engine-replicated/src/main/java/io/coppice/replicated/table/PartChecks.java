@@ -1,0 +1,88 @@
+package io.coppice.replicated.table;
+
+import io.coppice.base.duty.Duty;
+import io.coppice.base.duty.Scheduler.Lane;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.parts.name.PartName;
+import io.coppice.replicated.exchange.PartSource;
+import io.coppice.replicated.queue.Activity;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.Tenure;
+import java.lang.System.Logger.Level;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListSet;
+
+/**
+ * Lends parts to who fetches them, and looks through those that anybody suspects. A broken one ends
+ * the tenure: recovery then sets it aside and asks for it, with nothing else at work. Thread-safe.
+ */
+final class PartChecks implements PartSource {
+  private final Succession succession;
+  private final Replica replica;
+  private final Duty checking;
+  private final NavigableSet<PartName> suspected = new ConcurrentSkipListSet<>();
+  private final Set<PartName> broken = new ConcurrentSkipListSet<>();
+
+  PartChecks(Succession succession) {
+    this.succession = succession;
+    this.replica = succession.replica();
+    this.checking =
+        new Duty(replica.services().scheduler(), replica.time(), Lane.MERGE, this::check);
+  }
+
+  @Override
+  public Optional<PartSource.Lent> lend(PartName part) {
+    if (replica.stopped().contains(Activity.REPLICATED_SENDS)) {
+      throw replica.error(ErrorCode.ABORTED, "it sends no parts; SYSTEM START REPLICATED SENDS");
+    }
+    return replica
+        .parts()
+        .lend(part)
+        .map(
+            held ->
+                new PartSource.Lent(replica.local().directory().within(part.text()), held::close));
+  }
+
+  @Override
+  public void damaged(PartName part) {
+    suspected.add(part);
+    wake();
+  }
+
+  /** Goes on with those that wait. */
+  void wake() {
+    if (!suspected.isEmpty()) {
+      checking.wake();
+    }
+  }
+
+  int waiting() {
+    return suspected.size();
+  }
+
+  /** Those that recovery has yet to deal with. */
+  Set<PartName> broken() {
+    return broken;
+  }
+
+  private void check() {
+    Optional<Tenure> tenure = succession.enter();
+    try {
+      while (tenure.isPresent() && !tenure.get().ended() && !suspected.isEmpty()) {
+        PartName part = suspected.first();
+        Optional<String> damage = replica.local().damage(part);
+        if (damage.isPresent()) {
+          replica.log(Level.ERROR, "part %s is broken: %s", part, damage.get());
+          broken.add(part);
+          tenure.get().end("part " + part + " is broken");
+        }
+        suspected.remove(part);
+      }
+    } finally {
+      tenure.ifPresent(Tenure::leave);
+      replica.progress().raise();
+    }
+  }
+}

@@ -1,0 +1,524 @@
+package io.coppice.replicated.table;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.SequentialName;
+import io.coppice.coordination.SessionLostException;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
+import io.coppice.replicated.execute.Downloads;
+import io.coppice.replicated.execute.FetchInfo;
+import io.coppice.replicated.health.Activation;
+import io.coppice.replicated.health.Membership;
+import io.coppice.replicated.log.Action;
+import io.coppice.replicated.plan.Alters;
+import io.coppice.replicated.plan.Leader;
+import io.coppice.replicated.plan.MergePlanner;
+import io.coppice.replicated.plan.Partitions;
+import io.coppice.replicated.queue.Activity;
+import io.coppice.replicated.queue.QueueEntry;
+import io.coppice.replicated.queue.QueueInfo;
+import io.coppice.replicated.queue.VirtualParts;
+import io.coppice.replicated.replica.Peer;
+import io.coppice.replicated.replica.Quorums;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.ReplicaSettings;
+import io.coppice.replicated.replica.SchemaHistory;
+import io.coppice.replicated.replica.TablePaths;
+import io.coppice.replicated.replica.Tenure;
+import io.coppice.replicated.replica.Tenures;
+import io.coppice.replicated.replica.Znodes;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/**
+ * One replica of a table: what SYSTEM statements do to it and system tables tell of it, and the way
+ * into the protocol for its engine.
+ *
+ * <p>Thread-safe. Methods that change something wait for the coordinator, and throw
+ * TABLE_IS_READ_ONLY while there is none; reading rows never needs it. Its table opens and closes
+ * it.
+ */
+public final class ReplicatedTable {
+  private static final int DROP_ATTEMPTS = 3;
+
+  private final Replica replica;
+  private final Downloads downloads;
+  private final Succession succession;
+
+  /** A replica that does nothing until it is started. */
+  public ReplicatedTable(Replica replica) {
+    this.replica = replica;
+    this.downloads = new Downloads(replica);
+    this.succession = new Succession(replica, downloads);
+  }
+
+  // For operators
+
+  /** The path of the table's znodes. */
+  public String path() {
+    return replica.paths().root();
+  }
+
+  /** The name of this replica. */
+  public String name() {
+    return replica.name();
+  }
+
+  /** Whether it takes no inserts now; asks nobody. */
+  public boolean readOnly() {
+    return succession.now().isEmpty();
+  }
+
+  /** How it is. Asks the coordinator, if there is one. */
+  public ReplicaStatus status() {
+    boolean canLead = replica.settings().flag(ReplicaSettings.CAN_LEAD);
+    int version = replica.local().history().version();
+    int suspected = succession.checks().waiting();
+    Optional<Tenure> entered = succession.enter();
+    try {
+      if (entered.isPresent()) {
+        Tenure tenure = entered.get();
+        SortedMap<String, Boolean> replicas = new TreeMap<>();
+        tenure.peers().forEach(peer -> replicas.put(peer.name(), peer.active()));
+        return new ReplicaStatus(
+            path(),
+            name(),
+            Optional.empty(),
+            false,
+            canLead && Leader.of(tenure).map(Leader::name).orElse(name()).equals(name()),
+            canLead,
+            version,
+            suspected,
+            tenure.log().pointer(),
+            tenure.session().children(replica.paths().log()).stream()
+                .mapToLong(SequentialName::number)
+                .max()
+                .orElse(0),
+            tenure.log().pulledMillis(),
+            Znodes.number(tenure.session().get(replica.paths().of("lost_part_count"))),
+            replicas);
+      }
+    } catch (SessionLostException e) {
+      replica.log(Level.DEBUG, "its status is that of a read-only one: %s", e.getMessage());
+    } finally {
+      entered.ifPresent(Tenure::leave);
+    }
+    boolean expired = latest().map(tenure -> tenure.session().ended()).orElse(true);
+    return new ReplicaStatus(
+        path(),
+        name(),
+        Optional.of(succession.reason()),
+        expired,
+        false,
+        canLead,
+        version,
+        suspected,
+        0,
+        0,
+        0,
+        0,
+        new TreeMap<>());
+  }
+
+  private Optional<Tenure> latest() {
+    return succession.latest().map(Succession.Wired::tenure);
+  }
+
+  /** What it has yet to do, as far as it knows; asks nobody. */
+  public List<QueueInfo> queue() {
+    return latest().map(tenure -> tenure.queue().info()).orElse(List.of());
+  }
+
+  /** The parts that are on their way here. */
+  public List<FetchInfo> fetches() {
+    return downloads.now();
+  }
+
+  /** The table's mutations, as far as it knows; asks nobody. */
+  public List<MutationStatus> mutations() {
+    List<PartName> running =
+        queue().stream()
+            .filter(QueueInfo::executing)
+            .map(info -> info.entry().action())
+            .flatMap(
+                action ->
+                    action instanceof Action.MutatePart mutate
+                        ? Stream.of(mutate.source())
+                        : Stream.empty())
+            .toList();
+    List<MutationStatus> all = new ArrayList<>();
+    latest()
+        .ifPresent(
+            tenure ->
+                tenure
+                    .log()
+                    .mutations()
+                    .entries()
+                    .forEach(
+                        (id, entry) -> {
+                          List<PartName> toDo = MergePlanner.toDo(tenure, entry);
+                          all.add(
+                              new MutationStatus(
+                                  id,
+                                  entry,
+                                  toDo.stream().filter(running::contains).toList(),
+                                  toDo,
+                                  Alters.failure(tenure, entry)));
+                        }));
+    return all;
+  }
+
+  /** What is being merged, or why nothing is. */
+  public String explainMerges() {
+    if (replica.stopped().contains(Activity.MERGES)) {
+      return "merges are stopped, SYSTEM START MERGES lets them go on";
+    }
+    long queued =
+        queue().stream().filter(info -> info.entry().action() instanceof Action.MergeParts).count();
+    return queued > 0
+        ? queued + " merges are in system.replication_queue"
+        : "no merge is planned: "
+            + succession.now().map(now -> now.planner().reason()).orElseGet(succession::reason);
+  }
+
+  /**
+   * SYSTEM SYNC REPLICA: waits until this replica has what was committed anywhere before the call.
+   *
+   * @throws EngineException TIMEOUT_EXCEEDED naming an entry that is left, and why
+   */
+  public void sync(SyncMode mode, Duration limit) {
+    String newest =
+        succession.during(
+            tenure -> {
+              tenure.session().sync();
+              tenure.log().pull();
+              succession.latest().orElseThrow().schema().follow();
+              return tenure.queue().newest();
+            });
+    // What the replica asks for by itself stands for an older entry, or for a part that broke.
+    Predicate<QueueEntry> older =
+        entry -> entry.node().compareTo(newest) <= 0 || entry.entry().sourceReplica().isEmpty();
+    Predicate<QueueEntry> awaited =
+        switch (mode) {
+          case DEFAULT -> older;
+          case STRICT -> entry -> true;
+          case LIGHTWEIGHT -> older.and(entry -> entry.sources().isEmpty());
+          case PULL -> entry -> false;
+        };
+    if (!succession.await(
+        replica.progress(),
+        limit,
+        tenure ->
+            succession.checks().waiting() == 0
+                && !tenure.queue().has(awaited)
+                && !tenure.ended())) {
+      List<QueueInfo> left = queue();
+      throw replica.error(
+          ErrorCode.TIMEOUT_EXCEEDED,
+          "%d entries are left after %d s: %s",
+          left.size(),
+          limit.toSeconds(),
+          left.stream()
+              .findFirst()
+              .filter(first -> !readOnly())
+              .map(
+                  first ->
+                      first.node()
+                          + " "
+                          + first
+                              .failure()
+                              .map(Throwable::getMessage)
+                              .orElse(first.postponeReason()))
+              .orElseGet(succession::reason));
+    }
+  }
+
+  /**
+   * SYSTEM STOP and START. What runs of that kind is cancelled. It holds until the table is closed.
+   */
+  public void stop(Activity activity, boolean stop) {
+    if (!(stop ? replica.stopped().add(activity) : replica.stopped().remove(activity))) {
+      return;
+    }
+    latest()
+        .ifPresent(
+            tenure -> {
+              tenure
+                  .queue()
+                  .retry(
+                      entry ->
+                          activity == Activity.FETCHES
+                              ? entry.gets() || !stop
+                              : activity == Activity.MERGES && !entry.sources().isEmpty());
+              tenure.log().wake();
+              tenure.changed();
+            });
+  }
+
+  /**
+   * SYSTEM RESTART REPLICA: reads all anew from the coordinator, and compares the parts with it.
+   */
+  public void restart() {
+    succession.end("it is restarted");
+    succession.during(tenure -> tenure);
+  }
+
+  /**
+   * SYSTEM RESTORE REPLICA: makes the znodes anew after the coordinator has lost them, and attaches
+   * the parts that are here. If it is cut short, those that are left are in {@code detached/}.
+   *
+   * @throws EngineException BAD_ARGUMENTS if the znodes are there, or another replica has parts:
+   *     its rows would be there twice
+   */
+  public void restore() {
+    Coordinator session = replica.ensemble().session();
+    session.sync();
+    Peer.parts(session, Peer.all(session, replica.paths()))
+        .forEach(
+            (peer, parts) -> {
+              if (peer.name().equals(name())) {
+                throw replica.error(
+                    ErrorCode.BAD_ARGUMENTS, "nothing is to be restored: its znodes are there");
+              }
+              if (!parts.isEmpty()) {
+                throw replica.error(
+                    ErrorCode.BAD_ARGUMENTS,
+                    "can't be restored: replica %s has parts, whose rows would be doubled. Create a new replica, which clones it",
+                    peer.name());
+              }
+            });
+    Membership.find(session, replica.paths())
+        .ifPresent(table -> replica.schema().requireSame(table.schema()));
+    succession.end("it is restored");
+    succession.awaitAttempt();
+    try {
+      replica
+          .local()
+          .attachAnew(
+              () -> {
+                replica.local().adopt(UnaryOperator.identity(), SchemaHistory.NONE);
+                Membership.join(
+                    session,
+                    replica.paths(),
+                    name(),
+                    replica.identity(),
+                    replica.schema(),
+                    replica.settings().classic());
+                succession.during(tenure -> tenure);
+              });
+    } catch (IOException e) {
+      throw replica.typed(e);
+    }
+  }
+
+  /**
+   * SYSTEM DROP REPLICA: deletes the znodes of another replica, which is gone for good.
+   *
+   * @return false if there is none of that name
+   * @throws EngineException TABLE_WAS_NOT_DROPPED if it is active, or this one
+   */
+  public boolean dropReplica(String other) {
+    if (other.equals(name())) {
+      throw replica.error(ErrorCode.TABLE_WAS_NOT_DROPPED, "it can't drop itself; say DROP TABLE");
+    }
+    return Membership.leave(replica.ensemble().session(), replica.paths(), other);
+  }
+
+  /** Has a part looked through in the background, and fetched anew if it is broken. */
+  public void check(PartName part) {
+    succession.checks().damaged(part);
+  }
+
+  /** Fails when what the queue and the parts promise does not hold. For tests; asks nobody. */
+  public void checkInvariants() {
+    replica.parts().checkInvariants();
+    succession.now().ifPresent(now -> now.tenure().queue().checkInvariants());
+  }
+
+  // For its engine
+
+  /** Begins to become active. Does not wait. */
+  public void start() {
+    succession.start();
+  }
+
+  /** Waits until it is active, or has failed to once. */
+  public void awaitStart() {
+    succession.awaitAttempt();
+  }
+
+  /** Heeds settings that have changed. */
+  public void reconfigure(ReplicaSettings before) {
+    if (before.format() != replica.settings().format()
+        || before.flag(ReplicaSettings.CAN_LEAD)
+            != replica.settings().flag(ReplicaSettings.CAN_LEAD)) {
+      succession.end("its settings have changed");
+      succession.awaitAttempt();
+    }
+    succession
+        .now()
+        .ifPresent(
+            now -> {
+              now.cleanup().start();
+              now.tenure().changed();
+            });
+  }
+
+  /** For inserts and OPTIMIZE. */
+  public Tenures tenures() {
+    return succession;
+  }
+
+  /** ALTERs and mutations. */
+  public Alters alters() {
+    return new Alters(succession, tenure -> succession.latest().orElseThrow().schema());
+  }
+
+  /** Commands about partitions. */
+  public Partitions partitions() {
+    return new Partitions(succession);
+  }
+
+  /**
+   * {@code select_sequential_consistency}: which parts a read may see that begins after this call.
+   *
+   * @throws EngineException REPLICA_IS_NOT_IN_QUORUM if it lacks a part that has had its quorum
+   */
+  public Predicate<PartName> confirmed() {
+    return succession.during(
+        tenure -> {
+          tenure.session().sync();
+          tenure.log().pull();
+          List<QueueEntry> missing =
+              tenure
+                  .queue()
+                  .open(
+                      entry ->
+                          entry.gets()
+                              && (entry.entry().quorum() > 0
+                                  || entry.entry().sourceReplica().isEmpty()));
+          VirtualParts here =
+              VirtualParts.of(replica.parts().active().stream().map(Part::name).toList());
+          Quorums quorums = Quorums.read(tenure);
+          for (QueueEntry entry : missing) {
+            PartName part = entry.produces().get(0);
+            if (quorums.required(part) == 0 && here.holding(part).isEmpty()) {
+              throw replica.error(
+                  ErrorCode.REPLICA_IS_NOT_IN_QUORUM,
+                  "it does not have part %s yet, which may have had its quorum; ask another replica, or SYSTEM SYNC REPLICA",
+                  part);
+            }
+          }
+          // Parts that came since may wait for a quorum; what was made of earlier ones does not.
+          return part ->
+              quorums.required(part) == 0
+                  && !here.within(part.partition(), part.minBlock(), part.maxBlock()).isEmpty();
+        });
+  }
+
+  /**
+   * FETCH PARTITION: brings parts of another replicated table to {@code detached/}.
+   *
+   * @throws EngineException NO_ACTIVE_REPLICAS; PARTITION_DOESNT_EXIST; PARTITION_ALREADY_EXISTS
+   *     when such parts are in {@code detached/} already
+   */
+  public void fetchToDetached(Coordinator session, TablePaths from, Predicate<PartName> meant)
+      throws IOException {
+    if (Replica.partNames(replica.parts().detached()).stream().anyMatch(meant)) {
+      throw replica.error(
+          ErrorCode.PARTITION_ALREADY_EXISTS,
+          "such parts are in detached/ already; attach or drop them first");
+    }
+    session.sync();
+    List<Peer> peers = downloads.best(Peer.all(session, from));
+    Peer best =
+        peers.stream()
+            .max(
+                Comparator.comparingLong(Peer::logPointer)
+                    .thenComparing(peer -> -session.children(peer.paths().queue()).size()))
+            .orElseThrow(
+                () ->
+                    replica.error(
+                        ErrorCode.NO_ACTIVE_REPLICAS,
+                        "can't fetch from %s: no replica is active there",
+                        from.root()));
+    List<PartName> parts =
+        VirtualParts.of(
+                Replica.partNames(session.children(best.paths().parts())).stream()
+                    .filter(meant)
+                    .toList())
+            .names();
+    if (parts.isEmpty()) {
+      throw replica.error(
+          ErrorCode.PARTITION_DOESNT_EXIST, "%s has no such parts", best.paths().root());
+    }
+    Disk disk = replica.local().directory();
+    List<Downloads.Received> received = new ArrayList<>();
+    try {
+      for (PartName part : parts) {
+        received.add(
+            downloads.fetch(
+                Downloads.offer(session, peers, part)
+                    .orElseThrow(
+                        () ->
+                            replica.error(
+                                ErrorCode.NO_REPLICA_HAS_PART,
+                                "part %s went away meanwhile; try again",
+                                part)),
+                true,
+                () -> {}));
+      }
+      disk.createDirectories("detached");
+      for (Downloads.Received part : received) {
+        disk.rename(part.directory(), "detached/" + part.part());
+      }
+      disk.syncDirectory("detached");
+      disk.syncDirectory("");
+    } finally {
+      for (Downloads.Received part : received) {
+        disk.deleteRecursively(part.directory());
+      }
+    }
+  }
+
+  /** Begins nothing more, and cancels what runs. Does not wait. */
+  public void halt() {
+    succession.halt();
+  }
+
+  /** Halts, waits for what runs, and ceases to be active. Closing twice is harmless. */
+  public void close() {
+    succession.close();
+  }
+
+  /** Closes it and deletes its znodes. */
+  public void drop() {
+    close();
+    for (int attempt = 1; ; attempt++) {
+      try {
+        Coordinator session = replica.ensemble().session();
+        Activation.end(replica, session);
+        Membership.leave(session, replica.paths(), name());
+        return;
+      } catch (SessionLostException e) {
+        if (attempt == DROP_ATTEMPTS) {
+          throw e.within(
+              "the table is dropped here, but its znodes are left; say SYSTEM DROP REPLICA '%s' FROM ZKPATH '%s'"
+                  .formatted(name(), path()));
+        }
+      }
+    }
+  }
+}

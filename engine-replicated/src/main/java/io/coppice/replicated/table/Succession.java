@@ -1,0 +1,248 @@
+package io.coppice.replicated.table;
+
+import io.coppice.base.duty.Duty;
+import io.coppice.base.duty.Scheduler.Lane;
+import io.coppice.base.duty.Signal;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.time.Backoff;
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.SessionLostException;
+import io.coppice.replicated.execute.Downloads;
+import io.coppice.replicated.execute.QueueRunner;
+import io.coppice.replicated.execute.SchemaFollower;
+import io.coppice.replicated.health.Activation;
+import io.coppice.replicated.health.Cleanup;
+import io.coppice.replicated.health.Recovery;
+import io.coppice.replicated.plan.MergePlanner;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.Tenure;
+import io.coppice.replicated.replica.Tenures;
+import io.coppice.replicated.znode.ReplicaAddress;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+
+/** Begins one tenure of a replica after the other, until it is closed. Thread-safe. */
+final class Succession implements Tenures {
+  private static final Backoff BACKOFF =
+      new Backoff(Duration.ofMillis(100), Duration.ofSeconds(10));
+
+  /** For work that is cancelled to end, and for an attempt to become active. */
+  private static final Duration LIMIT = Duration.ofMinutes(2);
+
+  private final Replica replica;
+  private final Downloads downloads;
+  private final PartChecks checks;
+  private final Duty activating;
+  private final AtomicLong begun = new AtomicLong();
+  private volatile long concluded;
+  private volatile boolean closed;
+  private volatile Optional<Tenure> last = Optional.empty();
+  private volatile Optional<Wired> wired = Optional.empty();
+  private volatile String reason = "it has not become active yet";
+  private volatile Runnable stopServing = () -> {};
+
+  /** Confined to the duty. */
+  private int failures;
+
+  /** A tenure whose recovery is done, and what works in it. */
+  record Wired(Tenure tenure, SchemaFollower schema, MergePlanner planner, Cleanup cleanup) {}
+
+  Succession(Replica replica, Downloads downloads) {
+    this.replica = replica;
+    this.downloads = downloads;
+    this.checks = new PartChecks(this);
+    this.activating =
+        new Duty(replica.services().scheduler(), replica.time(), Lane.COORDINATION, this::activate);
+  }
+
+  @Override
+  public Replica replica() {
+    return replica;
+  }
+
+  PartChecks checks() {
+    return checks;
+  }
+
+  /** The last that was wired, ended or not. */
+  Optional<Wired> latest() {
+    return wired;
+  }
+
+  /** That of now. */
+  Optional<Wired> now() {
+    return wired.filter(one -> !one.tenure().ended());
+  }
+
+  /** Why there is none. */
+  String reason() {
+    return closed ? "the table is closed" : reason;
+  }
+
+  /** Tries to become active soon. */
+  void start() {
+    activating.wake();
+  }
+
+  private void activate() {
+    last.filter(Tenure::ended).ifPresent(tenure -> tenure.end("the session has ended"));
+    if (!last.map(Tenure::vacant).orElse(true)) {
+      return; // it goes on, or the last who leaves calls again
+    }
+    long attempt = begun.incrementAndGet();
+    try {
+      if (!closed) {
+        begin(replica.ensemble().session());
+        failures = 0;
+        reason = "it is becoming active again";
+      }
+    } catch (IOException | RuntimeException e) {
+      String why = replica.typed(e).getMessage();
+      replica.log(
+          closed || why.equals(reason) || failures == 0 && e instanceof SessionLostException
+              ? Level.DEBUG
+              : Level.WARNING,
+          "read-only: %s",
+          why);
+      reason = why;
+      activating.wakeIn(BACKOFF.after(++failures));
+    } finally {
+      concluded = attempt;
+      replica.progress().raise();
+      replica.news().raise();
+    }
+  }
+
+  private void begin(Coordinator session) throws IOException {
+    ReplicaAddress address = Activation.address(replica);
+    AtomicBoolean served = new AtomicBoolean();
+    Tenure tenure =
+        new Tenure(
+            replica,
+            session,
+            Activation.begin(replica, session, address),
+            () -> vacated(served.get()));
+    last = Optional.of(tenure);
+    try {
+      stopServing.run();
+      stopServing = replica.services().transport().serve(address, replica.own().root(), checks);
+      new Recovery(tenure).run(checks.broken());
+      Wired next =
+          new Wired(
+              tenure, new SchemaFollower(tenure), new MergePlanner(tenure), new Cleanup(tenure));
+      next.schema().follow();
+      served.set(true);
+      new QueueRunner(tenure, next.schema(), downloads, checks::damaged).start();
+      next.schema().start();
+      next.planner().start();
+      next.cleanup().start();
+      tenure.log().start();
+      wired = Optional.of(next);
+      checks.wake();
+      tenure.changed();
+    } catch (IOException | RuntimeException e) {
+      if (!session.ended()) {
+        Activation.end(replica, session);
+      }
+      throw e;
+    } finally {
+      if (closed || !served.get()) {
+        tenure.end("it could not become active");
+      }
+      tenure.leave();
+    }
+  }
+
+  private void vacated(boolean served) {
+    replica.progress().raise();
+    if (served && !closed) {
+      activating.wake();
+    }
+  }
+
+  /** The tenure of now, which the caller leaves. */
+  Optional<Tenure> enter() {
+    return wired.map(Wired::tenure).filter(Tenure::enter);
+  }
+
+  /** Waits until it is active, or an attempt that began after this call has failed. */
+  void awaitAttempt() {
+    long before = begun.get();
+    activating.wake();
+    replica.progress().await(LIMIT, () -> closed || now().isPresent() || concluded > before);
+  }
+
+  @Override
+  public <T> T during(Work<T> work) {
+    Tenure tenure =
+        enter()
+            .or(
+                () -> {
+                  awaitAttempt();
+                  return enter();
+                })
+            .orElseThrow(
+                () ->
+                    replica.error(
+                        ErrorCode.TABLE_IS_READ_ONLY,
+                        "the table is read-only for now: %s",
+                        reason()));
+    try {
+      return work.run(tenure);
+    } catch (IOException e) {
+      throw replica.typed(e);
+    } finally {
+      tenure.leave();
+    }
+  }
+
+  @Override
+  public boolean await(Signal signal, Duration limit, Predicate<Tenure> condition) {
+    return signal.await(limit, () -> closed || holds(condition)) && !closed;
+  }
+
+  private boolean holds(Predicate<Tenure> condition) {
+    Optional<Tenure> tenure = enter();
+    try {
+      return tenure.filter(condition).isPresent();
+    } catch (SessionLostException e) {
+      return false; // the next tenure raises the signal
+    } finally {
+      tenure.ifPresent(Tenure::leave);
+    }
+  }
+
+  /** Ends the tenure; the next begins by itself. */
+  void end(String why) {
+    now().ifPresent(one -> one.tenure().end(why));
+  }
+
+  /** Begins nothing more. Does not wait. */
+  void halt() {
+    closed = true;
+    last.ifPresent(tenure -> tenure.end("the table is closed"));
+    replica.progress().raise();
+    replica.news().raise();
+  }
+
+  /** Waits for what runs, and tells the coordinator if it can be told. */
+  void close() {
+    halt();
+    replica
+        .progress()
+        .await(LIMIT, () -> concluded == begun.get() && last.map(Tenure::vacant).orElse(true));
+    stopServing.run();
+    stopServing = () -> {};
+    try {
+      last.map(Tenure::session).ifPresent(session -> Activation.end(replica, session));
+    } catch (SessionLostException e) {
+      replica.log(Level.DEBUG, "its nodes go with the session: %s", e.getMessage());
+    }
+    last = Optional.empty();
+  }
+}

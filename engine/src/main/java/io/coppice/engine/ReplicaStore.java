@@ -1,0 +1,414 @@
+package io.coppice.engine;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.time.SimTime;
+import io.coppice.base.time.TimeSource;
+import io.coppice.language.statement.Alter.Command;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.merge.mutate.MutationOptions;
+import io.coppice.merge.mutate.MutationTask;
+import io.coppice.merge.run.MergeOptions;
+import io.coppice.merge.run.MergeTask;
+import io.coppice.merge.select.MergeChooser;
+import io.coppice.merge.select.MergeDecision;
+import io.coppice.merge.select.MergeKind;
+import io.coppice.merge.select.MergePredicate;
+import io.coppice.merge.select.MergeSettings;
+import io.coppice.merge.select.MergeSituation;
+import io.coppice.merge.select.ScheduledMergeSelector;
+import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.inspect.PartInspector;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.LoadedPart;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartSet;
+import io.coppice.parts.set.PartSnapshot;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableSettings.Profile;
+import io.coppice.parts.write.EmptyPart;
+import io.coppice.replicated.log.Action;
+import io.coppice.replicated.replica.LocalTable;
+import io.coppice.replicated.replica.ReplicaSettings;
+import io.coppice.replicated.replica.SchemaHistory;
+import java.io.IOException;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+
+/** A table as the protocol of replication sees it. Thread-safe. */
+final class ReplicaStore implements LocalTable {
+  private final Table table;
+  private final Table.Environment engine;
+  private final Random chance;
+  private final Map<PartName, Supplier<MergeInfo>> running = new ConcurrentSkipListMap<>();
+
+  /** What the part log is to say of merged parts when they become active. */
+  private final Map<PartName, MergeInfo> merged = new ConcurrentHashMap<>();
+
+  private volatile Map.Entry<CreateTable, ReplicaSettings> settings;
+
+  ReplicaStore(Table table, Table.Environment engine, long seed) {
+    this.table = table;
+    this.engine = engine;
+    this.chance = new Random(seed);
+    this.settings = parsed(table.entry().create());
+  }
+
+  private Map.Entry<CreateTable, ReplicaSettings> parsed(CreateTable create) {
+    return Map.entry(create, new ReplicaSettings(create.settings(), profile()));
+  }
+
+  @Override
+  public CreateTable create() {
+    return table.create();
+  }
+
+  @Override
+  public Profile profile() {
+    return table.definition().settings().profile();
+  }
+
+  @Override
+  public ReplicaSettings settings() {
+    CreateTable now = table.entry().create();
+    Map.Entry<CreateTable, ReplicaSettings> known = settings;
+    if (!known.getKey().settings().equals(now.settings())) {
+      known = parsed(now);
+      settings = known;
+    }
+    return known.getValue();
+  }
+
+  @Override
+  public SchemaHistory history() {
+    return table.shape().history();
+  }
+
+  @Override
+  public synchronized void adopt(UnaryOperator<CreateTable> change, SchemaHistory history) {
+    CreateTable after = change.apply(create());
+    // Either refuses what could not be opened again.
+    Table.definition(after, Durability.FAST, profile());
+    settings = parsed(after);
+    engine
+        .commits()
+        .apply(table)
+        .run(
+            after,
+            history.equals(history()) ? Map.of() : Map.of(SchemaHistory.FILE, history.text()),
+            altered -> table.become(altered, history));
+  }
+
+  /** Changes what is this replica's own: settings and the comment. */
+  synchronized void adopt(UnaryOperator<CreateTable> change) {
+    adopt(change, history());
+  }
+
+  @Override
+  public Disk directory() {
+    return table.directory();
+  }
+
+  @Override
+  public PartSet parts() {
+    return table.partSet();
+  }
+
+  @Override
+  public boolean durable() {
+    return table.durable();
+  }
+
+  @Override
+  public void deleteUnused() throws IOException {
+    table.cleanNow();
+  }
+
+  @Override
+  public MergeDecision choose(
+      List<Part> among,
+      MergePredicate predicate,
+      BiFunction<MergeChooser, MergeSituation, MergeDecision> how)
+      throws IOException {
+    return how.apply(
+        MergeChooser.of(
+            MergeSettings.of(create().settings()), chance, new ScheduledMergeSelector(List.of())),
+        table.merging().situation(among, predicate));
+  }
+
+  @Override
+  public void planned(MergeDecision.Merge merge) {
+    table.merging().planned(merge);
+  }
+
+  /** The same on all replicas, so that they make the same bytes. */
+  private static Surroundings surroundings(PartName result, long atSeconds) {
+    return new Surroundings(
+        new SimTime(1000 * atSeconds),
+        new SplittableRandom(result.text().hashCode() + 31 * atSeconds),
+        ZoneOffset.UTC);
+  }
+
+  private PartSnapshot hold(List<PartName> sources) {
+    return parts()
+        .snapshot(sources)
+        .orElseThrow(
+            () ->
+                EngineException.of(
+                    ErrorCode.NO_SUCH_DATA_PART,
+                    "table %s: one of %s is not active any more",
+                    table.name().text(),
+                    sources));
+  }
+
+  @Override
+  public String merge(Action.MergeParts merge, long atSeconds, Runnable between)
+      throws IOException {
+    try (PartSnapshot held = hold(merge.sources())) {
+      ReplicaShape shape = table.shape();
+      List<String> distinct =
+          merge.deduplicate() && merge.deduplicateBy().isEmpty()
+              ? shape.definition().storedColumns().stream().map(ColumnDefinition::name).toList()
+              : merge.deduplicateBy();
+      MergeOptions options =
+          table
+              .merging()
+              .options(shape.create())
+              .withCleanup(merge.cleanup())
+              .withDistinctIn(distinct);
+      try (MergeTask task =
+          MergeTask.of(
+              held.loadedParts().stream().map(shape::seen).toList(),
+              merge.part().text(),
+              shape.definition(),
+              options,
+              directory(),
+              surroundings(merge.part(), atSeconds),
+              table.backgroundAllocator())) {
+        MergeKind kind =
+            switch (merge.mergeType()) {
+              case 2 -> MergeKind.TTL_DELETE;
+              case 3 -> MergeKind.TTL_RECOMPRESS;
+              case 4 -> MergeKind.TTL_DROP;
+              default -> MergeKind.REGULAR;
+            };
+        MergeInfo info =
+            run(
+                kind,
+                held,
+                merge.part(),
+                task::progress,
+                () -> {
+                  between.run();
+                  return task.advance();
+                });
+        merged.keySet().removeIf(part -> parts().covering(part).isPresent());
+        merged.put(merge.part(), info);
+        return stamped(task.take(), shape);
+      }
+    }
+  }
+
+  @Override
+  public String mutate(
+      PartName source, PartName result, List<Command> commands, long atSeconds, Runnable between)
+      throws IOException {
+    try (PartSnapshot held = hold(List.of(source))) {
+      ReplicaShape shape = table.shape();
+      LoadedPart part = held.loadedParts().get(0);
+      List<Command> all = new ArrayList<>(shape.changes(part));
+      commands.stream()
+          .filter(command -> table.mutating().concerns(command, source, shape.definition()))
+          .forEach(all::add);
+      try (MutationTask task =
+          MutationTask.of(
+              new MutationTask.Source(part, source.text()),
+              result.text(),
+              all,
+              shape.definition(),
+              MutationOptions.of(shape.create().settings()),
+              directory(),
+              surroundings(result, atSeconds),
+              table.backgroundAllocator())) {
+        run(
+            MergeKind.REGULAR,
+            held,
+            result,
+            () ->
+                new MergeTask.Progress(
+                    task.progress().rowsRead(),
+                    task.progress().rowsWritten(),
+                    task.progress().share(),
+                    false),
+            () -> {
+              between.run();
+              return task.advance();
+            });
+        return stamped(task.take(), shape);
+      }
+    }
+  }
+
+  private String stamped(String written, ReplicaShape shape) throws IOException {
+    shape.history().stamp(directory().within(written));
+    return written;
+  }
+
+  private interface Step {
+    boolean advance() throws IOException;
+  }
+
+  /** Does all steps, as one of the works that the pool counts and keeps room for. */
+  private MergeInfo run(
+      MergeKind kind,
+      PartSnapshot sources,
+      PartName result,
+      Supplier<MergeTask.Progress> progress,
+      Step step)
+      throws IOException {
+    long bytes = sources.loadedParts().stream().mapToLong(LoadedPart::sizeBytes).sum();
+    long free = directory().freeBytes() - engine.background().reservedBytes();
+    if (bytes > free && !kind.forTtl()) {
+      throw EngineException.of(
+          ErrorCode.NOT_ENOUGH_SPACE,
+          "table %s: part %s may take %d bytes, %d are free",
+          table.name().text(),
+          result,
+          bytes,
+          free);
+    }
+    TimeSource time = engine.config().time();
+    long millis = time.wallMillis();
+    long nanos = time.monotonicNanos();
+    List<PartName> names = sources.parts().stream().map(Part::name).toList();
+    Supplier<MergeInfo> info =
+        () ->
+            new MergeInfo(
+                kind, names, result, bytes, millis, time.monotonicNanos() - nanos, progress.get());
+    running.put(result, info);
+    engine.background().run(new Counted(step, kind.forTtl(), bytes, () -> running.remove(result)));
+    return info.get();
+  }
+
+  /** Work that its entry of the queue cancels, and whose failure that entry tells of. */
+  private record Counted(Step step, boolean forTtl, long reservedBytes, Runnable ended)
+      implements PartWork {
+    @Override
+    public boolean advance() throws IOException {
+      return step.advance();
+    }
+
+    @Override
+    public void failed(Throwable reason) {}
+
+    @Override
+    public void cancel() {}
+
+    @Override
+    public void close() {
+      ended.run();
+    }
+  }
+
+  /** Merges and mutations that are going on. */
+  List<MergeInfo> running() {
+    return running.values().stream().map(Supplier::get).toList();
+  }
+
+  /** The merge that made a part here; told once. */
+  Optional<MergeInfo> merged(PartName part) {
+    return Optional.ofNullable(merged.remove(part));
+  }
+
+  @Override
+  public boolean outOfShape(Part part) {
+    return !part.name().patch() && !table.shape().changes(part.loaded().orElseThrow()).isEmpty();
+  }
+
+  @Override
+  public Optional<String> emptyPart(PartName name) throws IOException {
+    ReplicaShape shape = table.shape();
+    String written = "tmp_empty_" + name;
+    try (PartSnapshot snapshot = parts().snapshot()) {
+      Optional<Part> sibling =
+          snapshot.parts().stream()
+              .filter(part -> part.name().partition().equals(name.partition()))
+              .findFirst();
+      if (sibling.isPresent()) {
+        EmptyPart.write(
+            directory(),
+            written,
+            shape.definition(),
+            sibling.get().loaded().orElseThrow(),
+            table.backgroundAllocator());
+      } else if (shape.definition().partitionKey().isEmpty()) {
+        EmptyPart.write(
+            directory(),
+            written,
+            shape.definition(),
+            false,
+            Map.of(),
+            List.of(),
+            table.backgroundAllocator());
+      } else {
+        return Optional.empty();
+      }
+    }
+    return Optional.of(stamped(written, shape));
+  }
+
+  @Override
+  public void attachAnew(Runnable between) throws IOException {
+    List<String> detached = new ArrayList<>();
+    for (Part part : parts().active()) {
+      if (outOfShape(part)
+          && !parts()
+              .rewrite(
+                  part.name(),
+                  mutate(
+                      part.name(),
+                      part.name(),
+                      List.of(),
+                      engine.config().time().wallMillis() / 1000,
+                      () -> {}))) {
+        throw EngineException.of(
+            ErrorCode.PART_IS_TEMPORARILY_LOCKED,
+            "part %s has yet to follow an ALTER, and is being read; try again",
+            part.name());
+      }
+    }
+    for (Part part : parts().active()) {
+      detached.add(parts().detach(part.name(), Optional.empty()).text());
+    }
+    between.run();
+    table.replicated().orElseThrow().attach(() -> detached);
+  }
+
+  @Override
+  public Optional<String> damage(PartName part) {
+    Optional<PartSnapshot> held = parts().lend(part);
+    try {
+      return held.flatMap(
+              lent ->
+                  PartInspector.of(directory().within(part.text()), part.text())
+                      .inspect(table.backgroundAllocator())
+                      .faults()
+                      .stream()
+                      .findFirst())
+          .map(Object::toString);
+    } finally {
+      held.ifPresent(PartSnapshot::close);
+    }
+  }
+}

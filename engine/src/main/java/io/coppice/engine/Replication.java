@@ -1,0 +1,260 @@
+package io.coppice.engine;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.CallLog;
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.Ensemble;
+import io.coppice.engine.catalog.TableEntry;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.Definition;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableSettings.Profile;
+import io.coppice.replicated.health.Membership;
+import io.coppice.replicated.replica.LocalTable;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.ReplicaSettings;
+import io.coppice.replicated.replica.TablePaths;
+import io.coppice.replicated.znode.Macros;
+import io.coppice.replicated.znode.TableSchema;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** What the replicated tables of an engine share: ensembles, macros, threads. Thread-safe. */
+public final class Replication {
+  private static final String ENGINE_PREFIX = "Replicated";
+  private static final String GRANULARITY_BYTES = "index_granularity_bytes";
+  private static final String DEFAULT_PATH = "/clickhouse/tables/{uuid}/{shard}";
+  private static final int COORDINATION_THREADS = 8;
+  private static final int FETCH_THREADS = 8;
+
+  /** More than processors, so that small merges do not wait behind long ones. */
+  private static final int MERGES_PER_THREAD = 2;
+
+  private final ReplicationConfig config;
+  private final Profile profile;
+  private final Map<String, CallLog> ensembles = new TreeMap<>();
+  private final Optional<ThreadScheduler> threads;
+  private final Replica.Services services;
+
+  /** Where the znodes of a table are. */
+  public record Place(String ensembleName, Ensemble ensemble, TablePaths paths) {}
+
+  Replication(ReplicationConfig config, EngineConfig engine) {
+    this.config = config;
+    this.profile = engine.profile();
+    config
+        .ensembles()
+        .forEach((name, ensemble) -> ensembles.put(name, new CallLog(ensemble, engine.time())));
+    threads =
+        config.scheduler().isPresent()
+            ? Optional.empty()
+            : Optional.of(
+                new ThreadScheduler(
+                    engine.time(),
+                    COORDINATION_THREADS,
+                    FETCH_THREADS,
+                    Math.max(1, MERGES_PER_THREAD * engine.backgroundThreads())));
+    ReplicationConfig.Network network = config.network();
+    services =
+        new Replica.Services(
+            config.scheduler().orElseGet(threads::orElseThrow),
+            engine.time(),
+            network.transport(),
+            network.host(),
+            network.port(),
+            network.receiveTimeout(),
+            engine.backgroundThreads() > 0 || threads.isEmpty(),
+            config.probes());
+  }
+
+  /** The ensembles by name, each with what the engine has asked of it. Not to be closed. */
+  public Map<String, CallLog> ensembles() {
+    return Collections.unmodifiableMap(ensembles);
+  }
+
+  /** How it works. */
+  public ReplicationConfig config() {
+    return config;
+  }
+
+  /** Whether a table is of a Replicated engine. */
+  static boolean of(CreateTable create) {
+    return create.engine().filter(engine -> engine.name().startsWith(ENGINE_PREFIX)).isPresent();
+  }
+
+  /**
+   * A replicated table without adaptive granularity may have servers of 18.16 among its replicas.
+   */
+  static Profile profile(CreateTable create, Profile otherwise) {
+    Literal bytes = create.settings().get(GRANULARITY_BYTES);
+    return of(create) && bytes != null && bytes.text().equals("0") ? Profile.CLASSIC : otherwise;
+  }
+
+  /**
+   * The place that a path names: {@code /path} or {@code ensemble:/path}, with macros.
+   *
+   * @throws EngineException BAD_ARGUMENTS for no such path or ensemble
+   */
+  public Place place(String path) {
+    String text = Macros.expand(path, config.macros());
+    int colon = text.startsWith("/") ? -1 : text.indexOf(":/");
+    String name = colon < 0 ? ReplicationConfig.DEFAULT : text.substring(0, colon);
+    String root = text.substring(colon + 1).replaceAll("/+$", "");
+    if (!root.startsWith("/")
+        || !Stream.of(root.substring(1).split("/")).allMatch(Replication::nodeName)) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "'%s' is no path in ZooKeeper, expected one like /clickhouse/tables/01/hits",
+          text);
+    }
+    if (!ensembles.containsKey(name)) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "path '%s' names the ZooKeeper %s; there are %s",
+          text,
+          name,
+          ensembles.keySet());
+    }
+    return new Place(name, ensembles.get(name), new TablePaths(root));
+  }
+
+  private static boolean nodeName(String name) {
+    return name.matches("(?!\\.\\.?$)[^/\\p{Cc}]+");
+  }
+
+  /** The place of a replicated table. */
+  public Place place(Table table) {
+    return place(argument(table.entry(), 0));
+  }
+
+  private String argument(TableEntry table, int index) {
+    List<Expression> arguments = table.create().engine().orElseThrow().arguments();
+    if (arguments.size() < 2 || !(arguments.get(index) instanceof Literal.StringLiteral text)) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "table %s: expected two strings first among the engine's arguments, its path in ZooKeeper and the name of the replica",
+          table.name().text());
+    }
+    Map<String, String> macros =
+        new TreeMap<>(
+            Map.of(
+                "uuid",
+                table.uuid().toString(),
+                "database",
+                table.name().database().orElseThrow(),
+                "table",
+                table.name().table()));
+    macros.putAll(config.macros());
+    return Macros.expand(text.value(), macros);
+  }
+
+  private String replicaName(TableEntry table) {
+    String name = argument(table, 1);
+    if (!nodeName(name)) {
+      throw EngineException.of(
+          name.isEmpty() ? ErrorCode.NO_REPLICA_NAME_GIVEN : ErrorCode.BAD_ARGUMENTS,
+          "table %s: '%s' is no name of a replica, expected one like r1 or {replica}",
+          table.name().text(),
+          name);
+    }
+    return name;
+  }
+
+  /** A new table with its path said, and its own name written out there: it may get another. */
+  static CreateTable withPath(CreateTable create, TableName name) {
+    Definition engine = create.engine().orElseThrow();
+    List<Expression> arguments = new ArrayList<>(engine.arguments());
+    int ownStrings = engine.name().contains("Graphite") ? 1 : 0;
+    if (arguments.size() <= ownStrings || !(arguments.get(0) instanceof Literal)) {
+      arguments.addAll(
+          0,
+          List.of(new Literal.StringLiteral(DEFAULT_PATH), new Literal.StringLiteral("{replica}")));
+    }
+    for (int i = 0; i < Math.min(2, arguments.size()); i++) {
+      if (arguments.get(i) instanceof Literal.StringLiteral text) {
+        arguments.set(
+            i,
+            new Literal.StringLiteral(
+                text.value()
+                    .replace("{database}", name.database().orElseThrow())
+                    .replace("{table}", name.table())));
+      }
+    }
+    return create.with(new Definition(engine.name(), arguments));
+  }
+
+  /**
+   * Makes the znodes of a new replica; tells its definition as the table that is there needs it.
+   */
+  CreateTable join(TableEntry table) {
+    Place place = place(argument(table, 0));
+    String name = replicaName(table);
+    if (TableDefinition.of(table.create(), profile).oldSyntax()) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "table %s: keys among the engine's arguments are not replicated; say PARTITION BY and ORDER BY",
+          table.name().text());
+    }
+    Coordinator session = place.ensemble().session();
+    Map<String, Literal> settings = new LinkedHashMap<>(table.create().settings());
+    Membership.find(session, place.paths())
+        .ifPresent(
+            there -> {
+              if (!there.schema().adaptive() && profile == Profile.MODERN) {
+                settings.put(GRANULARITY_BYTES, Literal.IntegerLiteral.of(0));
+              }
+              if (!there.schema().adaptive() && there.modern()) {
+                settings.putIfAbsent(
+                    ReplicaSettings.FORMAT_VERSION.name(),
+                    Literal.IntegerLiteral.of(ReplicaSettings.FORMAT_VERSION.defaultValue()));
+              }
+            });
+    CreateTable create = table.create().with(settings);
+    ReplicaSettings own = new ReplicaSettings(settings, profile(create, profile));
+    Membership.join(
+        session,
+        place.paths(),
+        name,
+        table.uuid(),
+        TableSchema.of(create, profile(create, profile), own.format()),
+        own.classic());
+    return create;
+  }
+
+  /** Deletes the znodes of a replica that is not open. */
+  void leave(TableEntry table) {
+    Place place = place(argument(table, 0));
+    Membership.leave(place.ensemble().session(), place.paths(), replicaName(table));
+  }
+
+  /**
+   * SYSTEM DROP REPLICA FROM ZKPATH; false if there is no such replica.
+   *
+   * @throws EngineException TABLE_WAS_NOT_DROPPED if it is active
+   */
+  public boolean dropReplica(String path, String name) {
+    Place place = place(path);
+    return Membership.leave(place.ensemble().session(), place.paths(), name);
+  }
+
+  /** The replica that a table is; it asks nobody until it is started. */
+  Replica replica(TableEntry table, LocalTable local) {
+    Place place = place(argument(table, 0));
+    return Replica.of(
+        place.paths(), replicaName(table), table.uuid(), local, place.ensemble(), services);
+  }
+
+  void close() {
+    threads.ifPresent(ThreadScheduler::close);
+  }
+}
