@@ -33,7 +33,7 @@ final class FinalSource implements Source {
   /** Whether rows of different partitions stay as they are, as they do when parts are merged. */
   static final String APART = "do_not_merge_across_partitions_select_final";
 
-  /** A granule of each part is in memory, and parts may be many. */
+  /** Two granules of each part are in memory, and parts may be many. */
   private static final int BATCH_ROWS = 8192;
 
   private final Context context;
@@ -163,7 +163,8 @@ final class FinalSource implements Source {
             .columns(FinalRead.columns(definition, columns))
             .database(plain.database())
             .in(context.surroundings())
-            .batchRows(BATCH_ROWS);
+            .batchRows(BATCH_ROWS)
+            .readingAhead(true);
     scan = early.isPresent() ? scan.where(early.get()) : scan;
     scan = whole.isPresent() ? scan.nearKey(whole.get()) : scan;
     PartStreams parts = scan.openParts(false, Integer.MAX_VALUE, context.allocator()).orElseThrow();

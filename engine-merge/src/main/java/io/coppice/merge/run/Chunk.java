@@ -4,6 +4,7 @@ import io.coppice.parts.column.SharedDictionaries;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.write.KeyLongs;
 import io.coppice.parts.write.TableKeys;
+import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
 
@@ -16,6 +17,9 @@ final class Chunk {
   private final TableKeys.Evaluated key;
   private final long[][] longs;
   private final boolean[] exact;
+  private final long[] first;
+  private final long[] second;
+  private final boolean toldByTwo;
   private final int rows;
   private final List<SharedDictionaries> shared;
   private final boolean lent;
@@ -45,6 +49,9 @@ final class Chunk {
       this.longs[i] = longs[i].values();
       this.exact[i] = longs[i].exact();
     }
+    this.first = longs.length > 0 ? this.longs[0] : new long[rows];
+    this.second = longs.length > 1 && exact[0] ? this.longs[1] : first;
+    this.toldByTwo = longs.length <= 2 && Arrays.stream(longs).allMatch(KeyLongs::exact);
     this.rows = rows;
     this.shared = shared;
   }
@@ -67,9 +74,19 @@ final class Chunk {
     return exact;
   }
 
-  /** Of the first element; zeros without a key. */
-  long[] firstLongs() {
-    return longs.length > 0 ? longs[0] : new long[rows];
+  /** The long of the key's first element; 0 without a key. */
+  long first(int row) {
+    return first[row];
+  }
+
+  /** A long that orders rows whose first longs are equal, or is equal too. */
+  long second(int row) {
+    return second[row];
+  }
+
+  /** Whether rows whose first and second longs are equal have equal keys. */
+  boolean toldByTwo() {
+    return toldByTwo;
   }
 
   int rows() {

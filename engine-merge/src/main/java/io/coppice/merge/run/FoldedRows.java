@@ -32,7 +32,10 @@ final class FoldedRows implements AutoCloseable {
   private int groupCount;
 
   private boolean ended = true;
+
+  /** Where the last group begins. */
   private Chunk last;
+
   private int lastRow;
 
   /**
@@ -49,24 +52,23 @@ final class FoldedRows implements AutoCloseable {
   }
 
   /**
-   * Adds the rows {@code [from, to)} of a chunk, which come next in order, as far as there is room
-   * for them: says how many were taken. {@link #settle} makes room.
+   * Adds the row that comes next in order, and says whether there was room for it. {@link #settle}
+   * makes room.
    */
-  int add(Chunk chunk, int from, int to) {
-    int row = from;
-    while (row < to && waiting.rows() < MOST_WAITING) {
-      if (ended || folding.grouping().differ(last, lastRow, chunk, row)) {
-        ended = true;
-        if (groupCount == maxRows - blockRows) {
-          break;
-        }
-        groupCount++;
-        ended = false;
-      }
-      waiting.add(chunk, row, groupCount - 1);
-      remember(chunk, row++);
+  boolean add(Chunk chunk, int row) {
+    if (waiting.rows() >= MOST_WAITING) {
+      return false;
     }
-    return row - from;
+    if (ended || folding.grouping().differ(last, lastRow, chunk, row)) {
+      ended = groupCount == maxRows - blockRows;
+      if (ended) {
+        return false;
+      }
+      groupCount++;
+      remember(chunk, row);
+    }
+    waiting.add(chunk, row, groupCount - 1);
+    return true;
   }
 
   private void remember(Chunk chunk, int row) {
@@ -83,11 +85,6 @@ final class FoldedRows implements AutoCloseable {
       last.release();
       last = null;
     }
-  }
-
-  /** Whether rows are to be settled before more are added. */
-  boolean waits() {
-    return waiting.rows() >= MOST_WAITING || ended && groupCount == maxRows - blockRows;
   }
 
   /** No more rows come. */
@@ -118,12 +115,15 @@ final class FoldedRows implements AutoCloseable {
   }
 
   private int[] kept(int whole) {
-    BitSet worth = new BitSet(whole);
-    if (folding.zerosGo()) {
-      folding.columns().forEach(column -> column.mark(worth, whole));
-    } else {
-      worth.set(0, whole);
+    if (!folding.zerosGo()) {
+      int[] all = new int[whole];
+      for (int group = 0; group < whole; group++) {
+        all[group] = group;
+      }
+      return all;
     }
+    BitSet worth = new BitSet(whole);
+    folding.columns().forEach(column -> column.mark(worth, whole));
     return worth.stream().toArray();
   }
 

@@ -18,7 +18,9 @@ record Folding(Grouping grouping, List<FoldedColumn> columns, boolean zerosGo) {
 
   /** Tells where groups of rows end. */
   interface Grouping {
-    /** Whether row {@code y} of {@code b} is of another group than row {@code x} before it. */
+    /**
+     * Whether row {@code y} of {@code b} is of another group than the one that row {@code x} began.
+     */
     boolean differ(Chunk a, int x, Chunk b, int y);
   }
 

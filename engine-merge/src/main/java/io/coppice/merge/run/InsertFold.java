@@ -92,8 +92,9 @@ public final class InsertFold implements BlockFold {
   private static Folded made(FoldedRows rows, Chunk chunk) {
     try (rows) {
       for (int row = 0; row < chunk.rows(); ) {
-        row += rows.add(chunk, row, chunk.rows());
-        if (rows.waits()) {
+        if (rows.add(chunk, row)) {
+          row++;
+        } else {
           rows.settle();
         }
       }

@@ -60,6 +60,21 @@ final class KeyOrder {
 
   /** Negative, 0 or positive as row {@code x} of {@code a} comes before, with or behind. */
   int compare(Chunk a, int x, Chunk b, int y) {
+    if (a.first(x) != b.first(y)) {
+      return a.first(x) < b.first(y) ? -1 : 1;
+    }
+    if (a.second(x) != b.second(y)) {
+      return a.second(x) < b.second(y) ? -1 : 1;
+    }
+    return compareRest(a, x, b, y);
+  }
+
+  /** As {@link #compare}, of rows whose first two longs are equal. */
+  int compareRest(Chunk a, int x, Chunk b, int y) {
+    return a.toldByTwo() ? 0 : compareAll(a, x, b, y);
+  }
+
+  private int compareAll(Chunk a, int x, Chunk b, int y) {
     long[][] left = a.longs();
     long[][] right = b.longs();
     for (int i = 0; i < left.length; i++) {

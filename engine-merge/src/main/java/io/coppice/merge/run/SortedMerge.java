@@ -22,7 +22,7 @@ import org.apache.arrow.vector.FieldVector;
  */
 final class SortedMerge implements AutoCloseable {
   /*
-   * A heap of sources by their present row. The one on top gives as many rows as come before the
+   * A line of sources, by their present row. The one on top gives as many rows as come before the
    * present row of the next; when it stands at the start of a granule that comes before that row as
    * a whole, the granule passes as a block of its own, behind what was gathered before it.
    */
@@ -37,8 +37,8 @@ final class SortedMerge implements AutoCloseable {
   private final GatheredRows gathered;
   private final RowFold.Keeping keeping = this::keep;
   private final Cursor[] cursors;
-  private final Cursor[] heap;
-  private int heapSize;
+  private final int[] line;
+  private int lineSize;
   private boolean begun;
   private long rowsRead;
 
@@ -64,11 +64,19 @@ final class SortedMerge implements AutoCloseable {
     Chunk chunk;
     int row;
 
-    /** The longs of the key's first element, by which most comparisons are decided. */
-    long[] first;
+    /** The two longs of the present row, by which most comparisons are decided. */
+    long first;
+
+    long second;
 
     Cursor(int source) {
       this.source = source;
+    }
+
+    void standAt(int at) {
+      row = at;
+      first = chunk.first(at);
+      second = chunk.second(at);
     }
   }
 
@@ -98,7 +106,7 @@ final class SortedMerge implements AutoCloseable {
     this.rowSources = rowSources;
     this.gathered = new GatheredRows(maxBlockRows, blocksAreGranules, allocator);
     this.cursors = new Cursor[sources.size()];
-    this.heap = new Cursor[sources.size()];
+    this.line = new int[sources.size()];
     for (int i = 0; i < cursors.length; i++) {
       cursors[i] = new Cursor(i);
     }
@@ -126,11 +134,11 @@ final class SortedMerge implements AutoCloseable {
     if (made.isPresent()) {
       return made(made.get());
     }
-    while (heapSize > 0) {
+    while (lineSize > 0) {
       if (gathered.full()) {
         return Optional.of(gathered.take());
       }
-      Cursor top = heap[0];
+      Cursor top = at(0);
       if (top.row == 0 && passes(top)) {
         return Optional.of(gathered.rows() > 0 ? gathered.take() : pass(top));
       }
@@ -140,8 +148,8 @@ final class SortedMerge implements AutoCloseable {
   }
 
   private Optional<MergedBlock> folded(RowFold folding) throws IOException {
-    for (int looked = 0; heapSize > 0 && full.isEmpty(); looked++) {
-      Cursor top = heap[0];
+    for (int looked = 0; lineSize > 0 && full.isEmpty(); looked++) {
+      Cursor top = at(0);
       if (runRows > 0 && order.compare(last, lastRow, top.chunk, top.row) != 0) {
         if (gathered.full()) {
           return Optional.of(gathered.take());
@@ -174,13 +182,11 @@ final class SortedMerge implements AutoCloseable {
   }
 
   private Optional<MergedBlock> made(FoldedRows to) throws IOException {
-    while (heapSize > 0) {
-      Cursor top = heap[0];
-      int count = to.add(top.chunk, top.row, endOfTop());
-      if (count > 0) {
-        moveOn(top, count);
-      }
-      if (to.waits()) {
+    while (lineSize > 0) {
+      Cursor top = at(0);
+      if (to.add(top.chunk, top.row)) {
+        moveOn(top, 1);
+      } else {
         to.settle();
         return Optional.of(to.full() ? to.take() : new MergedBlock(List.of(), 0));
       }
@@ -192,10 +198,10 @@ final class SortedMerge implements AutoCloseable {
 
   /** Up to where rows of the source on top come before the present row of the next. */
   private int endOfTop() {
-    Cursor top = heap[0];
+    Cursor top = at(0);
     int end = top.chunk.rows();
-    if (heapSize > 1) {
-      Cursor next = heap[nextIndex()];
+    if (lineSize > 1) {
+      Cursor next = at(1);
       end =
           order.firstBehind(
               top.chunk, top.row + 1, end, next.chunk, next.row, top.source > next.source);
@@ -240,12 +246,12 @@ final class SortedMerge implements AutoCloseable {
 
   /** Whether a whole chunk comes before the present row of the next source. */
   private boolean passes(Cursor top) {
-    if (heapSize == 1) {
+    if (lineSize == 1) {
       return true;
     }
-    Cursor next = heap[nextIndex()];
+    Cursor next = at(1);
     int c = order.compare(top.chunk, top.chunk.rows() - 1, next.chunk, 0);
-    return c < 0 || c == 0 && top.source < next.source;
+    return c < 0 || (c == 0 && top.source < next.source);
   }
 
   private MergedBlock pass(Cursor top) throws IOException {
@@ -279,19 +285,22 @@ final class SortedMerge implements AutoCloseable {
   }
 
   private void moveOn(Cursor top, int count) throws IOException {
-    top.row += count;
-    if (top.row < top.chunk.rows()) {
-      sink();
-      return;
+    if (top.row + count < top.chunk.rows()) {
+      top.standAt(top.row + count);
+      sink(top);
+    } else {
+      nextChunk(top);
     }
-    heap[0] = heap[--heapSize];
-    sink();
+  }
+
+  private void nextChunk(Cursor top) throws IOException {
+    System.arraycopy(line, 1, line, 0, --lineSize);
     top.chunk.release();
     top.chunk = null;
     load(top);
   }
 
-  /** Reads the next rows, and puts the cursor on the heap unless there are none. */
+  /** Reads the next rows, and puts the cursor in the line unless there are none. */
   private void load(Cursor cursor) throws IOException {
     SortedRows source = sources.get(cursor.source);
     while (true) {
@@ -314,55 +323,61 @@ final class SortedMerge implements AutoCloseable {
       }
       if (taken) {
         rowsRead += rows;
-        cursor.row = 0;
-        cursor.first = cursor.chunk.firstLongs();
+        cursor.standAt(0);
         push(cursor);
         return;
       }
     }
   }
 
-  private int nextIndex() {
-    return heapSize > 2 && before(heap[2], heap[1]) ? 2 : 1;
+  /** The source at a place of the line. */
+  private Cursor at(int place) {
+    return cursors[line[place]];
   }
 
   private boolean before(Cursor a, Cursor b) {
-    long x = a.first[a.row];
-    long y = b.first[b.row];
-    if (x != y) {
-      return x < y;
+    if (a.first != b.first) {
+      return a.first < b.first;
     }
-    int c = order.compare(a.chunk, a.row, b.chunk, b.row);
-    return c < 0 || c == 0 && a.source < b.source;
+    if (a.second != b.second) {
+      return a.second < b.second;
+    }
+    int c = order.compareRest(a.chunk, a.row, b.chunk, b.row);
+    return c < 0 || (c == 0 && a.source < b.source);
   }
 
   private void push(Cursor cursor) {
-    int at = heapSize++;
-    while (at > 0 && before(cursor, heap[(at - 1) / 2])) {
-      heap[at] = heap[(at - 1) / 2];
-      at = (at - 1) / 2;
-    }
-    heap[at] = cursor;
+    System.arraycopy(line, 0, line, 1, lineSize++);
+    line[0] = cursor.source;
+    sink(cursor);
   }
 
-  private void sink() {
-    if (heapSize == 0) {
+  /** Moves the source on top to its place, which is mostly one of the first two. */
+  private void sink(Cursor top) {
+    if (lineSize == 1 || before(top, at(1))) {
       return;
     }
-    Cursor cursor = heap[0];
-    int at = 0;
-    while (2 * at + 1 < heapSize) {
-      int child = 2 * at + 1;
-      if (child + 1 < heapSize && before(heap[child + 1], heap[child])) {
-        child++;
-      }
-      if (!before(heap[child], cursor)) {
-        break;
-      }
-      heap[at] = heap[child];
-      at = child;
+    line[0] = line[1];
+    if (lineSize == 2 || before(top, at(2))) {
+      line[1] = top.source;
+    } else {
+      sinkFar(top);
     }
-    heap[at] = cursor;
+  }
+
+  private void sinkFar(Cursor top) {
+    int low = 3;
+    int high = lineSize;
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      if (before(top, at(middle))) {
+        high = middle;
+      } else {
+        low = middle + 1;
+      }
+    }
+    System.arraycopy(line, 2, line, 1, low - 2);
+    line[low - 1] = top.source;
   }
 
   @Override

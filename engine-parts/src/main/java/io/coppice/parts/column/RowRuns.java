@@ -139,7 +139,11 @@ public final class RowRuns {
       long source = data[sources[run]] + (long) starts[run] * width;
       long bytes = (long) counts[run] * width;
       long end = target + bytes;
-      if (bytes > SHORT_BYTES) {
+      if (bytes == 8) { // rows of sources that take turns: a loop costs more than the value
+        Memory.putLong(target, Memory.getLong(source));
+      } else if (bytes == 4) {
+        Memory.putInt(target, Memory.getInt(source));
+      } else if (bytes > SHORT_BYTES) {
         Memory.copy(source, target, bytes);
       } else if (width == 4) {
         for (; target < end; target += 4, source += 4) {

@@ -7,8 +7,8 @@ import java.util.List;
 
 /**
  * A stream for each of the parts from which something is read, in the order of the parts; each is
- * read on the calling thread. Confined to one thread. The caller closes it, and no stream by
- * itself.
+ * read on the calling thread, unless the scan reads ahead. Confined to one thread. The caller
+ * closes it, and no stream by itself.
  */
 public final class PartStreams implements AutoCloseable {
   private final ScanReport chosen;

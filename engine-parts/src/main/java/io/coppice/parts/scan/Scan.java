@@ -75,6 +75,7 @@ public final class Scan {
     private boolean explaining;
     private boolean deleted;
     private boolean stepping;
+    private boolean readingAhead;
     private String database = "";
     private Optional<Executor> executor = Optional.empty();
     private int parallelism = 1;
@@ -109,6 +110,7 @@ public final class Scan {
       copy.explaining = explaining;
       copy.deleted = deleted;
       copy.stepping = stepping;
+      copy.readingAhead = readingAhead;
       copy.database = database;
       copy.executor = executor;
       copy.parallelism = parallelism;
@@ -287,6 +289,14 @@ public final class Scan {
         });
   }
 
+  /**
+   * Whether each stream of {@link #openParts} has its next batch read on the executor while the
+   * caller works on the one before: twice the memory, for those who will read all.
+   */
+  public Scan readingAhead(boolean on) {
+    return with(w -> w.readingAhead = on);
+  }
+
   /** Shares a cache of marks with other scans. */
   public Scan markCache(MarkCache cache) {
     return with(w -> w.marks = cache);
@@ -373,7 +383,7 @@ public final class Scan {
         });
   }
 
-  private static List<BatchStream> streams(
+  private List<BatchStream> streams(
       Opening opening, Collection<List<GranuleReader.Task>> ofParts, boolean reversed) {
     List<BatchStream> streams = new ArrayList<>();
     boolean done = false;
@@ -382,16 +392,28 @@ public final class Scan {
         if (reversed) {
           Collections.reverse(tasks);
         }
+        BufferAllocator own = opening.allocator().newChildAllocator("part", 0, Long.MAX_VALUE);
         streams.add(
-            new SerialBatches(
-                opening.allocator().newChildAllocator("part", 0, Long.MAX_VALUE),
-                () -> {},
-                opening.schema(),
-                opening.readers().get(),
-                tasks.iterator(),
-                opening.chosen().report(),
-                Long.MAX_VALUE,
-                false));
+            wishes.readingAhead && opening.executor().isPresent()
+                ? new ParallelBatches(
+                    own,
+                    () -> {},
+                    opening.schema(),
+                    opening.readers(),
+                    tasks.iterator(),
+                    opening.executor().get(),
+                    1,
+                    opening.chosen().report(),
+                    Long.MAX_VALUE)
+                : new SerialBatches(
+                    own,
+                    () -> {},
+                    opening.schema(),
+                    opening.readers().get(),
+                    tasks.iterator(),
+                    opening.chosen().report(),
+                    Long.MAX_VALUE,
+                    false));
       }
       done = true;
       return streams;

@@ -325,8 +325,21 @@ public final class SortOrder {
   }
 
   static void readLongs(FieldVector vector, DataType type, long[] values) {
-    for (int row = 0; row < values.length; row++) {
-      values[row] = orderedLong(vector, row, type);
+    long data = Vectors.data(vector);
+    if (type == PlainType.INT64 || type == PlainType.UINT64) {
+      long flip = type == PlainType.UINT64 ? Long.MIN_VALUE : 0;
+      for (int row = 0; row < values.length; row++) {
+        values[row] = Memory.getLong(data + row * 8L) ^ flip;
+      }
+    } else if (type == PlainType.INT32 || type == PlainType.UINT32) {
+      long mask = type == PlainType.UINT32 ? 0xFFFFFFFFL : -1;
+      for (int row = 0; row < values.length; row++) {
+        values[row] = Memory.getInt(data + row * 4L) & mask;
+      }
+    } else {
+      for (int row = 0; row < values.length; row++) {
+        values[row] = orderedLong(vector, row, type);
+      }
     }
   }
 
