@@ -39,7 +39,7 @@ class PartBytesPeerTest {
   @TempDir Path directory;
 
   @ParameterizedTest
-  @ValueSource(strings = {"covering", "conversions", "codecs", "indexes"})
+  @ValueSource(strings = {"covering", "conversions", "codecs", "indexes", "merges"})
   void filesAreTheSame(String script) throws IOException {
     String text;
     try (InputStream in = getClass().getResourceAsStream("parts/" + script + ".sql")) {
@@ -51,7 +51,9 @@ class PartBytesPeerTest {
     try (ChdbPeer peer = ChdbPeer.start(directory.resolve("theirs"));
         Engine engine =
             Engine.open(
-                EngineConfig.at(directory.resolve("ours")).withDurability(Durability.FAST))) {
+                EngineConfig.at(directory.resolve("ours"))
+                    .withDurability(Durability.FAST)
+                    .withBackgroundThreads(0))) {
       Session session = new Session(engine);
       peer.run("SET mutations_sync = 2, allow_deprecated_syntax_for_merge_tree = 1");
       List<String> statements = List.of(text.split(";\\n"));
@@ -62,8 +64,8 @@ class PartBytesPeerTest {
         if (script.equals("covering") && statement.startsWith("CREATE")) {
           peer.run("SYSTEM STOP MERGES"); // of tables that are there; mutations need them
         }
-        if (!statement.startsWith("ALTER") && !statement.matches("(?s)(INSERT|TRUNCATE).*")
-            || onlyGrows && statement != statements.get(statements.size() - 1)) {
+        if (!statement.startsWith("ALTER") && !statement.matches("(?s)(INSERT|TRUNCATE|OPTIMIZE).*")
+            || onlyGrows && !statement.equals(statements.get(statements.size() - 1))) {
           continue;
         }
         Map<String, Path> theirs = parts(peer.text(ACTIVE));

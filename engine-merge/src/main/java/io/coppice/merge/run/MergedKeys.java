@@ -5,6 +5,7 @@ import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.format.MinMaxFile;
 import io.coppice.parts.format.PartitionFile;
+import io.coppice.parts.format.SourcePartsFile;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
@@ -26,7 +27,8 @@ final class MergedKeys {
   private MergedKeys() {}
 
   /**
-   * By name, partition.dat and minmax files; empty for a table without a partition key.
+   * By name, partition.dat, minmax files, of patches source_parts.dat; empty for a table without a
+   * partition key.
    *
    * @param ranges of the rows that were written, where these are not all of the sources'
    */
@@ -38,12 +40,15 @@ final class MergedKeys {
       BufferAllocator allocator)
       throws IOException {
     Map<String, byte[]> files = new TreeMap<>();
-    if (keys.partition().isEmpty()) {
+    if (keys.partition().isEmpty() || table.oldSyntax()) { // old names say it themselves
       return files;
     }
     LoadedPart first = parts.get(0);
     if (first.files().containsKey(PartitionFile.NAME)) {
       files.put(PartitionFile.NAME, first.readAll(PartitionFile.NAME, PartitionFile.LIMIT_BYTES));
+    }
+    if (first.files().containsKey(SourcePartsFile.NAME)) {
+      files.put(SourcePartsFile.NAME, patched(parts).write());
     }
     if (ranges.isPresent()) {
       files.putAll(ranges.get().files());
@@ -59,6 +64,16 @@ final class MergedKeys {
       files.put(MinMaxFile.name(name), united(filled, column, allocator));
     }
     return files;
+  }
+
+  /** The parts that any of some patch parts is about. */
+  private static SourcePartsFile patched(List<LoadedPart> patches) throws IOException {
+    SourcePartsFile all = new SourcePartsFile(List.of());
+    for (LoadedPart patch : patches) {
+      byte[] bytes = patch.readAll(SourcePartsFile.NAME, SourcePartsFile.LIMIT_BYTES);
+      all = all.with(SourcePartsFile.read(bytes, patch.name() + "/" + SourcePartsFile.NAME));
+    }
+    return all;
   }
 
   /** The columns that have a minmax file. */

@@ -1,5 +1,10 @@
 package io.coppice.merge.run;
 
+import io.coppice.language.type.DataType.NullableType;
+import io.coppice.parts.column.Defaults;
+import io.coppice.parts.column.Gather;
+import io.coppice.parts.column.Vectors;
+import io.coppice.parts.table.ColumnDefinition;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
@@ -21,6 +26,7 @@ final class PickedRows implements FoldedColumn {
   private Chunk[] chunks = new Chunk[64];
   private int[] rows = new int[64];
   private int known;
+  private List<ColumnDefinition> blanked = List.of();
   private final ChunkRuns written = new ChunkRuns();
 
   /**
@@ -31,6 +37,16 @@ final class PickedRows implements FoldedColumn {
     this.choice = choice;
     this.columns = List.copyOf(columns);
     this.worthRows = worthRows;
+  }
+
+  /**
+   * Writes the default where a NULL hides a value, as the summing merges of ClickHouse do.
+   *
+   * @param all columns of chunks
+   */
+  PickedRows blankUnderNull(List<ColumnDefinition> all) {
+    blanked = all;
+    return this;
   }
 
   @Override
@@ -44,16 +60,20 @@ final class PickedRows implements FoldedColumn {
     int n = 0;
     int[] groups = from.groups();
     for (int run = 0; run < from.runCount(); run++) {
-      Chunk chunk = from.chunk(run);
-      int start = from.start(run);
       int count = from.count(run);
-      for (int i = 0; i < count; i++) {
-        int group = groups[n++];
-        if (group == known) {
-          begin(chunk, start + i);
-        } else if (choice != Choice.FIRST) {
-          replace(group, chunk, start + i);
-        }
+      if (choice != Choice.FIRST || groups[n + count - 1] >= known) {
+        add(from.chunk(run), from.start(run), count, groups, n);
+      }
+      n += count;
+    }
+  }
+
+  private void add(Chunk chunk, int start, int count, int[] groups, int n) {
+    for (int i = 0; i < count; i++) {
+      if (groups[n + i] == known) {
+        begin(chunk, start + i);
+      } else if (choice != Choice.FIRST) {
+        replace(groups[n + i], chunk, start + i);
       }
     }
   }
@@ -107,9 +127,26 @@ final class PickedRows implements FoldedColumn {
       written.add(chunks[groups[i]], rows[groups[i]], 1);
     }
     for (int c = 0; c < columns.size(); c++) {
-      written.copy(columns.get(c), to.get(c), at);
+      int column = columns.get(c);
+      if (!blanked.isEmpty() && blanked.get(column).type() instanceof NullableType) {
+        writeBlanked(column, count, to.get(c), at);
+      } else {
+        written.copy(column, to.get(c), at);
+      }
     }
     written.clear();
+  }
+
+  private void writeBlanked(int column, int count, FieldVector to, int at) {
+    try (FieldVector values = Vectors.emptyLike(to, to.getAllocator())) {
+      written.copy(column, values, 0);
+      Vectors.reserve(values, count + 1);
+      Defaults.of(blanked.get(column).type()).append(values, count);
+      Vectors.finish(values, count + 1);
+      int[] taken = new int[count];
+      Arrays.setAll(taken, row -> values.isNull(row) ? count : row);
+      Gather.append(values, taken, 0, count, to, at);
+    }
   }
 
   @Override

@@ -52,7 +52,9 @@ final class SummedColumns {
     }
     maps.values().forEach(this::addMap);
     if (!picked.isEmpty()) {
-      folded.add(new PickedRows(PickedRows.Choice.FIRST, picked, folded.isEmpty()));
+      folded.add(
+          new PickedRows(PickedRows.Choice.FIRST, picked, folded.isEmpty())
+              .blankUnderNull(columns));
     }
     return List.copyOf(folded);
   }

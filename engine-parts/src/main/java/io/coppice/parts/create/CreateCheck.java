@@ -100,7 +100,7 @@ public final class CreateCheck {
       }
       check.defaults();
       EngineRules.check(table, create.settings());
-      if (fresh) {
+      if (fresh && modern) {
         EngineRules.checkDimensions(table, create.settings());
       }
       new KeyRules(create, table, check.compiler).check();

@@ -7,6 +7,8 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.parts.name.FileNames;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * Which parts the rows of a patch part update: {@code source_parts.dat}.
@@ -31,7 +33,14 @@ public record SourcePartsFile(List<Source> sources) {
   private static final int SHORTEST_SOURCE = 1 + 1 + 8 + 8;
 
   /** A part, and between which data versions of it the patch applies. */
-  public record Source(String part, long minDataVersion, long maxDataVersion) {}
+  public record Source(String part, long minDataVersion, long maxDataVersion) {
+    private Source span(Source other) {
+      return new Source(
+          part,
+          Math.min(minDataVersion, other.minDataVersion),
+          Math.max(maxDataVersion, other.maxDataVersion));
+    }
+  }
 
   public SourcePartsFile {
     sources = List.copyOf(sources);
@@ -66,6 +75,14 @@ public record SourcePartsFile(List<Source> sources) {
     }
     in.expectEnd();
     return new SourcePartsFile(sources);
+  }
+
+  /** That of the patch which this one and another are merged to. */
+  public SourcePartsFile with(SourcePartsFile other) {
+    Map<String, Source> all = new TreeMap<>();
+    sources.forEach(source -> all.put(source.part(), source));
+    other.sources.forEach(source -> all.merge(source.part(), source, Source::span));
+    return new SourcePartsFile(List.copyOf(all.values()));
   }
 
   /** The bytes of the file. */

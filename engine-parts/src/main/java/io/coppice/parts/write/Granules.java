@@ -83,8 +83,11 @@ final class Granules {
     return cursor.next(blockRows);
   }
 
-  /** A block as one granule, whatever its size. */
+  /** A block as one granule, whatever its size, if marks tell the rows of granules. */
   List<Piece> whole(int blockRows) {
+    if (!settings.adaptive()) {
+      return cut(blockRows, 0);
+    }
     append(blockRows);
     return cursor.next(blockRows);
   }
