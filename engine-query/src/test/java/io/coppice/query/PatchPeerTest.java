@@ -7,8 +7,10 @@ import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.peer.ChdbPeer;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -143,5 +145,49 @@ class PatchPeerTest {
       all.append(Texts.tsv(session, engine.allocator(), sql)).append("\n\n");
     }
     return all.toString();
+  }
+
+  /** Updates of two sets of columns take turns, so that merged patches overlap in time. */
+  @Test
+  void patchesMergedWithEachOtherHaveTheSameBytesAndTheNewestValueOfEachRow() throws IOException {
+    List<String> statements = new ArrayList<>();
+    statements.add("SET lightweight_delete_mode = 'lightweight_update_force', max_threads = 1");
+    statements.add(
+        "CREATE TABLE t (id UInt32, s String, v Int64) ENGINE = MergeTree ORDER BY id SETTINGS"
+            + " enable_block_number_column = 1, enable_block_offset_column = 1,"
+            + " auto_statistics_types = '', max_bytes_to_merge_at_max_space_in_pool = 1");
+    statements.add("INSERT INTO t SELECT number, 's', 0 FROM numbers(40)");
+    statements.add("INSERT INTO t SELECT number, 's', 0 FROM numbers(40, 40)");
+    for (int i = 2; i < 5; i++) {
+      statements.add("UPDATE t SET v = %d WHERE id %% %1$d = 0".formatted(i));
+      statements.add("UPDATE t SET v = -%d, s = '%1$d' WHERE id %% %1$d = 1".formatted(i));
+      statements.add("DELETE FROM t WHERE id = " + i * 15);
+    }
+    String rows;
+    try (ChdbPeer peer = ChdbPeer.start(directory.resolve("their"));
+        Engine engine =
+            Engine.open(EngineConfig.at(directory.resolve("our")).withBackgroundThreads(0))) {
+      Session session = new Session(engine);
+      for (String statement : statements) {
+        peer.run(statement);
+        session.execute(statement).close();
+      }
+      rows = peer.text(ASKED.get(0));
+      String patches = "SELECT DISTINCT partition_id FROM system.parts WHERE name LIKE 'patch%'";
+      for (String partition : peer.text(patches).lines().toList()) {
+        String merge = "OPTIMIZE TABLE t PARTITION ID '" + partition + "' FINAL";
+        peer.run(merge);
+        session.execute(merge).close();
+        assertThat(Texts.tsv(session, engine.allocator(), ASKED.get(0))).isEqualTo(rows);
+      }
+      assertThat(Texts.tsv(session, engine.allocator(), HASHES))
+          .isEqualTo(peer.text(HASHES))
+          .hasLineCount(5);
+      session.execute("OPTIMIZE TABLE t FINAL SETTINGS optimize_throw_if_noop = 1").close();
+      assertThat(Texts.tsv(session, engine.allocator(), ASKED.get(0))).isEqualTo(rows);
+    }
+    try (ChdbPeer peer = ChdbPeer.start(directory.resolve("our"))) {
+      assertThat(peer.text(ASKED.get(0))).isEqualTo(rows);
+    }
   }
 }

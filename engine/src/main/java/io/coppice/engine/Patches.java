@@ -37,6 +37,22 @@ final class Patches {
     return patches;
   }
 
+  /**
+   * The versions that a merge of patches may begin with but not reach across: ClickHouse wants a
+   * part to have got all of a patch or nothing.
+   *
+   * @param patch any of their partition
+   * @param busy parts that are being written anew, to a version that may be any patch's
+   */
+  static List<Long> borders(PartName patch, List<PartName> active, Set<PartName> busy) {
+    String patched = patch.patchedPartition().orElseThrow();
+    boolean any = busy.stream().anyMatch(part -> part.partition().equals(patched));
+    return active.stream()
+        .filter(part -> part.partition().equals(any ? patch.partition() : patched))
+        .map(part -> part.dataVersion() + 1)
+        .toList();
+  }
+
   /** A part as it reads with patches. */
   static LoadedPart patched(LoadedPart part, List<LoadedPart> patches, TableDefinition table) {
     if (patches.isEmpty()) {

@@ -32,6 +32,7 @@ import io.coppice.parts.set.PartState;
 import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.BlockFold;
+import io.coppice.parts.write.PatchParts;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.ZoneOffset;
@@ -45,6 +46,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Collectors;
@@ -204,13 +206,35 @@ final class TableMerges {
       Set<PartName> failed = active.stream().filter(backoffs::waits).collect(Collectors.toSet());
       Set<PartName> away = inUse.among(active);
       away.addAll(failed);
-      MergeDecision decision = chooser(present).next(situation(present, away));
+      MergeDecision decision = chooser(present).next(situation(present, away, Optional.empty()));
+      if (decision.merge().isEmpty()) {
+        decision = ofPatches(present, active, away).orElse(decision);
+      }
       return decision.merge().isPresent()
           ? begin(present, decision.merge().get(), OptimizeOptions.ONE).map(run -> run)
           : none(failed.isEmpty() ? reason(decision) : "");
     } finally {
       choosing.unlock();
     }
+  }
+
+  /** A merge of patch parts with each other, if one is due. */
+  private Optional<MergeDecision> ofPatches(
+      Table.Present present, List<PartName> active, Set<PartName> away) throws IOException {
+    Map<String, Long> counts =
+        active.stream()
+            .filter(PartName::patch)
+            .collect(
+                Collectors.groupingBy(PartName::partition, TreeMap::new, Collectors.counting()));
+    counts.values().removeIf(count -> count == 1);
+    for (String partition : counts.keySet()) {
+      MergeDecision decision =
+          chooser(present).next(situation(present, away, Optional.of(partition)));
+      if (decision.merge().isPresent()) {
+        return Optional.of(decision);
+      }
+    }
+    return Optional.empty();
   }
 
   /**
@@ -247,13 +271,15 @@ final class TableMerges {
 
   /**
    * @param away parts that are in use or left alone for now
+   * @param partition the only one that is looked at; without it all are but those of patches
    */
-  private MergeSituation situation(Table.Present present, Set<PartName> away) throws IOException {
+  private MergeSituation situation(
+      Table.Present present, Set<PartName> away, Optional<String> partition) throws IOException {
     List<CandidatePart> candidates = new ArrayList<>();
     List<PartName> others = new ArrayList<>();
     long now = time.wallMillis();
     for (Part part : table.partSet().parts()) {
-      if (part.name().patch()) {
+      if (!partition.map(part.name().partition()::equals).orElse(!part.name().patch())) {
         continue;
       }
       if (part.state() == PartState.ACTIVE) {
@@ -265,10 +291,12 @@ final class TableMerges {
     Set<PartName> waiting = new HashSet<>(away);
     // What a merge writes is as the table is now: it may not be changed once more.
     candidates.stream().map(CandidatePart::name).filter(present::changes).forEach(waiting::add);
+    List<Long> borders = new ArrayList<>(present.mutations().numbers());
+    if (!candidates.isEmpty() && candidates.get(0).name().patch()) {
+      borders.addAll(Patches.borders(candidates.get(0).name(), active(), away));
+    }
     return situation(
-        candidates,
-        new TablePredicate(waiting, present.mutations().numbers(), OptionalLong.empty(), others),
-        now);
+        candidates, new TablePredicate(waiting, borders, OptionalLong.empty(), others), now);
   }
 
   /** The table as it is for who has its own reasons against merges. */
@@ -306,7 +334,9 @@ final class TableMerges {
         loaded.rowCount(),
         age,
         Set.of(), // merges leave projections out, so that parts with and without them go together
-        PartExpiry.of(loaded, definition, nowMillis / 1000));
+        part.name().patch()
+            ? Optional.empty()
+            : PartExpiry.of(loaded, definition, nowMillis / 1000));
   }
 
   // Merging
@@ -340,10 +370,13 @@ final class TableMerges {
             MergeTask.of(
                 patched.parts(),
                 patched.result().text(),
-                present.definition(),
+                patched.result().patch()
+                    ? PatchParts.merged(
+                        present.definition(), patched.parts().get(0).columns().keySet())
+                    : present.definition(),
                 options(present.entry().create())
                     .withCleanup(asked.cleanup() || merge.cleanup())
-                    .withDistinctIn(asked.deduplicateBy()),
+                    .withDistinctIn(patched.result().patch() ? List.of() : asked.deduplicateBy()),
                 table.directory(),
                 new Surroundings(time, chance, ZoneOffset.UTC),
                 table.backgroundAllocator());
@@ -545,7 +578,9 @@ final class TableMerges {
       return merge(options, (chooser, now) -> chooser.optimize(now));
     }
     Set<String> partitions = new TreeSet<>();
-    table.partSet().active().forEach(part -> partitions.add(part.name().partition()));
+    active().stream()
+        .filter(part -> !part.patch())
+        .forEach(part -> partitions.add(part.partition()));
     for (String partition : partitions) {
       Optional<String> not = optimizePartition(partition, options);
       if (not.isPresent()) {
@@ -582,7 +617,7 @@ final class TableMerges {
       try {
         used = inUse.among(active()); // what is decided by is what is waited for
         Table.Present present = table.present();
-        decision = choice.of(chooser(present), situation(present, used));
+        decision = choice.of(chooser(present), situation(present, used, options.partition()));
         if (decision.merge().isPresent()) {
           run = begin(present, decision.merge().get(), options);
         }

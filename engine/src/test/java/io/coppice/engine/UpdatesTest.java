@@ -43,6 +43,7 @@ class UpdatesTest {
                   () -> {
                     for (int round = 0; round < ROUNDS; round++) {
                       engine.updateRows(update);
+                      engine.runBackgroundWork();
                     }
                   }));
         }
@@ -67,6 +68,30 @@ class UpdatesTest {
       assertThat(values(engine, "c")).containsOnly(100L * ROUNDS);
       table.optimize(OptimizeOptions.FINAL);
       assertThat(values(engine, "b")).containsExactly(expected, expected, expected);
+    }
+  }
+
+  @Test
+  void patchesAreMergedInTheBackgroundButNotAcrossTheVersionOfAPart() throws IOException {
+    try (Engine engine =
+        Engine.open(
+            EngineConfig.at(directory).withDurability(Durability.FAST).withBackgroundThreads(0))) {
+      Table table =
+          engine.createTable(
+              "CREATE TABLE t (a Int64, b Int64) ENGINE = MergeTree ORDER BY a SETTINGS"
+                  + " enable_block_number_column = 1, enable_block_offset_column = 1");
+      for (int a = 1; a <= 2; a++) {
+        EngineTest.insert(table, engine.allocator(), a);
+        for (int i = 0; i < ROUNDS; i++) {
+          engine.updateRows((UpdateRows) Parser.statement("UPDATE t SET b = b + 1 WHERE 1"));
+        }
+      }
+      engine.runBackgroundWork();
+      assertThat(table.parts())
+          .filteredOn(part -> part.name().patch())
+          .extracting(PartInfo::rows)
+          .containsExactly(1L, 2L);
+      assertThat(values(engine, "b")).containsExactly(2L * ROUNDS, (long) ROUNDS);
     }
   }
 

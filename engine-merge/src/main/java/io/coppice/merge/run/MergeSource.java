@@ -59,7 +59,8 @@ final class MergeSource implements AutoCloseable {
     this.surroundings = surroundings;
     this.allocator = allocator;
     this.stored = new StoredColumns(part, allocator);
-    this.masked = part.masked();
+    // Of a patch it is a column like any other: it says which rows of other parts are gone.
+    this.masked = part.masked() && table.column(ROW_EXISTS).isEmpty();
   }
 
   int granuleCount() {

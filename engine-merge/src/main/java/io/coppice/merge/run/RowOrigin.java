@@ -35,6 +35,7 @@ final class RowOrigin {
     if (options.blockOffsets()) {
       more.add(column(BLOCK_OFFSET));
     }
+    more.removeIf(column -> table.column(column.name()).isPresent()); // patches have them anyway
     return more.isEmpty() ? table : table.with(more);
   }
 

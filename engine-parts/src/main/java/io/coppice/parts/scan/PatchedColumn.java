@@ -40,8 +40,12 @@ final class PatchedColumn implements AutoCloseable {
     this.values = values;
   }
 
-  /** A row of a patch: which patch, and where. */
-  private record Source(int patch, int row) {}
+  /** A row of a patch: which patch, where, and of which update. */
+  private record Source(int patch, int row, long version) {
+    Source orNewer(Source other) {
+      return other.version >= version ? other : this;
+    }
+  }
 
   /** The block that a row came in, and its place there. */
   private record Origin(long block, long offset) {}
@@ -94,19 +98,25 @@ final class PatchedColumn implements AutoCloseable {
     int granules = patch.granuleCount();
     try (StoredColumns stored = new StoredColumns(patch, allocator);
         VarCharVector parts = (VarCharVector) stored.read(VirtualColumns.PART, 0, granules);
+        UInt8Vector versions = (UInt8Vector) stored.read("_part_data_version", 0, granules);
         UInt8Vector offsets = (UInt8Vector) stored.read(PART_OFFSET, 0, granules);
         UInt8Vector blocks = (UInt8Vector) stored.read(VirtualColumns.BLOCK_NUMBER, 0, granules);
         UInt8Vector inBlock = (UInt8Vector) stored.read(VirtualColumns.BLOCK_OFFSET, 0, granules)) {
       Map<String, PartName> known = new HashMap<>();
       for (int row = 0; row < parts.getValueCount(); row++) {
+        // A merged patch has rows of several updates, and other patches those between them.
+        Source source = new Source(number, row, versions.get(row));
+        if (source.version() <= name.dataVersion()) {
+          continue;
+        }
         PartName of =
             known.computeIfAbsent(
                 new String(parts.get(row), java.nio.charset.StandardCharsets.UTF_8),
                 PartName::parse);
         if (of.equals(name)) {
-          newest.put(offsets.get(row), new Source(number, row));
+          newest.merge(offsets.get(row), source, Source::orNewer);
         } else if (name.covers(of)) {
-          byOrigin.put(new Origin(blocks.get(row), inBlock.get(row)), new Source(number, row));
+          byOrigin.merge(new Origin(blocks.get(row), inBlock.get(row)), source, Source::orNewer);
         }
       }
     }
@@ -136,7 +146,7 @@ final class PatchedColumn implements AutoCloseable {
           for (int row = 0; row < blocks.getValueCount(); row++) {
             Source source = byOrigin.get(new Origin(blocks.get(row), inBlock.get(row)));
             if (source != null) {
-              newest.put(part.granuleStart(granule) + row, source);
+              newest.merge(part.granuleStart(granule) + row, source, Source::orNewer);
             }
           }
         }

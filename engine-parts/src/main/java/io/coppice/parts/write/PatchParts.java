@@ -52,6 +52,26 @@ public record PatchParts(TableDefinition table, long version) {
    * @param updated columns of the table, in its order, or {@link VirtualColumns#ROW_EXISTS}
    */
   public static PatchParts of(TableDefinition table, List<ColumnDefinition> updated, long version) {
+    return new PatchParts(definition(table, updated, version, MergingKind.PLAIN), version);
+  }
+
+  /**
+   * The definition by which patch parts of one partition are merged with each other: of each row
+   * the newest update remains.
+   *
+   * @param held names of the columns that they hold
+   */
+  public static TableDefinition merged(TableDefinition table, Set<String> held) {
+    List<ColumnDefinition> updated = new ArrayList<>();
+    table.storedColumns().stream().filter(c -> held.contains(c.name())).forEach(updated::add);
+    if (held.contains(VirtualColumns.ROW_EXISTS)) {
+      updated.add(VirtualColumns.stored(VirtualColumns.ROW_EXISTS));
+    }
+    return definition(table, updated, 0, MergingKind.REPLACING);
+  }
+
+  private static TableDefinition definition(
+      TableDefinition table, List<ColumnDefinition> updated, long version, MergingKind kind) {
     List<ColumnDefinition> columns = new ArrayList<>();
     for (ColumnDefinition column : updated) {
       if (!column.name().equals(VirtualColumns.ROW_EXISTS)) {
@@ -74,24 +94,22 @@ public record PatchParts(TableDefinition table, long version) {
     updated.stream().filter(c -> c.name().equals(VirtualColumns.ROW_EXISTS)).forEach(columns::add);
     columns.add(VirtualColumns.stored(VirtualColumns.BLOCK_NUMBER));
     columns.add(VirtualColumns.stored(VirtualColumns.BLOCK_OFFSET));
-    return new PatchParts(
-        new TableDefinition(
-            table.name(),
-            columns,
-            MergingKind.PLAIN,
-            List.of(),
-            List.of(Identifier.of(PART), Identifier.of(PART_OFFSET)),
-            List.of(false, false),
-            2,
-            List.of(partition(columns)),
-            List.of(index(VirtualColumns.BLOCK_NUMBER), index(VirtualColumns.BLOCK_OFFSET)),
-            List.of(),
-            false,
-            List.of(),
-            List.of(),
-            table.settings(),
-            Optional.empty()),
-        version);
+    return new TableDefinition(
+        table.name(),
+        columns,
+        kind,
+        kind == MergingKind.PLAIN ? List.of() : List.of(Identifier.of(DATA_VERSION)),
+        List.of(Identifier.of(PART), Identifier.of(PART_OFFSET)),
+        List.of(false, false),
+        2,
+        List.of(partition(columns)),
+        List.of(index(VirtualColumns.BLOCK_NUMBER), index(VirtualColumns.BLOCK_OFFSET)),
+        List.of(),
+        false,
+        List.of(),
+        List.of(),
+        table.settings(),
+        Optional.empty());
   }
 
   private static ColumnDefinition plain(
