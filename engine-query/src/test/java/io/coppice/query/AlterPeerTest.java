@@ -176,6 +176,7 @@ class AlterPeerTest {
         "types",
         "indexes",
         "keys",
+        "versions",
         "others",
         "nested",
         "partitions",
@@ -237,7 +238,7 @@ class AlterPeerTest {
       assertThat(unlike).isEmpty();
       assertThat(engine.allocator().getAllocatedMemory()).isZero();
     }
-    try (Engine engine = Engine.open(their)) {
+    try (Engine engine = Engine.open(EngineConfig.at(their).withBackgroundThreads(0))) {
       assertThat(ours(engine, new Session(engine))).isEqualTo(theirLast);
     }
     try (ChdbPeer peer = ChdbPeer.start(our)) {

@@ -41,7 +41,7 @@ import org.apache.arrow.vector.util.OversizedAllocationException;
  * <p>First it is found out whether the part has a row of interest: if not, all files get second
  * names. Of a Wide part only the columns that change are written; when rows go, and of a Compact
  * part, all are. The same part and settings make the same bytes, those of ClickHouse. Statistics
- * are left out: they only help to read less.
+ * and projections of a part that changes are left out: they only help to read less.
  *
  * <p>Confined to one thread but for {@link #cancel} and {@link #progress}. The owner closes it,
  * which removes the directory unless it was taken. The part is borrowed: a lease on it is the

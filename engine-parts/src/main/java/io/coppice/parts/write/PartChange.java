@@ -93,7 +93,9 @@ public record PartChange(
   }
 
   private static boolean serves(Alter.Element element) {
-    return element == Alter.Element.COLUMN || element == Alter.Element.INDEX;
+    return element == Alter.Element.COLUMN
+        || element == Alter.Element.INDEX
+        || element == Alter.Element.PROJECTION;
   }
 
   /**
@@ -135,6 +137,9 @@ public record PartChange(
   }
 
   private PartChange without(Alter.Element element, String name) {
+    if (element == Alter.Element.PROJECTION) {
+      return this; // no part that is written anew has any
+    }
     if (element == Alter.Element.INDEX) {
       Set<String> dropped = new TreeSet<>(droppedIndexes);
       dropped.add(name);

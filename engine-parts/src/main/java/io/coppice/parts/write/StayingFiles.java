@@ -22,7 +22,6 @@ import java.util.TreeSet;
  */
 final class StayingFiles {
   private static final String SKIP_INDEX = "skp_idx_";
-  private static final String PROJECTION = ".proj";
 
   private final Disk disk;
   private final LoadedPart part;
@@ -57,7 +56,10 @@ final class StayingFiles {
     return part.files().containsKey(stream + ".bin") ? stream : FileNames.hashed(stream);
   }
 
-  /** All files that are of no column, without those of some skip indexes; projections too. */
+  /**
+   * All files that are of no column, without those of some skip indexes. Projections are left out:
+   * they would tell of the rows as they were.
+   */
   void linkOthers(Collection<String> withoutIndexes) throws IOException {
     linkUnpacked(withoutIndexes);
     if (!part.files().containsKey(PackedFile.SKIP_INDEXES)) {
@@ -78,14 +80,6 @@ final class StayingFiles {
     for (String file : part.files().keySet()) {
       if (!file.equals(PackedFile.SKIP_INDEXES) && stays(file, dropped)) {
         link(file, file);
-      }
-    }
-    for (Disk.Entry entry : disk.list(from)) {
-      if (entry.directory() && entry.name().endsWith(PROJECTION)) {
-        SecondNames.ofDirectory(disk, from + "/" + entry.name(), to + "/" + entry.name());
-        part.checksums()
-            .map(c -> c.files().get(entry.name()))
-            .ifPresent(listed -> files.entries().put(entry.name(), listed));
       }
     }
   }

@@ -11,6 +11,7 @@ import io.coppice.language.statement.Column;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.PartitionId;
+import io.coppice.language.text.Identifiers;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.EnumType;
 import io.coppice.language.type.PlainType;
@@ -28,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 
 /** What 26.7 allows an ALTER to do to keys and to the columns that an engine needs. */
 final class AlterRules {
@@ -121,12 +123,7 @@ final class AlterRules {
   // Commands by themselves
 
   static void refuseUnserved(Command command) {
-    boolean projection =
-        command instanceof Alter.AddProjection
-            || command instanceof Alter.DropElement drop
-                && drop.element() == Alter.Element.PROJECTION
-            || command instanceof Alter.ClearElement clear
-                && clear.element() == Alter.Element.PROJECTION;
+    boolean projection = command instanceof Alter.AddProjection;
     boolean statistics =
         command instanceof Alter.SetStatistics
             || command instanceof Alter.DropElement drop
@@ -242,6 +239,37 @@ final class AlterRules {
     }
   }
 
+  /**
+   * Refuses to change a column that a projection may need. Their text is not understood, so any
+   * mention of the name counts, and a star in the place of a column.
+   */
+  static void checkProjections(Command command, Draft draft) {
+    String column;
+    if (command instanceof Alter.RenameColumn rename) {
+      column = rename.from();
+    } else if (command instanceof Alter.ModifyColumn modify) {
+      column = modify.column().name();
+    } else if (command instanceof Alter.DropElement drop
+        && drop.element() == Alter.Element.COLUMN) {
+      column = drop.name();
+    } else {
+      return;
+    }
+    Pattern mention =
+        Pattern.compile(
+            "(?<!\\w)%s(?!\\w)|%s|(?i:SELECT|,)\\s*\\*"
+                .formatted(Pattern.quote(column), Pattern.quote(Identifiers.backQuote(column))));
+    for (CreateTable.Projection projection : draft.projections) {
+      if (mention.matcher(projection.select()).find()) {
+        throw EngineException.of(
+            ErrorCode.NOT_IMPLEMENTED,
+            "%s: projection %s may need the column as it is; DROP PROJECTION first",
+            command.text(),
+            projection.name());
+      }
+    }
+  }
+
   @FormatMethod
   private static EngineException forbidden(@FormatString String message, Object... arguments) {
     return EngineException.of(ErrorCode.ALTER_OF_COLUMN_IS_FORBIDDEN, message, arguments);
@@ -299,8 +327,16 @@ final class AlterRules {
     if (inside.contains(name)) {
       later(forbidden("column %s is in an expression of a key and keeps its type", name));
     }
+    // A version that only the engine has put behind the key is not in the primary index.
+    boolean implied =
+        "version".equals(special.get(name))
+            && create
+                .orderBy()
+                .filter(key -> key.elements().size() < table.sortingKey().size())
+                .isPresent();
     boolean readsOther =
         sorting.contains(name)
+            && !implied
             && !ArrowMapping.sameBytes(from, to)
             && !plain(from).equals(plain(to));
     // 26.7 lets a Date become UInt16 here, and finds the parts broken at its next start: the ids of
@@ -337,10 +373,15 @@ final class AlterRules {
     }
   }
 
+  /** Whether versions might come in another order: only numbers of one kind may become wider. */
   private static boolean narrower(DataType from, DataType to) {
-    return from instanceof PlainType a
-        && to instanceof PlainType b
-        && (a.integer() != b.integer() || a.widthBytes() > b.widthBytes());
+    if (from instanceof PlainType a && to instanceof PlainType b) {
+      return !a.integer()
+          || !b.integer()
+          || a.signed() != b.signed()
+          || a.widthBytes() > b.widthBytes();
+    }
+    return !from.getClass().equals(to.getClass());
   }
 
   // Keys

@@ -65,6 +65,7 @@ public record Alteration(CreateTable create, List<Command> mutation) {
     for (Command command : commands) {
       rules.checkColumn(command, draft);
       if (mutates(command, draft)) {
+        AlterRules.checkProjections(command, draft);
         mutation.add(command);
       }
       ttlChanges |= changesTtl(command, draft);
@@ -83,12 +84,6 @@ public record Alteration(CreateTable create, List<Command> mutation) {
         && TableDefinition.of(after, profile).ttl().isEmpty()) {
       throw EngineException.of(
           ErrorCode.INCORRECT_QUERY, "MATERIALIZE TTL: %s has no TTL", after.name().text());
-    }
-    if (!mutation.isEmpty() && !create.projections().isEmpty()) {
-      throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED,
-          "%s changes parts, whose projections are not written anew; drop the projections first",
-          mutation.get(0).text());
     }
     return new Alteration(after, mutation);
   }
@@ -161,10 +156,12 @@ public record Alteration(CreateTable create, List<Command> mutation) {
   private static boolean mutates(Command command, Draft draft) {
     if (command instanceof Alter.DropElement drop) {
       return drop.element() == Alter.Element.INDEX
+          || drop.element() == Alter.Element.PROJECTION
+              && draft.projections.stream().anyMatch(p -> p.name().equals(drop.name()))
           || drop.element() == Alter.Element.COLUMN && there(draft, drop.name());
     }
     if (command instanceof Alter.ClearElement clear) {
-      return clear.element() == Alter.Element.INDEX || there(draft, clear.name());
+      return clear.element() != Alter.Element.COLUMN || there(draft, clear.name());
     }
     if (command instanceof Alter.RenameColumn rename) {
       return there(draft, rename.from());

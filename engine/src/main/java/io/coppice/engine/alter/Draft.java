@@ -17,6 +17,7 @@ final class Draft {
   private final CreateTable before;
   final List<Column> columns;
   final List<CreateTable.Index> indexes;
+  final List<CreateTable.Projection> projections;
   final List<CreateTable.Constraint> constraints;
   final Map<String, Literal> settings;
   List<CreateTable.TtlElement> ttl;
@@ -29,6 +30,7 @@ final class Draft {
     this.before = before;
     this.columns = new ArrayList<>(before.columns());
     this.indexes = new ArrayList<>(before.indexes());
+    this.projections = new ArrayList<>(before.projections());
     this.constraints = new ArrayList<>(before.constraints());
     this.settings = new LinkedHashMap<>(before.settings());
     this.ttl = before.ttl();
@@ -48,7 +50,7 @@ final class Draft {
         before.uuid(),
         columns,
         indexes,
-        before.projections(),
+        projections,
         constraints,
         before.engine(),
         before.partitionBy(),

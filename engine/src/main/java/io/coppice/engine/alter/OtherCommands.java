@@ -117,6 +117,15 @@ final class OtherCommands {
   }
 
   private void drop(Alter.DropElement drop) {
+    if (drop.element() == Alter.Element.PROJECTION) {
+      if (!draft.projections.removeIf(p -> p.name().equals(drop.name())) && !drop.ifExists()) {
+        throw EngineException.of(
+            ErrorCode.NO_SUCH_PROJECTION_IN_TABLE,
+            "there is no projection %s to drop",
+            drop.name());
+      }
+      return;
+    }
     boolean index = drop.element() == Alter.Element.INDEX;
     boolean dropped =
         index

@@ -35,7 +35,6 @@ public final class RowRules {
    * @throws EngineException with ClickHouse's code
    */
   public static void check(TableDefinition table, List<Command> commands) {
-    refuseProjections(table, commands.get(0));
     for (Command command : commands) {
       if (command instanceof Alter.Update update) {
         checkAssignments(table, update);
@@ -52,17 +51,7 @@ public final class RowRules {
    * @throws EngineException with ClickHouse's code
    */
   public static void checkUpdate(TableDefinition table, Alter.Update update) {
-    refuseProjections(table, update);
     checkAssignments(table, update);
-  }
-
-  private static void refuseProjections(TableDefinition table, Command command) {
-    if (!table.projections().isEmpty()) {
-      throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED,
-          "%s changes parts, whose projections are not written anew; drop the projections first",
-          command.text());
-    }
   }
 
   private static void checkAssignments(TableDefinition table, Alter.Update update) {
