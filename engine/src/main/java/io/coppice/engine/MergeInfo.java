@@ -6,7 +6,7 @@ import io.coppice.parts.name.PartName;
 import java.util.List;
 
 /**
- * A merge that is going on: a row of {@code system.merges}.
+ * A merge, or the mutation of a part, that is going on: a row of {@code system.merges}.
  *
  * @param kind why it is done
  * @param sources in the order of their blocks
@@ -21,4 +21,9 @@ public record MergeInfo(
     long sourceBytes,
     long startedMillis,
     long elapsedNanos,
-    MergeTask.Progress progress) {}
+    MergeTask.Progress progress) {
+  /** Whether a part is mutated: only merges raise the level. */
+  public boolean mutation() {
+    return result.level() == sources.get(0).level();
+  }
+}

@@ -1,6 +1,8 @@
 package io.coppice.engine;
 
 import io.coppice.merge.mutate.MutationTask;
+import io.coppice.merge.run.MergeTask;
+import io.coppice.merge.select.MergeKind;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.PartSnapshot;
 import java.io.IOException;
@@ -52,6 +54,18 @@ final class MutationRun implements PartWork {
 
   MutationTask task() {
     return task;
+  }
+
+  MergeInfo info(long startedMillis, long elapsedNanos) {
+    MutationTask.Progress done = task.progress();
+    return new MergeInfo(
+        MergeKind.REGULAR,
+        List.of(source),
+        result,
+        reservedBytes,
+        startedMillis,
+        elapsedNanos,
+        new MergeTask.Progress(done.rowsRead(), done.rowsWritten(), done.share(), false));
   }
 
   @Override

@@ -1005,12 +1005,14 @@ public final class Table {
     merges.stopTtl(stop);
   }
 
-  /** The merges that are going on. */
+  /** The merges that are going on, and the parts that are being mutated. */
   public List<MergeInfo> merges() {
     if (replicated.isPresent()) {
       return replicated.get().store().running();
     }
-    return merges.now();
+    List<MergeInfo> all = new ArrayList<>(merges.now());
+    all.addAll(mutating.inProgress());
+    return List.copyOf(all);
   }
 
   TableMerges merging() {

@@ -22,7 +22,7 @@ import java.time.Duration;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -55,7 +55,10 @@ final class TableMutations {
   private final ReentrantLock lock = new ReentrantLock();
 
   @GuardedBy("lock")
-  private final Set<MutationRun> running = new LinkedHashSet<>();
+  private final Map<MutationRun, Start> running = new LinkedHashMap<>();
+
+  /** When a part was taken, by the wall clock and by the one that does not jump. */
+  private record Start(long millis, long nanos) {}
 
   private final Backoffs backoffs;
 
@@ -165,7 +168,7 @@ final class TableMutations {
       MutationRun run = run(due, numbers, held.get());
       lock.lock();
       try {
-        running.add(run);
+        running.put(run, new Start(time.wallMillis(), time.monotonicNanos()));
       } finally {
         lock.unlock();
       }
@@ -303,7 +306,7 @@ final class TableMutations {
   void cancelAll() {
     lock.lock();
     try {
-      running.forEach(MutationRun::cancel);
+      running.keySet().forEach(MutationRun::cancel);
     } finally {
       lock.unlock();
     }
@@ -504,7 +507,7 @@ final class TableMutations {
     mutations.kill(info.number());
     lock.lock();
     try {
-      running.stream()
+      running.keySet().stream()
           .filter(run -> run.numbers().contains(info.number()))
           .forEach(MutationRun::cancel);
     } finally {
@@ -515,13 +518,26 @@ final class TableMutations {
     return true;
   }
 
+  /** The parts that are being mutated. */
+  List<MergeInfo> inProgress() {
+    long nanos = time.monotonicNanos();
+    List<MergeInfo> all = new ArrayList<>();
+    lock.lock();
+    try {
+      running.forEach((run, start) -> all.add(run.info(start.millis(), nanos - start.nanos())));
+    } finally {
+      lock.unlock();
+    }
+    return all;
+  }
+
   /** All mutations, those too that are done but not forgotten. */
   List<MutationInfo> now() {
     List<PartName> parts = parts();
     List<MutationRun> runs;
     lock.lock();
     try {
-      runs = List.copyOf(running);
+      runs = List.copyOf(running.keySet());
     } finally {
       lock.unlock();
     }

@@ -230,6 +230,7 @@ class MutationsTest {
       insert(i, 1);
     }
     PartWork merge = table.nextWork().orElseThrow();
+    assertThat(table.merges()).extracting(MergeInfo::mutation).containsExactly(false);
     engine.alterTable("ALTER TABLE t UPDATE b = a + 1 WHERE 1" + LATER);
     engine.runBackgroundWork();
     assertThat(mutation("mutation_21.txt").toDo()).isNotEmpty();
@@ -251,6 +252,10 @@ class MutationsTest {
     for (int step = 0; step < 3; step++) {
       assertThat(work.advance()).isTrue();
     }
+    assertThat(table.merges())
+        .singleElement()
+        .matches(MergeInfo::mutation)
+        .matches(info -> info.result().text().equals("all_1_1_0_2"));
     table.stopMerges(true);
     assertThatThrownBy(work::advance)
         .isInstanceOfSatisfying(

@@ -94,7 +94,10 @@ final class StatisticsTables {
         metric(
             "MemoryTracking", engine.takenBytes(), "Bytes of the memory budget that are taken."));
     MergePool pool = engine.backgroundPool();
-    long merges = engine.tables().stream().mapToLong(table -> table.merges().size()).sum();
+    long merges =
+        engine.tables().stream()
+            .mapToLong(table -> table.merges().stream().filter(m -> !m.mutation()).count())
+            .sum();
     rows.add(
         metric(
             "BackgroundMergesAndMutationsPoolSize",
@@ -138,22 +141,28 @@ final class StatisticsTables {
   }
 
   private static SystemRow merge(Table table, MergeInfo merge) {
-    return new SystemRow()
-        .set("database", table.name().database())
-        .set("table", table.name().table())
-        .set("elapsed", merge.elapsedNanos() / 1e9)
-        .set("progress", merge.progress().share())
-        .set("num_parts", merge.sources().size())
-        .set("source_part_names", merge.sources().stream().map(PartName::text).toList())
-        .set("result_part_name", merge.result().text())
-        .set("source_part_paths", merge.sources().stream().map(part -> path(table, part)).toList())
-        .set("result_part_path", path(table, merge.result()))
-        .set("partition_id", merge.result().partition())
-        .set("total_size_bytes_compressed", merge.sourceBytes())
-        .set("rows_read", merge.progress().rowsRead())
-        .set("rows_written", merge.progress().rowsWritten())
-        .set("merge_type", merge.kind().shortText())
-        .set("merge_algorithm", merge.progress().vertical() ? "Vertical" : "Horizontal");
+    SystemRow row =
+        new SystemRow()
+            .set("database", table.name().database())
+            .set("table", table.name().table())
+            .set("elapsed", merge.elapsedNanos() / 1e9)
+            .set("progress", merge.progress().share())
+            .set("num_parts", merge.sources().size())
+            .set("source_part_names", merge.sources().stream().map(PartName::text).toList())
+            .set("result_part_name", merge.result().text())
+            .set(
+                "source_part_paths",
+                merge.sources().stream().map(part -> path(table, part)).toList())
+            .set("result_part_path", path(table, merge.result()))
+            .set("partition_id", merge.result().partition())
+            .set("total_size_bytes_compressed", merge.sourceBytes())
+            .set("rows_read", merge.progress().rowsRead())
+            .set("rows_written", merge.progress().rowsWritten())
+            .set("is_mutation", merge.mutation());
+    return merge.mutation()
+        ? row
+        : row.set("merge_type", merge.kind().shortText())
+            .set("merge_algorithm", merge.progress().vertical() ? "Vertical" : "Horizontal");
   }
 
   private static List<SystemRow> mutations(Engine engine) throws IOException {
