@@ -130,7 +130,7 @@ class StatesPeerTest {
     }
     problems.stream().limit(MOST_SHOWN).forEach(System.out::println);
     System.out.printf("26.7: seed %d, equal %s%nunlike %s%n", SEED, compared, unlike);
-    assertThat(problems.size()).as("problems, printed above").isZero();
+    assertThat(problems.stream().limit(3)).as("%d problems", problems.size()).isEmpty();
   }
 
   private void compare(Random random, ChdbPeer peer, Session session) {
@@ -139,7 +139,8 @@ class StatesPeerTest {
     String number = random.nextInt(3) == 0 ? "(number * 7919 %% 1000)" : "number";
     String a = value(random, number);
     String b = value(random, random.nextBoolean() ? "(100000 - number)" : number);
-    if (function.startsWith("arg") && b.matches(".*(Bool|Enum|UInt8|toInt8).*")) {
+    if (function.startsWith("arg")
+        && b.matches(".*(Bool|Enum|UInt8|toInt8|toDate\\(\\(100000).*")) {
       return; // Of equal values the engine takes the first or the last, as its loops happen to go.
     }
     if (function.matches("quant.*|groupBit.*|sumW.*") && a.matches(".*(128|256).*")

@@ -70,9 +70,34 @@ final class ArrayElement {
       int begin = Memory.getInt(Vectors.offsets(vector) + row * 4L);
       int size = Memory.getInt(Vectors.offsets(vector) + row * 4L + 4) - begin;
       to.bytes(Vectors.data(vector) + begin, size);
+    } else if (uncounted(vector)) {
+      memory.clear();
+      put(type, vector, row, memory);
+      to.bytes(memory.array(), Long.BYTES, memory.size() - Long.BYTES);
     } else {
       put(type, vector, row, to);
     }
+  }
+
+  /** Whether values are arrays of fixed-size elements: in a set their size tells their count. */
+  private boolean uncounted(FieldVector vector) {
+    return type instanceof ArrayType array
+        && !array.element().nullable()
+        && ((ListVector) vector).getDataVector() instanceof BaseFixedWidthVector;
+  }
+
+  /** As {@link #read}, of a member of a set: its size, and what {@link #bytes} has given. */
+  void readMember(ByteReader from, FieldVector vector, int row) {
+    if (!uncounted(vector)) {
+      read(from, vector, row);
+      return;
+    }
+    int size = from.count("bytes of an element", from.remaining());
+    DataType element =
+        element(type) instanceof DataType.LowCardinalityType low ? low.inner() : element(type);
+    memory.clear();
+    memory.u64(size / element.storage().widthBytes()).bytes(from.bytes(size), 0, size);
+    take(type, new ByteReader(memory.array(), 0, memory.size(), "an element", 0), vector, row);
   }
 
   /** Reads an element to row {@code row} of a vector that has been filled up to there. */

@@ -56,7 +56,7 @@ record QuantileLevels(
         int place = group * count + i;
         double level = levels.get(i);
         if (size == 0) {
-          fractions[place] = Double.NaN;
+          fractions[place] = exact && several ? 0 : Double.NaN; // as 26.7 has it
         } else if (exact) {
           long value = sorted[from + (level < 1 ? (int) (level * size) : size - 1)];
           whole[place] = values.plain(value);

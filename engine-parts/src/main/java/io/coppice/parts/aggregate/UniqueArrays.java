@@ -189,7 +189,7 @@ final class UniqueArrays extends Aggregator {
       ByteReader reader = new ByteReader(writer.array(), 0, writer.size(), "values", 0);
       reader.varUInt();
       for (int i = 0; i < size; i++) {
-        bytesOf.read(reader, elements, end++);
+        bytesOf.readMember(reader, elements, end++);
       }
       Memory.putInt(offsets + (group + 1) * 4L, end);
     }
