@@ -51,8 +51,8 @@ final class PartTables {
   private PartTables() {}
 
   static void addTo(Map<String, SystemTables.Source> sources) {
-    sources.put("parts", asked -> eachPart(asked.engine(), PartTables::part));
-    sources.put("parts_columns", asked -> eachPart(asked.engine(), PartTables::columns));
+    sources.put("parts", asked -> eachPart(asked, PartTables::part));
+    sources.put("parts_columns", asked -> eachPart(asked, PartTables::columns));
     sources.put("detached_parts", asked -> detached(asked.engine()));
     sources.put("data_skipping_indices", asked -> indexes(asked.engine()));
   }
@@ -68,9 +68,12 @@ final class PartTables {
     }
   }
 
-  private static List<SystemRow> eachPart(Engine engine, OfPart of) throws IOException {
+  private static List<SystemRow> eachPart(SystemTables.Asked asked, OfPart of) throws IOException {
+    Engine engine = asked.engine();
     return ServedTables.rows(
-        engine.tables(),
+        engine.tables().stream()
+            .filter(table -> asked.table().map(table.name().table()::equals).orElse(true))
+            .toList(),
         (table, rows) -> {
           for (Part part : table.allParts()) {
             Optional<LoadedPart> loaded = part.loaded();
@@ -179,7 +182,7 @@ final class PartTables {
   /** Marks of a part, the final one included where its format has one. */
   static long marks(LoadedPart part) {
     int granules = part.granuleCount();
-    return granules + (granules > 0 && part.markFormat().rows() ? 1 : 0);
+    return granules + (granules > 0 && part.markFormat().rows() ? 1L : 0L);
   }
 
   /** The name of a table's engine. */

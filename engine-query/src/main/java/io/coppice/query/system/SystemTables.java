@@ -39,8 +39,15 @@ public final class SystemTables {
    *
    * @param engine that the tables tell of
    * @param settings those of the statement, by name, that were set
+   * @param table the name that the statement asks the column {@code table} to have, if it does:
+   *     rows of others need not be made
    */
-  public record Asked(Engine engine, Map<String, String> settings) {
+  public record Asked(Engine engine, Map<String, String> settings, Optional<String> table) {
+    /** About all tables. */
+    public Asked(Engine engine, Map<String, String> settings) {
+      this(engine, settings, Optional.empty());
+    }
+
     public Asked {
       settings = Map.copyOf(settings);
     }

@@ -40,6 +40,7 @@ final class RandomScript {
   private final RandomSchemas schemas;
   private final RandomData data;
   private final BufferAllocator allocator;
+  private final int number;
   private final String prefix;
   private final Runner runner;
   private final List<Step> steps = new ArrayList<>();
@@ -76,6 +77,7 @@ final class RandomScript {
     this.schemas = RandomSchemas.of(random.nextLong(), Golden.Engine.V26_7);
     this.data = new RandomData(random.nextLong()).withoutLongStrings();
     this.allocator = allocator;
+    this.number = number;
     this.prefix = "s" + number + "x";
   }
 
@@ -116,7 +118,13 @@ final class RandomScript {
     return last;
   }
 
-  private static boolean asks(String sql) {
+  /** A statement that lists the tables that a script has left. */
+  static String tablesOf(int number) {
+    return "SHOW TABLES LIKE 's" + number + "x%'";
+  }
+
+  /** Whether a statement changes nothing. */
+  static boolean asks(String sql) {
     return sql.startsWith("SELECT ") || sql.startsWith("SHOW ") || sql.startsWith("DESCRIBE ");
   }
 
@@ -197,6 +205,13 @@ final class RandomScript {
       table.partitioned = !schema.partitionBy().isEmpty();
       List<String> settings = new ArrayList<>(schema.settings());
       settings.add(NO_MERGES);
+      if (kind.engine().startsWith("Aggregating")) {
+        settings.add("allow_dimensions_outside_sorting_key = 1");
+      }
+      if (number % 3 == 0) {
+        settings.add("vertical_merge_algorithm_min_rows_to_activate = 1");
+        settings.add("vertical_merge_algorithm_min_columns_to_activate = 1");
+      }
       table.create =
           new RandomSchemas.Table(columns, schema.orderBy(), schema.partitionBy(), settings)
               .createSql(table.name, kind.columns(), kind.engine());
@@ -236,7 +251,7 @@ final class RandomScript {
           new Kind("SummingMergeTree"),
           new Kind("CollapsingMergeTree(sign)", SIGNED),
           new Kind("VersionedCollapsingMergeTree(sign, version)", SIGNED),
-          new Kind("AggregatingMergeTree"),
+          new Kind("AggregatingMergeTree", ", version SimpleAggregateFunction(max, UInt8)"),
           new Kind("CoalescingMergeTree"));
 
   /** A column of few values if it is in the sorting key, so that keys are equal. */
@@ -293,7 +308,10 @@ final class RandomScript {
             table.columns.stream().filter(c -> c.type().matches("Date|DateTime")).toList();
         if (!dates.isEmpty()) {
           String date = oneOf(dates).quotedName();
-          add(alter + "MODIFY TTL " + date + " + INTERVAL " + random.nextInt(40) + " YEAR");
+          // Long ago or far ahead: which rows expire does not depend on the day of the test.
+          String old = "toYear(" + date + ") < " + (2027 - random.nextInt(40));
+          add(alter + "MODIFY TTL toDateTime(if(" + old + ", 1000000000, 4000000000))");
+          table.emptied = true;
           add(alter + "REMOVE TTL"); // else 26.7 deletes by it whenever it finds the time
         }
       }

@@ -2,6 +2,7 @@ package io.coppice.query.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
@@ -18,11 +19,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.junit.jupiter.api.Tag;
@@ -31,14 +34,21 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The same random scripts in 26.7 and here: equal answers to every statement, equal codes of
- * errors; then each opens the directory that the other left and is asked again.
+ * errors; then each opens the directory that the other left, is asked again, and merges what is
+ * there.
  */
 @Tag("peer")
 class ScriptPeerTest {
   private static final long SEED = Long.getLong("coppice.seed", 20261201L);
   private static final int SCRIPTS = Integer.getInteger("coppice.scripts", 300);
   private static final int FIRST = Integer.getInteger("coppice.first", 0);
-  private static final int MOST_SHOWN = 40;
+  private static final int MOST_SHOWN = 3;
+
+  /** Numbers of the only scripts to run, between commas; their statements are shown whole. */
+  private static final String ONLY = System.getProperty("coppice.only", "");
+
+  /** Scripts that share a pair of directories: engines slow down with thousands of tables. */
+  private static final int TOGETHER = 100;
 
   private static final List<String> SETTINGS =
       List.of(RandomSchemas.sessionSettings(), "SET alter_sync = 2, mutations_sync = 2");
@@ -50,12 +60,34 @@ class ScriptPeerTest {
   private BufferAllocator allocator;
   private int statements;
   private int errors;
+  private int mergedByTheOther;
 
   @Test
   void scriptsHaveTheSameResults() throws IOException {
     System.out.println("seed: -Dcoppice.seed=" + SEED + ", scripts: " + SCRIPTS);
-    Path theirs = directory.resolve("theirs");
-    Path ours = directory.resolve("ours");
+    int[] numbers =
+        ONLY.isEmpty()
+            ? IntStream.range(FIRST, FIRST + SCRIPTS).toArray()
+            : Stream.of(ONLY.split(",")).mapToInt(Integer::parseInt).toArray();
+    for (int from = 0; from < numbers.length; from += TOGETHER) {
+      int to = Math.min(numbers.length, from + TOGETHER);
+      int before = problems.size();
+      runTogether(Arrays.copyOfRange(numbers, from, to), directory.resolve("both"));
+      new LocalDisk(directory).deleteRecursively("both");
+      problems.stream().skip(before).forEach(System.out::println);
+      System.out.printf("%d scripts, %d problems%n", to, problems.size());
+    }
+    System.out.printf(
+        "26.7: seed %d, %d scripts, %d statements, %d of them errors; %d tables merged by the"
+            + " other; kinds %s%n",
+        SEED, numbers.length, statements, errors, mergedByTheOther, kinds);
+    assertThat(problems.stream().limit(MOST_SHOWN)).as("%d problems", problems.size()).isEmpty();
+    assertThat(mergedByTheOther).isGreaterThan(numbers.length * 9 / 10);
+  }
+
+  private void runTogether(int[] numbers, Path both) throws IOException {
+    Path theirs = both.resolve("theirs");
+    Path ours = both.resolve("ours");
     Map<Integer, List<RandomScript.Step>> sound = new LinkedHashMap<>();
     Map<Integer, List<String>> answers = new LinkedHashMap<>();
     try (ChdbPeer peer = ChdbPeer.start(theirs);
@@ -63,30 +95,21 @@ class ScriptPeerTest {
       Session session = new Session(engine);
       allocator = engine.allocator();
       begin(peer, session);
-      for (int i = FIRST; i < FIRST + SCRIPTS; i++) {
-        int number = i;
+      for (int number : numbers) {
         List<RandomScript.Step> run = new ArrayList<>();
         try {
           RandomScript.run(
-              SEED, i, engine.allocator(), step -> run(number, run, step, peer, session));
+              SEED, number, engine.allocator(), step -> run(number, run, step, peer, session));
         } catch (RandomScript.Unlike e) {
           continue;
         }
         List<RandomScript.Step> last = RandomScript.last(run);
-        sound.put(i, last);
-        answers.put(i, last.stream().map(step -> shape(step, ask(peer, step.sql()))).toList());
+        sound.put(number, run);
+        answers.put(number, last.stream().map(step -> shape(step, ask(peer, step.sql()))).toList());
       }
       assertThat(engine.allocator().getAllocatedMemory()).isZero();
     }
-    problems.stream().limit(MOST_SHOWN).forEach(System.out::println);
-    int before = problems.size();
     askTheOther(theirs, ours, sound, answers);
-    System.out.printf(
-        "26.7: seed %d, %d scripts, %d statements, %d of them errors; %d scripts equal; kinds %s%n",
-        SEED, SCRIPTS, statements, errors, sound.size(), kinds);
-    problems.stream().skip(before).limit(MOST_SHOWN).forEach(System.out::println);
-    assertThat(problems.size()).as("problems, printed above").isZero();
-    assertThat(sound).hasSize(SCRIPTS);
   }
 
   private static void begin(ChdbPeer peer, Session session) throws IOException {
@@ -124,15 +147,23 @@ class ScriptPeerTest {
               .formatted(
                   number,
                   before.size() - 1,
-                  before.stream()
-                      .filter(s -> !s.sql().startsWith("SELECT") || s == step)
-                      .map(s -> "    " + few(s.sql(), 300) + ";")
-                      .collect(Collectors.joining("\n")),
+                  story(before),
                   few(without(theirs, ours), 600),
                   few(without(ours, theirs), 600)));
       throw new RandomScript.Unlike();
     }
     return !failed;
+  }
+
+  /** The statements that change something, and the last. */
+  private static String story(List<RandomScript.Step> steps) {
+    return IntStream.range(0, steps.size())
+        .filter(i -> i == steps.size() - 1 || !RandomScript.asks(steps.get(i).sql()))
+        .mapToObj(i -> steps.get(i).sql())
+        .map(
+            sql ->
+                ONLY.isEmpty() && sql.startsWith("INSERT") ? few(sql.replace('\n', ' '), 80) : sql)
+        .collect(Collectors.joining(";\n    ", "    ", ";"));
   }
 
   private static String kind(String sql) {
@@ -152,22 +183,51 @@ class ScriptPeerTest {
       allocator = engine.allocator();
       begin(peer, session);
       sound.forEach(
-          (number, steps) -> {
+          (number, run) -> {
+            List<RandomScript.Step> steps = RandomScript.last(run);
             for (int i = 0; i < steps.size(); i++) {
               String sql = steps.get(i).sql();
               String said = answers.get(number).get(i);
-              again(number, sql, said, "26.7 of ours", shape(steps.get(i), ask(peer, sql)));
-              again(number, sql, said, "we of theirs", shape(steps.get(i), ask(session, sql)));
+              again(
+                  number,
+                  story(run) + "\n    " + sql,
+                  said,
+                  "26.7 of ours",
+                  shape(steps.get(i), ask(peer, sql)));
+              again(
+                  number,
+                  story(run) + "\n    " + sql,
+                  said,
+                  "we of theirs",
+                  shape(steps.get(i), ask(session, sql)));
             }
+            mergeTheOthers(number, run, peer, session);
           });
+    }
+  }
+
+  /** Each engine merges the parts that the other wrote, and the same rows come of it. */
+  private void mergeTheOthers(
+      int number, List<RandomScript.Step> run, ChdbPeer peer, Session session) {
+    List<String> tables = peer.text(RandomScript.tablesOf(number)).lines().toList();
+    try {
+      for (String table : tables) {
+        RandomScript.Step merge =
+            new RandomScript.Step("OPTIMIZE TABLE " + table + " FINAL /* of the other */", false);
+        mergedByTheOther += run(number, run, merge, peer, session) ? 1 : 0;
+        run(number, run, new RandomScript.Step("SELECT * FROM " + table, false), peer, session);
+      }
+    } catch (RandomScript.Unlike e) {
+      // It is among the problems.
     }
   }
 
   private void again(int number, String sql, String said, String who, String now) {
     if (!code(now).equals(code(said))) {
       problems.add(
-          "script %d, %s:%n    %s%n  before: %s%n  now:    %s"
-              .formatted(number, who, sql, few(said, 600), few(now, 600)));
+          "script %d, %s:%n%s%n  before: %s%n  now:    %s"
+              .formatted(
+                  number, who, sql, few(without(said, now), 600), few(without(now, said), 600)));
     }
   }
 
