@@ -6,6 +6,7 @@ import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.hash.FileHash;
+import io.coppice.base.time.SimTime;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.Statement;
@@ -13,6 +14,7 @@ import io.coppice.language.statement.UpdateRows;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.BatchStream;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -44,9 +46,15 @@ final class CrashStory {
   /** Further seeds of a short sweep cut one operation of so many. */
   private static final int STRIDE = 25;
 
+  /** When every story begins, in seconds since 1970. */
+  static final long START_SECONDS = 1_800_000_000L;
+
   private final String name;
   private final List<Step> steps = new ArrayList<>();
   private boolean repeating;
+
+  /** Stands still unless a step moves it; the start after a cut goes on from there. */
+  private final SimTime time = new SimTime(0);
 
   CrashStory(String name) {
     this.name = name;
@@ -91,6 +99,19 @@ final class CrashStory {
     return then(engine -> engine.alterTable(sql));
   }
 
+  CrashStory optimize(String table, OptimizeOptions options) {
+    return then(engine -> engine.table(table).optimize(options));
+  }
+
+  /** Time passes, and what is due then is done. */
+  CrashStory later(Duration passed) {
+    return then(
+        engine -> {
+          time.advance(passed);
+          engine.runBackgroundWork();
+        });
+  }
+
   CrashStory update(String sql) {
     UpdateRows update = (UpdateRows) Parser.statement(sql);
     return then(engine -> engine.updateRows(update));
@@ -105,10 +126,11 @@ final class CrashStory {
     return this;
   }
 
-  private static Engine open(Disk disk, AtomicLong uuids) {
+  private Engine open(Disk disk, AtomicLong uuids) {
     return Engine.open(
         EngineConfig.on(disk)
             .withThreads(1)
+            .withTime(time)
             .withBackgroundThreads(0)
             .withUuids(() -> new UUID(uuids.incrementAndGet() << 32, 1)));
   }
@@ -179,6 +201,7 @@ final class CrashStory {
 
   /** Runs until the end or the cut; says how many steps were acknowledged. */
   private int run(SimDisk disk, List<Seen> states) throws IOException {
+    time.setWallMillis(START_SECONDS * 1000);
     int done = 0;
     Engine engine;
     try {
@@ -255,7 +278,7 @@ final class CrashStory {
         .flatMap(table -> table.mutations().stream())
         .filter(mutation -> !mutation.toDo().isEmpty())
         .flatMap(mutation -> mutation.commands().stream())
-        .anyMatch(command -> command.startsWith("(UPDATE") || command.startsWith("(DELETE"));
+        .anyMatch(command -> command.matches("\\((UPDATE|DELETE|MATERIALIZE TTL).*"));
   }
 
   private void reopen(SimDisk disk, int done, List<Seen> states, String cut) throws IOException {
@@ -283,6 +306,7 @@ final class CrashStory {
         assertThat(table.directory().list(""))
             .as("%s, %s, leftovers in step %d", name, cut, done + 1)
             .noneMatch(entry -> entry.name().startsWith("tmp"));
+        table.partSet().checkInvariants();
       }
       if (repeating && done > 0) {
         steps.get(done).run(engine);

@@ -1,9 +1,14 @@
 package io.coppice.engine;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.TableName;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterAll;
@@ -202,5 +207,68 @@ class CrashTest {
           .then(engine -> engine.table("t").optimize(OptimizeOptions.FINAL))
           .cutEverywhere(SHORT_SWEEPS);
     }
+  }
+
+  /** A row lives for as many days as its column a says. */
+  @Test
+  void ttl() throws IOException {
+    String end = "toDateTime(" + CrashStory.START_SECONDS + " + a * 86400)";
+    String wide = " SETTINGS min_bytes_for_wide_part = 0";
+    new CrashStory("TTL of rows and parts")
+        .create(create("t") + " TTL " + end)
+        .insert("t", 1, 3, 9)
+        .later(Duration.ofDays(2))
+        .then(engine -> expect(engine, "a", 3L, 9L))
+        .alter("ALTER TABLE t MODIFY TTL " + end + " - INTERVAL 2 DAY")
+        .then(engine -> expect(engine, "a", 9L))
+        .later(Duration.ofDays(8))
+        .then(engine -> expect(engine, "a"))
+        .insert("t", 20)
+        .cutEverywhere(SHORT_SWEEPS);
+    new CrashStory("TTL of a column")
+        .create(create("t").replace("DEFAULT a", "TTL " + end) + wide)
+        .insert("t", 1, 3)
+        .alter("ALTER TABLE t UPDATE b = 7 WHERE 1")
+        .later(Duration.ofDays(2))
+        .then(engine -> expect(engine, "b", 0L, 7L))
+        .cutEverywhere(SHORT_SWEEPS);
+    new CrashStory("TTL with GROUP BY")
+        .create(create("t") + " TTL " + end + " GROUP BY a SET b = sum(b)" + wide)
+        .insert("t", 1, 1, 3, 3)
+        .later(Duration.ofDays(2))
+        .then(engine -> expect(engine, "b", 2L, 3L, 3L))
+        .cutEverywhere(SHORT_SWEEPS);
+  }
+
+  /** Where rows are summed, a source that came back beside its result would show. */
+  @Test
+  void optimize() throws IOException {
+    new CrashStory("OPTIMIZE that sums")
+        .create(create("t").replace("MergeTree", "SummingMergeTree"))
+        .insert("t", 1, 2)
+        .insert("t", 2, 3)
+        .optimize("t", OptimizeOptions.ONE)
+        .insert("t", 3)
+        .optimize("t", OptimizeOptions.FINAL)
+        .then(engine -> expect(engine, "b", 1L, 4L, 6L))
+        .cutEverywhere(SHORT_SWEEPS);
+    new CrashStory("OPTIMIZE column by column, and DEDUPLICATE")
+        .create(
+            create("t")
+                + " SETTINGS min_bytes_for_wide_part = 0,"
+                + " vertical_merge_algorithm_min_rows_to_activate = 1,"
+                + " vertical_merge_algorithm_min_columns_to_activate = 1")
+        .insert("t", 1, 2)
+        .insert("t", 2, 3)
+        .optimize("t", OptimizeOptions.FINAL)
+        .optimize("t", new OptimizeOptions(Optional.of("all"), true, false, List.of("a"), false))
+        .then(engine -> expect(engine, "b", 1L, 2L, 3L))
+        .cutEverywhere(SHORT_SWEEPS);
+  }
+
+  /** Makes sure that a story tells what it is meant to. */
+  private static void expect(Engine engine, String column, Long... values) throws IOException {
+    assertThat(EngineTest.read(engine.table("t"), engine.allocator(), column))
+        .containsExactlyInAnyOrder(values);
   }
 }

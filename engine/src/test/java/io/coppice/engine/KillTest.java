@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeSet;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.arrow.vector.BigIntVector;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +35,9 @@ class KillTest {
 
   /** Rows of the insert that was not acknowledged: all of them are there or none. */
   private final TreeSet<Long> open = new TreeSet<>();
+
+  /** The remainder of the delete that was not acknowledged, done whole or not at all; or -1. */
+  private long deleting = -1;
 
   private long next;
 
@@ -66,6 +70,8 @@ class KillTest {
         said.add(line);
         done += take(line) ? 1 : 0;
       }
+      // Else the kill would always hit the start of a statement.
+      LockSupport.parkNanos(Math.floorMod(seed, 30_000_000));
       process.toHandle().destroyForcibly(); // which leaves its output readable
       // What it said before it died counts as well; the last line may be cut.
       String all = out.lines().reduce("", (a, b) -> a + b + "\n");
@@ -94,7 +100,12 @@ class KillTest {
         open.clear();
         return true;
       }
+      case "deleting" -> {
+        deleting = Long.parseLong(words[1]);
+        return false;
+      }
       case "deleted" -> {
+        deleting = -1;
         long below = Long.parseLong(words[2]);
         rows.removeIf(row -> row < below && row % 50 == Long.parseLong(words[1]));
         return true;
@@ -127,15 +138,15 @@ class KillTest {
         rows.addAll(open);
       }
       open.clear();
-      // A delete that was carried out and not acknowledged is known by what is missing.
-      if (found.size() < rows.size()) {
-        long missing = rows.stream().filter(row -> !found.contains(row)).findFirst().orElseThrow();
-        rows.removeIf(row -> row % 50 == missing % 50 && !found.contains(row));
+      if (deleting >= 0 && found.size() < rows.size()) {
+        rows.removeIf(row -> row % 50 == deleting);
       }
+      deleting = -1;
+      table.partSet().checkInvariants(); // no two parts overlap
       assertThat(found).as(when).isEqualTo(List.copyOf(rows));
       assertThat(table.directory().list("").stream().map(Disk.Entry::name))
           .as(when)
-          .noneMatch(name -> name.startsWith("tmp"));
+          .noneMatch(name -> name.startsWith("tmp") || name.equals("detached"));
     }
   }
 }

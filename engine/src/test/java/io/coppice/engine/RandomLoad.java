@@ -34,6 +34,7 @@ final class RandomLoad {
           }
           case 1 -> {
             long remainder = random.nextInt(50);
+            out.println("deleting " + remainder);
             engine.alterTable(
                 "ALTER TABLE t DELETE WHERE a % 50 = " + remainder + " AND a < " + next);
             out.println("deleted " + remainder + " " + next);
