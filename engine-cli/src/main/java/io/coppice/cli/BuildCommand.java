@@ -352,9 +352,9 @@ final class BuildCommand implements Callable<Integer> {
     }
     try (BlockReader reader =
         BlockReader.open(format, in, name, table, reading, limits(), allocator)) {
-      for (Optional<BlockReader.Piece> next = next(reader, name, rows);
+      for (Optional<BlockReader.Piece> next = next(reader, name);
           next.isPresent();
-          next = next(reader, name, rows)) {
+          next = next(reader, name)) {
         try (VectorSchemaRoot batch = next.get().batch()) {
           add(next.get(), builder, name, rows);
           rows += batch.getRowCount();
@@ -372,7 +372,7 @@ final class BuildCommand implements Callable<Integer> {
         : BlockLimits.exactly(maxBlockRows, BlockLimits.DEFAULT.minBytes());
   }
 
-  private static Optional<BlockReader.Piece> next(BlockReader reader, String name, long rows)
+  private static Optional<BlockReader.Piece> next(BlockReader reader, String name)
       throws IOException {
     try {
       return reader.next();

@@ -143,11 +143,13 @@ final class Statements {
         return;
       }
       timer = Threads.timer();
-      timer.scheduleAtFixedRate(
-          () -> bar.at(session.read().rows(), session.read().bytes()),
-          PROGRESS_MILLIS,
-          PROGRESS_MILLIS,
-          TimeUnit.MILLISECONDS);
+      // Ends with the timer.
+      var unused =
+          timer.scheduleAtFixedRate(
+              () -> bar.at(session.read().rows(), session.read().bytes()),
+              PROGRESS_MILLIS,
+              PROGRESS_MILLIS,
+              TimeUnit.MILLISECONDS);
     }
 
     @Override

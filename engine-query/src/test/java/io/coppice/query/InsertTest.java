@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
 import io.coppice.parts.text.DataFormat;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -26,7 +27,7 @@ class InsertTest {
 
   @BeforeEach
   void open() throws IOException {
-    engine = Engine.open(directory.resolve("data"));
+    engine = Engine.open(EngineConfig.at(directory.resolve("data")).withBackgroundThreads(0));
     session = new Session(engine);
     run(
         "CREATE TABLE t (a UInt8, b String, c Nullable(Int32), d Date DEFAULT '2020-01-01',"
@@ -118,6 +119,18 @@ class InsertTest {
         at = 0;
       }
       return line[at++];
+    }
+
+    @Override
+    public int read(byte[] to, int offset, int length) {
+      for (int i = 0; i < length; i++) {
+        int one = read();
+        if (one < 0) {
+          return i == 0 ? -1 : i;
+        }
+        to[offset + i] = (byte) one;
+      }
+      return length;
     }
   }
 

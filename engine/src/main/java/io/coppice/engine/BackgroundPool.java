@@ -179,6 +179,7 @@ final class BackgroundPool implements AutoCloseable {
   }
 
   /** Waits while others are at the last works; whether there may be something to do again. */
+  @SuppressWarnings("WaitNotInLoop") // the loop is the caller's
   private boolean othersWork() {
     lock.lock();
     try {

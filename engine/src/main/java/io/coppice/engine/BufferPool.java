@@ -65,7 +65,7 @@ final class BufferPool implements AllocationManager.Factory, AutoCloseable {
       }
       throw new AssertionError("Arrow's RootAllocator takes no configuration");
     } catch (ReflectiveOperationException e) {
-      throw new AssertionError("Arrow's RootAllocator is made in another way now", e);
+      throw new LinkageError("Arrow's RootAllocator is made in another way now", e);
     }
   }
 

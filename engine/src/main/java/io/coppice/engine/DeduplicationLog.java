@@ -63,7 +63,7 @@ final class DeduplicationLog implements AutoCloseable {
         files.put(Long.parseLong(name.group(1)), 0);
       }
     }
-    for (long number : files.keySet()) {
+    for (long number : List.copyOf(files.keySet())) {
       String text =
           new String(directory.readAll(path(number), LIMIT_BYTES), StandardCharsets.UTF_8);
       int lines = 0;

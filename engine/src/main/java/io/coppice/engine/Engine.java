@@ -225,8 +225,10 @@ public final class Engine implements AutoCloseable {
       openTables();
       publish();
       if (!config.readOnly()) {
-        housekeeping.scheduleWithFixedDelay(
-            this::cleanTables, CLEANING_MILLIS, CLEANING_MILLIS, TimeUnit.MILLISECONDS);
+        // Ends with its executor, and logs its own failures.
+        var unused =
+            housekeeping.scheduleWithFixedDelay(
+                this::cleanTables, CLEANING_MILLIS, CLEANING_MILLIS, TimeUnit.MILLISECONDS);
         tables.values().forEach(background::look);
       }
       opened = true;

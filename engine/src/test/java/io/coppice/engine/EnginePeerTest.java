@@ -7,6 +7,7 @@ import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.TableName;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -33,9 +34,10 @@ class EnginePeerTest {
       peer.run("DETACH TABLE d.apart PERMANENTLY");
       peer.run("CREATE TABLE d.memory (a Int64) ENGINE = Memory");
       peer.run("CREATE VIEW d.view AS SELECT 1");
-      shown = new String(peer.query("SHOW CREATE TABLE t", "TSVRaw"), "UTF-8").strip();
+      shown =
+          new String(peer.query("SHOW CREATE TABLE t", "TSVRaw"), StandardCharsets.UTF_8).strip();
     }
-    try (Engine engine = Engine.open(directory)) {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       assertThat(engine.databases()).containsExactly("d", "default");
       assertThat(engine.tables())
           .extracting(table -> table.name().text())
@@ -71,13 +73,14 @@ class EnginePeerTest {
       assertThat(peer.text("SELECT count() FROM d.view")).isEqualTo("1");
       for (String table : List.of("t", "ours", "moved", "e.`x.y`")) {
         String theirs =
-            new String(peer.query("SHOW CREATE TABLE " + table, "TSVRaw"), "UTF-8").strip();
+            new String(peer.query("SHOW CREATE TABLE " + table, "TSVRaw"), StandardCharsets.UTF_8)
+                .strip();
         assertThat(theirs).as(table).startsWith("CREATE TABLE ");
       }
       peer.run("INSERT INTO ours VALUES (3)");
       peer.run("RENAME TABLE ours TO theirs");
     }
-    try (Engine engine = Engine.open(directory)) {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       assertThat(EngineTest.read(engine.table("theirs"), engine.allocator(), "a"))
           .containsExactly(2L, 1L, 3L);
     }

@@ -126,7 +126,7 @@ class EngineTest {
     try (Engine engine = Engine.open(directory)) {
       Table table = engine.createTable(CREATE);
       insert(table, engine.allocator(), 1, 2, 3);
-      Path store = store(engine, table);
+      Path store = store(table);
       try (BatchStream batches = table.scan().columns("a").open(engine.allocator())) {
         engine.dropTable("t");
         assertThat(Files.exists(store)).isTrue();
@@ -140,7 +140,7 @@ class EngineTest {
     }
   }
 
-  private Path store(Engine engine, Table table) throws IOException {
+  private Path store(Table table) throws IOException {
     String uuid = table.entry().uuid().toString();
     return directory.resolve("store").resolve(uuid.substring(0, 3)).resolve(uuid);
   }

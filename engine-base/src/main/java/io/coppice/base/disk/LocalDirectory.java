@@ -34,6 +34,7 @@ final class LocalDirectory implements OpenDirectory {
   /**
    * @param wanted names to be looked at; the others are left out
    */
+  @SuppressWarnings("StreamResourceLeak") // closed with this
   LocalDirectory(Path path, Predicate<String> wanted) throws IOException {
     this.path = path;
     this.stream = Files.newDirectoryStream(path);

@@ -75,6 +75,7 @@ public final class SimTime implements TimeSource {
 
   /** Waits for a signal, or until a test has moved time so far. */
   @Override
+  @SuppressWarnings("WaitNotInLoop") // the loop is the caller's
   public void await(Lock lock, Condition signal, long untilNanos) throws InterruptedException {
     Waiting waiting = new Waiting(lock, signal);
     waitings.add(waiting);

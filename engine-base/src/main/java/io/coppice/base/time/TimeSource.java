@@ -32,6 +32,7 @@ public interface TimeSource {
    *
    * @param signal of the lock
    */
+  @SuppressWarnings("WaitNotInLoop") // the loop is the caller's
   default void await(Lock lock, Condition signal, long untilNanos) throws InterruptedException {
     long left = untilNanos - monotonicNanos();
     if (left > 0) {

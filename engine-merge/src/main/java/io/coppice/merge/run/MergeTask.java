@@ -444,12 +444,12 @@ public final class MergeTask implements AutoCloseable {
     List<AutoCloseable> all = new ArrayList<>();
     all.add(this::closeColumn);
     all.add(this::closeRowSources);
-    rows.ifPresent(r -> all.add(r::close));
-    distinct.ifPresent(d -> all.add(d::close));
-    expiring.ifPresent(e -> all.add(e::close));
-    part.ifPresent(p -> all.add(p::close));
-    sources.forEach(s -> all.add(s::close));
-    all.add(allocator::close);
+    rows.ifPresent(all::add);
+    distinct.ifPresent(all::add);
+    expiring.ifPresent(all::add);
+    part.ifPresent(all::add);
+    all.addAll(sources);
+    all.add(allocator);
     if (remove) {
       all.add(() -> disk.deleteRecursively(directory));
     }

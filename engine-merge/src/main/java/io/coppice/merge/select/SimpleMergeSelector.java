@@ -220,7 +220,7 @@ public final class SimpleMergeSelector implements MergeSelector {
         return base;
       }
       double free = Math.max(0, 1 - parts.size() / (double) settings.partsToThrow());
-      double deviation = (base - 1) * StrictMath.pow(free, settings.blurryBaseScale()) / 2;
+      double deviation = (base - 1) * StrictMath.pow(free, (double) settings.blurryBaseScale()) / 2;
       return Math.min(base + chance.get().nextGaussian() * deviation, Math.max(1.01, base));
     }
 

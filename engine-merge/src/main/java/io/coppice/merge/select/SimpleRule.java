@@ -78,7 +78,7 @@ record SimpleRule(MergeSettings settings, double base) {
     if (minAgeSeconds > YOUNG_SECONDS) {
       double size = unit(StrictMath.log(1 + (double) sumBytes), SMALL_LOG, LARGE_LOG);
       double old = between(OLD_SECONDS_WHEN_SMALL, OLD_SECONDS_WHEN_LARGE, size);
-      age = unit(minAgeSeconds, YOUNG_SECONDS, old);
+      age = unit((double) minAgeSeconds, YOUNG_SECONDS, old);
     }
     double crowd = unit(partCount, FEW_PARTS, MANY_PARTS);
     return between(base, LEAST_BASE, Math.min(1, age + crowd));
@@ -104,7 +104,8 @@ record SimpleRule(MergeSettings settings, double base) {
       return Math.max(2, (long) base);
     }
     double fullness =
-        StrictMath.pow((partCount - base) / (throwing - base), settings.lowerMaxPartsExponent());
+        StrictMath.pow(
+            (partCount - base) / (throwing - base), (double) settings.lowerMaxPartsExponent());
     return Math.max(0, (long) (base + (most - base) * (1 - fullness)));
   }
 

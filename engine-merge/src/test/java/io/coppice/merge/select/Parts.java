@@ -27,7 +27,7 @@ final class Parts {
   static List<CandidatePart> ofSizesAndAge(long ageSeconds, long... sizes) {
     List<CandidatePart> parts = new ArrayList<>();
     for (long size : sizes) {
-      long block = parts.size() + 1;
+      long block = parts.size() + 1L;
       parts.add(new CandidatePart(new PartName("all", block, block, 0), size, 1, ageSeconds));
     }
     return parts;

@@ -78,7 +78,7 @@ final class DistinctLongs extends Aggregator {
       slot = slot + 2 & mask;
     }
     slots[slot] = value;
-    slots[slot + 1] = group + 1;
+    slots[slot + 1] = group + 1L;
     counts[group]++;
     if (++used * 4 > slots.length) {
       rehash();

@@ -14,6 +14,7 @@ final class LongSet {
   private boolean zero;
 
   /** Nobody reads it; written so that what {@link #touch} reads is read. */
+  @SuppressWarnings("UnusedVariable") // the write is its use
   private int touched;
 
   /** Adds a value; whether it is new. */
@@ -47,7 +48,8 @@ final class LongSet {
     int mask = slots.length - 1;
     int seen = 0;
     for (int i = from; i < to; i++) {
-      seen += slots[LongTable.slot((int) values[i]) & mask];
+      int value = (int) values[i];
+      seen += slots[LongTable.slot(value) & mask];
     }
     touched = seen;
   }

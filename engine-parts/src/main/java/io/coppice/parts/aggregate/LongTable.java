@@ -19,6 +19,7 @@ final class LongTable {
   private long[] wide = new long[128];
 
   /** Nobody reads it; written so that what {@link #touch} reads is read. */
+  @SuppressWarnings("UnusedVariable") // the write is its use
   private long touched;
 
   private int narrowCount;

@@ -115,7 +115,7 @@ final class Moments extends Aggregator {
   void write(FieldVector to, int groups) {
     double[] results = new double[groups];
     for (int i = 0; i < groups; i++) {
-      results[i] = result(counts[i], i * SUMS);
+      results[i] = result((double) counts[i], i * SUMS);
     }
     Numbers.write(results, groups, to);
   }

@@ -117,7 +117,7 @@ final class PackedKeys {
     long data = Vectors.data(vector);
     if (vector instanceof BitVector) {
       for (int row = 0; row < rows; row++) {
-        packed[row] = Memory.getByte(data + (row >>> 3)) >>> (row & 7) & 1;
+        packed[row] = Memory.getByte(data + (row >>> 3)) >>> (row & 7) & 1L;
       }
       return;
     }

@@ -78,7 +78,7 @@ public final class InMemorySize {
   private static long of(
       FieldVector vector, DataType given, int from, int to, SharedDictionaries.Cursor shared) {
     DataType type = given.storage();
-    long rows = to - from;
+    long rows = (long) to - from;
     if (type instanceof NullableType t) {
       return rows + of(vector, t.inner(), from, to, shared);
     }
@@ -171,7 +171,7 @@ public final class InMemorySize {
     }
     // The default, and NULL before it.
     int always = type.nullable() ? 2 : 1;
-    long count = keys.count() + always;
+    long count = (long) keys.count() + always;
     long index = count < 1 << 8 ? 1 : count < 1 << 16 ? 2 : 4;
     long size = keys.keyBytes() + (fixed == 0 ? count * 8L : (long) always * fixed);
     return new Dictionary(size, index);

@@ -101,6 +101,7 @@ sealed interface ArgumentTest {
     }
 
     @Override
+    @SuppressWarnings("ShortCircuitBoolean") // a branch would be mispredicted
     public int select(FieldVector vector, int[] rows, int count) {
       long data = count == 0 ? 0 : Vectors.data(vector);
       double low = from;

@@ -102,8 +102,8 @@ public final class ColumnExpression {
     }
     for (int row = 0; row < batch.getRowCount(); row++) {
       try (VectorSchemaRoot one = batch.slice(row, 1)) {
-        try (FieldVector made = expression.evaluate(one, field, allocator)) {
-          continue;
+        try {
+          expression.evaluate(one, field, allocator).close();
         } catch (EngineException e) {
           return ", row " + (row + 1) + " of the batch" + values(one);
         }

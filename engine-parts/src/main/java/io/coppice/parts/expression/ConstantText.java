@@ -145,8 +145,8 @@ public final class ConstantText {
   private static TupleType pair(MapType map) {
     return new TupleType(
         List.of(
-            new TupleType.Element(Optional.empty(), map.key()),
-            new TupleType.Element(Optional.empty(), map.value())));
+            new DataType.Element(Optional.empty(), map.key()),
+            new DataType.Element(Optional.empty(), map.value())));
   }
 
   private static boolean plainNumber(DataType type, boolean stored) {

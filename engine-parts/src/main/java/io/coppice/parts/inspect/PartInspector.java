@@ -1,5 +1,6 @@
 package io.coppice.parts.inspect;
 
+import com.google.errorprone.annotations.FormatMethod;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -155,6 +156,7 @@ public final class PartInspector {
       }
     }
 
+    @FormatMethod
     private void fault(String file, ErrorCode code, String format, Object... values) {
       fault(Fault.of(file, code, String.format(format, values)));
     }

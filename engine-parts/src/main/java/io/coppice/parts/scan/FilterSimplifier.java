@@ -746,7 +746,7 @@ final class FilterSimplifier {
         return parts; // constants that do not compare
       }
       if (other.isPresent()) {
-        result.remove(tighter.get() == other.get() ? one.whole() : other.get().whole());
+        result.remove(tighter.equals(other) ? one.whole() : other.get().whole());
       }
       if (low) {
         lower = tighter;

@@ -45,7 +45,9 @@ public final class SharedContents {
 
     @Override
     public boolean equals(Object other) {
-      return other instanceof Content content && Arrays.equals(bytes, content.bytes);
+      return other instanceof Content content
+          && code == content.code
+          && Arrays.equals(bytes, content.bytes);
     }
 
     @Override

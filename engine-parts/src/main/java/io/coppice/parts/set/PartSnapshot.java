@@ -13,6 +13,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * PartSnapshot snapshot = parts.snapshot();
  * try (BatchStream batches =
  *     Scan.of(snapshot.loadedParts()).releasing(snapshot).open(allocator)) {
+ *   ...
+ * }
  * }</pre>
  *
  * <p>Any thread may use it. Belongs to the caller, who closes it; closing twice is harmless.

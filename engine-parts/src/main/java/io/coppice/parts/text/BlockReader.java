@@ -66,7 +66,7 @@ public final class BlockReader implements AutoCloseable {
       BatchReader.Options options,
       BlockLimits limits,
       BufferAllocator allocator) {
-    boolean segmented = format.segmented() && options.segment() != BatchReader.Segment.NONE;
+    boolean segmented = format.segmented() && !options.segment().equals(BatchReader.Segment.NONE);
     BatchReader.Segment segment =
         segmented
             ? new BatchReader.Segment(limits.maxRows(), options.segment().bytes())

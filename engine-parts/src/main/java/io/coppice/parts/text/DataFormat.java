@@ -146,6 +146,8 @@ public enum DataFormat {
   private final Head head;
   private final Use use;
   private final String text;
+
+  @SuppressWarnings("ImmutableEnumChecker") // an immutable list
   private final List<String> aliases;
 
   DataFormat(Family family, Head head, Use use, String text, String... aliases) {

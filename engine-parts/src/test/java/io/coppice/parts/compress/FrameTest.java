@@ -98,7 +98,7 @@ class FrameTest {
     int shape = random.nextInt(6);
     int width = 1 << random.nextInt(4);
     long value = random.nextLong();
-    long step = random.nextInt(1000) - 500;
+    long step = random.nextInt(1000) - 500L;
     for (int at = 0; at + width <= size; at += width) {
       value =
           switch (shape) {

@@ -108,7 +108,7 @@ final class PartBytes implements AutoCloseable {
             return places;
           }
         } catch (RuntimeException notThatMany) {
-          continue;
+          // The next count may fit.
         }
       }
     }

@@ -37,6 +37,8 @@ public final class Samples {
   }
 
   /**
+   * A table of some columns.
+   *
    * @param rest what follows the columns: indexes come from {@code indexes}
    */
   public static Table table(List<Column> columns, String indexes, String rest, Profile profile) {

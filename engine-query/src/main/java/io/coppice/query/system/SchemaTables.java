@@ -231,7 +231,6 @@ final class SchemaTables {
                 });
       } catch (NoSuchFileException e) {
         // The part was deleted while it was looked at: it counts no more.
-        continue;
       }
     }
     return sizes;

@@ -110,7 +110,6 @@ final class Journal {
         disk.delete(change.path());
       } catch (NoSuchFileException e) {
         // Gone already.
-        continue;
       } finally {
         disk.syncDirectory(DiskPath.parent(change.path()));
       }
