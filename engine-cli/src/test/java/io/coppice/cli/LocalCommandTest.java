@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -55,19 +53,14 @@ class LocalCommandTest {
   @Test
   void aTemporaryDirectoryIsGoneAfterwards() throws Exception {
     Path temporary = Path.of(System.getProperty("java.io.tmpdir"));
-    List<Path> before = directories(temporary);
+    String sql =
+        "CREATE TABLE t (a Int8) ENGINE = MergeTree ORDER BY a; SELECT data_paths[1] FROM system.tables WHERE name = 't'";
 
-    assertThat(local("", "-q", "SELECT 1").text()).isEqualTo("1\n");
+    Path table = Path.of(local("", "-q", sql).text().strip());
 
-    assertThat(directories(temporary)).isEqualTo(before);
-  }
-
-  private static List<Path> directories(Path of) throws Exception {
-    try (Stream<Path> all = Files.list(of)) {
-      return all.filter(path -> path.getFileName().toString().startsWith("coppice-local"))
-          .sorted()
-          .toList();
-    }
+    Path own = temporary.relativize(table).getName(0);
+    assertThat(own.toString()).startsWith("coppice-local");
+    assertThat(temporary.resolve(own)).doesNotExist();
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.peer.ChdbPeer;
 import io.coppice.parts.text.DataFormat;
 import java.io.IOException;
@@ -97,7 +98,7 @@ class AnswersPeerTest {
   private void compare(List<String> statements) throws IOException {
     List<String> unlike = new ArrayList<>();
     try (ChdbPeer peer = ChdbPeer.start();
-        Engine engine = Engine.open(directory)) {
+        Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       Session session = new Session(engine);
       for (String statement : statements) {
         ChdbPeer.Answer answer = peer.ask(statement, FORMAT.text());

@@ -37,7 +37,12 @@ class AsyncInsertTest {
 
   @BeforeEach
   void open() throws IOException {
-    engine = Engine.open(EngineConfig.at(directory).withTime(time).withDurability(Durability.FAST));
+    engine =
+        Engine.open(
+            EngineConfig.at(directory)
+                .withTime(time)
+                .withDurability(Durability.FAST)
+                .withBackgroundThreads(0));
     session = new Session(engine);
     run("CREATE TABLE t (a UInt8, b String DEFAULT 'none') ENGINE = MergeTree ORDER BY a");
   }

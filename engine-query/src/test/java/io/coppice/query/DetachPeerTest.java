@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.peer.ChdbPeer;
 import io.coppice.fixtures.peer.PeerException;
 import java.io.IOException;
@@ -81,7 +82,8 @@ class DetachPeerTest {
   void theSameIsAnswered() throws IOException {
     List<String> problems = new ArrayList<>();
     try (ChdbPeer peer = ChdbPeer.start(directory.resolve("theirs"));
-        Engine engine = Engine.open(directory.resolve("ours"))) {
+        Engine engine =
+            Engine.open(EngineConfig.at(directory.resolve("ours")).withBackgroundThreads(0))) {
       Session session = new Session(engine);
       for (String statement : STATEMENTS) {
         String expected = theirs(peer, statement);
@@ -96,7 +98,8 @@ class DetachPeerTest {
     try (ChdbPeer peer = ChdbPeer.start(directory.resolve("ours"))) {
       assertThat(peer.text(all)).isEqualTo("1\t7");
     }
-    try (Engine engine = Engine.open(directory.resolve("theirs"))) {
+    try (Engine engine =
+        Engine.open(EngineConfig.at(directory.resolve("theirs")).withBackgroundThreads(0))) {
       Session session = new Session(engine);
       for (String table : List.of("d.t", "e.t")) {
         assertThat(ours(session, engine, "SELECT sum(x) FROM " + table))

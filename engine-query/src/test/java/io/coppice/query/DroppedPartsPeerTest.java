@@ -31,7 +31,7 @@ class DroppedPartsPeerTest {
   void nothingIsLeftOfDroppedPartsAndOfThoseBeforeThem() throws IOException {
     List<String> unlike = new ArrayList<>();
     int statements = 0;
-    try (Engine engine = Engine.open(EngineConfig.at(directory));
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0));
         ChdbPeer peer = ChdbPeer.start()) {
       Session session = new Session(engine);
       for (String sql : script()) {

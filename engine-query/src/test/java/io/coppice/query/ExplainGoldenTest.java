@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.Golden;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -29,7 +30,8 @@ class ExplainGoldenTest {
   @ValueSource(strings = {"n_multigranule", "h_skip_wide", "h_skip_wide_uncompressed_marks"})
   void eachIndexLeavesAsManyGranules(String name) throws IOException {
     Golden golden = Golden.of(Golden.Engine.V26_7, name);
-    try (Engine engine = Engine.open(directory.resolve("data"))) {
+    try (Engine engine =
+        Engine.open(EngineConfig.at(directory.resolve("data")).withBackgroundThreads(0))) {
       Session session = new Session(engine);
       session.execute("CREATE DATABASE g").close();
       session.execute("USE g").close();
@@ -39,7 +41,8 @@ class ExplainGoldenTest {
     for (Path part : golden.unpackParts(parts)) {
       Files.move(part, tableDirectory().resolve(part.getFileName().toString()));
     }
-    try (Engine engine = Engine.open(directory.resolve("data"))) {
+    try (Engine engine =
+        Engine.open(EngineConfig.at(directory.resolve("data")).withBackgroundThreads(0))) {
       Session session = new Session(engine);
       int compared = 0;
       for (String question : golden.queries().orElseThrow().split("\n\n(?=-- )")) {
@@ -83,7 +86,8 @@ class ExplainGoldenTest {
 
   @Test
   void stepsAreToldFromTheLastToTheFirst() throws IOException {
-    try (Engine engine = Engine.open(directory.resolve("data"))) {
+    try (Engine engine =
+        Engine.open(EngineConfig.at(directory.resolve("data")).withBackgroundThreads(0))) {
       Session session = new Session(engine);
       session.execute("CREATE TABLE t (a Int64, b Int64) ENGINE = MergeTree ORDER BY a").close();
       session.execute("INSERT INTO t SELECT number, number % 3 FROM numbers(20000)").close();

@@ -29,7 +29,8 @@ class ExplainPeerTest {
     List<String> alike = new ArrayList<>();
     Map<String, Integer> compared = new LinkedHashMap<>();
     try (ChdbPeer peer = ChdbPeer.start();
-        Engine engine = Engine.open(EngineConfig.at(directory).withThreads(2))) {
+        Engine engine =
+            Engine.open(EngineConfig.at(directory).withThreads(2).withBackgroundThreads(0))) {
       Session session = new Session(engine);
       peer.run("SET max_threads = 2");
       for (String statement : ExplainQueries.TABLES) {

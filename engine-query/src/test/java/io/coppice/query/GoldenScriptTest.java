@@ -3,6 +3,7 @@ package io.coppice.query;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.base.time.SimTime;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
@@ -12,6 +13,7 @@ import io.coppice.parts.text.DataFormat;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -66,6 +68,9 @@ class GoldenScriptTest {
           "hash_of_uncompressed_files",
           "uncompressed_hash_of_compressed_files");
 
+  /** About when the goldens were written: what had expired then is what counts. */
+  private static final Instant WRITTEN = Instant.parse("2026-11-30T00:00:00Z");
+
   @TempDir Path directory;
 
   private final List<String> problems = new ArrayList<>();
@@ -87,6 +92,7 @@ class GoldenScriptTest {
           Engine.open(
               EngineConfig.at(directory.resolve(golden.name()))
                   .withDurability(Durability.FAST)
+                  .withTime(new SimTime(WRITTEN.toEpochMilli()))
                   .withBackgroundThreads(0))) {
         Session session = new Session(engine);
         for (String statement :

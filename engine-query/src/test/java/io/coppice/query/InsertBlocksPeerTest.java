@@ -67,7 +67,10 @@ class InsertBlocksPeerTest {
   @BeforeEach
   void open() {
     engine =
-        Engine.open(EngineConfig.at(directory).withDurability(io.coppice.engine.Durability.FAST));
+        Engine.open(
+            EngineConfig.at(directory)
+                .withDurability(io.coppice.engine.Durability.FAST)
+                .withBackgroundThreads(0));
     session = new Session(engine);
   }
 

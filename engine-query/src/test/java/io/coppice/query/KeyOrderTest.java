@@ -42,7 +42,8 @@ class KeyOrderTest {
       List.of("", " LIMIT 7", " LIMIT 5 OFFSET 40", " LIMIT 3 WITH TIES", " LIMIT 2 BY s");
 
   private static Engine engine(int threads) throws IOException {
-    return Engine.open(EngineConfig.on(new SimDisk(1)).withThreads(threads));
+    return Engine.open(
+        EngineConfig.on(new SimDisk(1)).withThreads(threads).withBackgroundThreads(0));
   }
 
   @Test
@@ -120,7 +121,11 @@ class KeyOrderTest {
   @Test
   void anOrderOfTheKeyNeedsLittleMemory() throws IOException {
     try (Engine engine =
-        Engine.open(EngineConfig.on(new SimDisk(1)).withThreads(2).withMemoryBytes(48L << 20))) {
+        Engine.open(
+            EngineConfig.on(new SimDisk(1))
+                .withThreads(2)
+                .withMemoryBytes(48L << 20)
+                .withBackgroundThreads(0))) {
       Session session = new Session(engine);
       session.execute("CREATE TABLE t (a UInt64, b String) ENGINE = MergeTree ORDER BY a").close();
       for (int part = 0; part < 4; part++) {

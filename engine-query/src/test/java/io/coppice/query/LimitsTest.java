@@ -27,7 +27,8 @@ class LimitsTest {
 
   @Test
   void aHundredMillionRowsInFewGroupsFit() throws IOException {
-    try (Engine engine = Engine.open(EngineConfig.at(directory).withMemoryBytes(BUDGET))) {
+    try (Engine engine =
+        Engine.open(EngineConfig.at(directory).withMemoryBytes(BUDGET).withBackgroundThreads(0))) {
       Session session = new Session(engine);
       String groups =
           "SELECT k, count(), sum(n) FROM (SELECT number % 1000 AS k, number AS n FROM"
@@ -39,7 +40,8 @@ class LimitsTest {
 
   @Test
   void aHundredMillionGroupsAreRefusedWithinTheBudget() throws IOException {
-    try (Engine engine = Engine.open(EngineConfig.at(directory).withMemoryBytes(BUDGET))) {
+    try (Engine engine =
+        Engine.open(EngineConfig.at(directory).withMemoryBytes(BUDGET).withBackgroundThreads(0))) {
       Session session = new Session(engine);
       for (String query :
           new String[] {
@@ -73,7 +75,8 @@ class LimitsTest {
         "SELECT number FROM numbers(2500000) ORDER BY number % 7, number % 5, number % 3, number"
             + " DESC";
     // 2,500,000 rows of five numbers fit; what sorts them by four keys, 88 bytes a row, does not.
-    try (Engine engine = Engine.open(EngineConfig.at(directory).withMemoryBytes(BUDGET))) {
+    try (Engine engine =
+        Engine.open(EngineConfig.at(directory).withMemoryBytes(BUDGET).withBackgroundThreads(0))) {
       Session session = new Session(engine);
       assertThatThrownBy(() -> Texts.tsv(session, engine.allocator(), query))
           .isInstanceOfSatisfying(
@@ -89,7 +92,8 @@ class LimitsTest {
 
   @Test
   void aSetIsHeldAsLongAsTheRowsThatAskIt() throws IOException {
-    try (Engine engine = Engine.open(EngineConfig.at(directory).withMemoryBytes(BUDGET))) {
+    try (Engine engine =
+        Engine.open(EngineConfig.at(directory).withMemoryBytes(BUDGET).withBackgroundThreads(0))) {
       Session session = new Session(engine);
       String set = "SELECT number FROM numbers(100000)";
       try (QueryResult result =

@@ -28,7 +28,10 @@ final class ManyColumns {
             .mapToObj(i -> "c" + i + " Int64")
             .collect(Collectors.joining(", "));
     try (Engine engine =
-        Engine.open(EngineConfig.at(Path.of(arguments[0])).withMemoryBytes(budget))) {
+        Engine.open(
+            EngineConfig.at(Path.of(arguments[0]))
+                .withMemoryBytes(budget)
+                .withBackgroundThreads(0))) {
       Session session = new Session(engine);
       session.execute("CREATE TABLE t (" + list + ") ENGINE = MergeTree ORDER BY c0").close();
       Table table = engine.table("t");

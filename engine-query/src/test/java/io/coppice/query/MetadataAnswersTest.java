@@ -41,7 +41,7 @@ class MetadataAnswersTest {
   @Test
   void nothingIsReadForLeastAndGreatestValuesAndCounts() throws IOException {
     TrackingDisk disk = new TrackingDisk(new SimDisk(1));
-    try (Engine engine = Engine.open(EngineConfig.on(disk))) {
+    try (Engine engine = Engine.open(EngineConfig.on(disk).withBackgroundThreads(0))) {
       Session session = new Session(engine);
       session.execute(CREATE.formatted("(toYYYYMM(d), f > 0, n)", "a, b")).close();
       for (int i = 0; i < 3; i++) {
@@ -83,7 +83,7 @@ class MetadataAnswersTest {
   @Test
   void rowsThatTheKeyTellsToPassAreCountedUnread() throws IOException {
     TrackingDisk disk = new TrackingDisk(new SimDisk(1));
-    try (Engine engine = Engine.open(EngineConfig.on(disk))) {
+    try (Engine engine = Engine.open(EngineConfig.on(disk).withBackgroundThreads(0))) {
       Session session = new Session(engine);
       session
           .execute(
@@ -138,7 +138,8 @@ class MetadataAnswersTest {
             "a > %d AND b > '2'");
     int partly = 0;
     for (String key : keys) {
-      try (Engine engine = Engine.open(EngineConfig.on(new SimDisk(1)).withThreads(2))) {
+      try (Engine engine =
+          Engine.open(EngineConfig.on(new SimDisk(1)).withThreads(2).withBackgroundThreads(0))) {
         Session session = new Session(engine);
         session.execute(CREATE.formatted("toYYYYMM(d)", key)).close();
         for (int i = 0; i < 3; i++) {

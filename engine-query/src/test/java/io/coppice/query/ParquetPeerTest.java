@@ -116,7 +116,10 @@ class ParquetPeerTest {
   @BeforeEach
   void open() throws IOException {
     engine =
-        Engine.open(EngineConfig.at(directory.resolve("data")).withDurability(Durability.FAST));
+        Engine.open(
+            EngineConfig.at(directory.resolve("data"))
+                .withDurability(Durability.FAST)
+                .withBackgroundThreads(0));
     session = new Session(engine);
     session.execute("SET allow_suspicious_low_cardinality_types = 1").close();
     peer = ChdbPeer.start();

@@ -38,7 +38,8 @@ class ParquetTest {
         Engine.open(
             EngineConfig.at(directory.resolve("data"))
                 .withDurability(Durability.FAST)
-                .withMemoryBytes(64 << 20));
+                .withMemoryBytes(64 << 20)
+                .withBackgroundThreads(0));
     session = new Session(engine);
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.peer.ChdbPeer;
 import io.coppice.parts.text.DataFormat;
 import java.io.IOException;
@@ -55,7 +56,7 @@ class QueryPeerTest {
     }
     List<String> unlike = new ArrayList<>();
     try (ChdbPeer peer = ChdbPeer.start();
-        Engine engine = Engine.open(directory)) {
+        Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       Session session = new Session(engine);
       peer.run(CREATE);
       peer.run(INSERT);

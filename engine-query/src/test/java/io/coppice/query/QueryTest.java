@@ -185,7 +185,7 @@ class QueryTest {
 
   @BeforeEach
   void open() throws IOException {
-    engine = Engine.open(EngineConfig.at(directory).withThreads(2));
+    engine = Engine.open(EngineConfig.at(directory).withThreads(2).withBackgroundThreads(0));
     session = new Session(engine);
     for (String statement : TABLES) {
       session.execute(statement).close();
@@ -243,7 +243,7 @@ class QueryTest {
     String two = tsv(query);
     String first = tsv("SELECT id FROM many WHERE x > 3 LIMIT 5");
     engine.close();
-    engine = Engine.open(EngineConfig.at(directory).withThreads(1));
+    engine = Engine.open(EngineConfig.at(directory).withThreads(1).withBackgroundThreads(0));
     session = new Session(engine);
     assertThat(tsv(query)).isEqualTo(two);
     assertThat(tsv("SELECT id FROM many WHERE x > 3 LIMIT 5")).isEqualTo(first);
@@ -279,7 +279,12 @@ class QueryTest {
     session.execute("CREATE TABLE wide (id UInt64) ENGINE = MergeTree ORDER BY id").close();
     session.execute("INSERT INTO wide SELECT number FROM numbers(1500000)").close();
     engine.close();
-    engine = Engine.open(EngineConfig.at(directory).withThreads(2).withMemoryBytes(24L << 20));
+    engine =
+        Engine.open(
+            EngineConfig.at(directory)
+                .withThreads(2)
+                .withMemoryBytes(24L << 20)
+                .withBackgroundThreads(0));
     session = new Session(engine);
     assertThat(tsv("SELECT count(), sum(id) FROM wide")).isEqualTo("1500000\t1124999250000");
     for (String query :

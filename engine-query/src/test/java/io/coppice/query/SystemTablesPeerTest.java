@@ -1,6 +1,7 @@
 package io.coppice.query;
 
 import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.peer.ChdbPeer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -91,7 +92,7 @@ class SystemTablesPeerTest {
       }
     }
     SoftAssertions all = new SoftAssertions();
-    try (Engine engine = Engine.open(directory)) {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       Session session = new Session(engine);
       for (int i = 0; i < QUERIES.size(); i++) {
         all.assertThat(text(session, engine, QUERIES.get(i)))

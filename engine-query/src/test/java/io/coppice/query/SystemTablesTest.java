@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
 import io.coppice.query.system.SystemTables;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -22,7 +23,7 @@ class SystemTablesTest {
 
   @BeforeEach
   void open() {
-    engine = Engine.open(directory);
+    engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0));
     session = new Session(engine);
   }
 

@@ -48,20 +48,20 @@ class AlterTest {
 
   @Test
   void aColumnThatIsAddedIsFilledFromItsDefaultAndNoPartIsWritten() throws IOException {
-    try (Engine engine = Engine.open(directory)) {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       EngineTest.insert(engine.createTable(CREATE), engine.allocator(), 1, 2);
       engine.alterTable("ALTER TABLE t ADD COLUMN c Int64 DEFAULT b + 1 AFTER a");
       reads(engine, "c", 3L, 5L);
       assertThat(names(engine.table("t"))).containsExactly("all_1_1_0");
     }
-    try (Engine engine = Engine.open(directory)) {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       reads(engine, "c", 3L, 5L);
     }
   }
 
   @Test
   void aColumnThatWasDroppedAndAddedAgainShowsNoOldValue() throws IOException {
-    try (Engine engine = Engine.open(directory)) {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       EngineTest.insert(engine.createTable(CREATE), engine.allocator(), 1, 2);
       engine.alterTable("ALTER TABLE t DROP COLUMN b");
       engine.alterTable("ALTER TABLE t ADD COLUMN b Int64 DEFAULT 7");
@@ -70,7 +70,7 @@ class AlterTest {
       engine.alterTable("ALTER TABLE t DROP COLUMN b, ADD COLUMN b Int64 DEFAULT 8");
       reads(engine, "b", 8L, 8L);
     }
-    try (Engine engine = Engine.open(directory)) {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       reads(engine, "b", 8L, 8L);
       EngineTest.insert(engine.table("t"), engine.allocator(), 3);
       assertThat(names(engine.table("t"))).containsExactly("all_1_1_0_3", "all_4_4_0");
@@ -79,7 +79,7 @@ class AlterTest {
 
   @Test
   void partsThatAreWrittenAnewHaveNoFault() throws IOException {
-    try (Engine engine = Engine.open(directory)) {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       for (String settings : List.of("", " SETTINGS min_bytes_for_wide_part = 0")) {
         Table table =
             engine.createTable(CREATE.replace("TABLE t", "OR REPLACE TABLE t") + settings);
@@ -108,7 +108,7 @@ class AlterTest {
 
   @Test
   void whatCannotBeConvertedLeavesEverythingAsItWas() throws IOException {
-    try (Engine engine = Engine.open(directory)) {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       engine.createTable(
           "CREATE TABLE t (a Int64, s String DEFAULT concat('x', toString(a))) ENGINE = MergeTree"
               + " ORDER BY a");
@@ -130,7 +130,7 @@ class AlterTest {
 
   @Test
   void scansGoOnOverWhatTheyBeganWithAndInsertsEndInTheNewDefinition() throws IOException {
-    try (Engine engine = Engine.open(directory)) {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       Table table = engine.createTable(CREATE);
       BufferAllocator allocator = engine.allocator();
       EngineTest.insert(table, allocator, 1);
@@ -157,7 +157,7 @@ class AlterTest {
 
   @Test
   void aMutationThatIsNotServedIsLeftToClickHouse() throws IOException {
-    try (Engine engine = Engine.open(directory)) {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       EngineTest.insert(engine.createTable(CREATE), engine.allocator(), 1);
     }
     Path table = tableDirectory();
@@ -165,7 +165,7 @@ class AlterTest {
         table.resolve("mutation_2.txt"),
         "format version: 1\ncreate time: 2026-01-01 00:00:00\ncommands: (MATERIALIZE PROJECTION p)\n",
         StandardCharsets.UTF_8);
-    try (Engine engine = Engine.open(directory)) {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       reads(engine, "a", 1L);
       assertThat(EngineTest.insert(engine.table("t"), engine.allocator(), 2).parts().toString())
           .isEqualTo("[all_3_3_0]");
@@ -178,7 +178,7 @@ class AlterTest {
 
   @Test
   void aPartThatHasYetToGoThroughAMutationReadsAsIfItHad() throws IOException {
-    try (Engine engine = Engine.open(directory)) {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       EngineTest.insert(engine.createTable(CREATE), engine.allocator(), 1);
       engine.table("t").stopMerges(true);
       engine.alterTable("ALTER TABLE t RENAME COLUMN b TO c SETTINGS alter_sync = 0");
@@ -197,7 +197,7 @@ class AlterTest {
 
   @Test
   void aPartitionsIdMustNotChange() {
-    try (Engine engine = Engine.open(directory)) {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       engine.createTable(
           "CREATE TABLE t (a Int64, d Date) ENGINE = MergeTree PARTITION BY d ORDER BY a");
       assertThatThrownBy(() -> engine.alterTable("ALTER TABLE t MODIFY COLUMN d UInt16"))

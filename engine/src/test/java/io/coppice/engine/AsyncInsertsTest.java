@@ -35,7 +35,7 @@ class AsyncInsertsTest {
 
   @BeforeEach
   void open() {
-    engine = Engine.open(EngineConfig.on(disk).withTime(time));
+    engine = Engine.open(EngineConfig.on(disk).withTime(time).withBackgroundThreads(0));
     table =
         engine.createTable(
             "CREATE TABLE t (a Int64, CONSTRAINT small CHECK a < 1000) ENGINE = MergeTree ORDER BY"
@@ -136,7 +136,7 @@ class AsyncInsertsTest {
 
     SimDisk after = disk.reboot();
     Engine lost = engine;
-    engine = Engine.open(EngineConfig.on(after).withTime(time));
+    engine = Engine.open(EngineConfig.on(after).withTime(time).withBackgroundThreads(0));
     assertThat(rows(engine.table("t"))).containsExactly(1L, 2L, 600L);
     lost.close();
   }
@@ -241,7 +241,7 @@ class AsyncInsertsTest {
                     InsertSettings.DEFAULT,
                     AFTER_A_SECOND))
         .hasMessageContaining("the engine is closed");
-    engine = Engine.open(EngineConfig.on(disk).withTime(time));
+    engine = Engine.open(EngineConfig.on(disk).withTime(time).withBackgroundThreads(0));
     assertThat(rows(engine.table("t"))).containsExactly(7L);
   }
 

@@ -80,7 +80,7 @@ class LeftAloneTest {
   @Test
   void nothingIsChangedByReadingOnly() throws IOException {
     Path data;
-    try (Engine engine = Engine.open(directory)) {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       Table table = engine.createTable(CREATE);
       for (int i = 1; i <= 3; i++) {
         EngineTest.insert(table, engine.allocator(), i);
@@ -104,7 +104,7 @@ class LeftAloneTest {
       refused(ErrorCode.READONLY, () -> engine.truncateTable(named("t"), false));
     }
     assertThat(contents()).isEqualTo(before);
-    try (Engine engine = Engine.open(directory)) {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       assertThat(engine.table("t").rowCount()).isEqualTo(2);
       assertThat(data.resolve("detached/broken-on-start_all_2_2_0")).exists();
       assertThat(data.resolve("tmp_insert_9")).doesNotExist();
@@ -122,7 +122,7 @@ class LeftAloneTest {
 
   private Path describeOthers() throws IOException {
     Path tables;
-    try (Engine engine = Engine.open(directory)) {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       engine.createTable(CREATE);
       tables = Path.of(engine.metadataPath(engine.databaseEntries().get(0)));
     }
@@ -137,7 +137,7 @@ class LeftAloneTest {
     Path tables = describeOthers();
     Path lazy = directory.resolve("metadata/lazy.sql");
     Files.writeString(lazy, "ATTACH DATABASE lazy ENGINE = Lazy(10)");
-    try (Engine engine = Engine.open(directory)) {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       assertThat(engine.unserved())
           .extracting(Unserved::name)
           .containsExactlyInAnyOrder(
@@ -181,7 +181,7 @@ class LeftAloneTest {
   @Test
   void rowsThatAMaterializedViewIsToGetAreNotKeptFromItUnasked() throws IOException {
     describeOthers();
-    try (Engine engine = Engine.open(directory)) {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       Table t = engine.table("t");
       refused(ErrorCode.NOT_IMPLEMENTED, () -> EngineTest.insert(t, engine.allocator(), 1));
       assertThatThrownBy(() -> EngineTest.insert(t, engine.allocator(), 1))

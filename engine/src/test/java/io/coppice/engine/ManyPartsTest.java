@@ -26,7 +26,7 @@ class ManyPartsTest {
 
   private Path build(int count) throws IOException {
     Path table;
-    try (Engine engine = Engine.open(directory)) {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       Table made = engine.createTable(CREATE);
       EngineTest.insert(made, engine.allocator(), 3, 1, 2);
       table = ((LocalDisk) made.directory()).root();
@@ -42,6 +42,7 @@ class ManyPartsTest {
     List<Long> told = new ArrayList<>();
     EngineConfig config =
         EngineConfig.at(directory)
+            .withBackgroundThreads(0)
             .withLoading(
                 (table, loaded, total) -> {
                   assertThat(table.text()).isEqualTo("default.t");
@@ -85,7 +86,7 @@ class ManyPartsTest {
     Files.delete(table.resolve("all_170_170_0/primary.cidx"));
     damage(table.resolve("all_190_190_0"), "data.bin");
     Files.writeString(table.resolve("all_190_190_0/data.bin"), "more", StandardOpenOption.APPEND);
-    try (Engine engine = Engine.open(directory)) {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       assertThat(engine.table("t").loadReport().broken().stream().map(b -> b.part().minBlock()))
           .containsExactly(20L, 50L, 70L, 90L, 110L, 130L, 150L, 170L, 190L);
       assertThat(engine.table("t").rowCount()).isEqualTo(3 * (200 - 9));
@@ -110,7 +111,7 @@ class ManyPartsTest {
         (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
     long began = System.nanoTime();
     long cpu = system.getProcessCpuTime();
-    try (Engine engine = Engine.open(directory)) {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       long opened = System.nanoTime();
       long openedCpu = system.getProcessCpuTime();
       System.gc();

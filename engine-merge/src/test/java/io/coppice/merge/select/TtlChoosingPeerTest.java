@@ -114,7 +114,7 @@ class TtlChoosingPeerTest {
 
   /** One of few moments, half of them long ago. */
   private static String day(Random random) {
-    return (random.nextBoolean() ? "2020" : "2040") + "-01-0" + (1 + random.nextInt(2));
+    return (random.nextBoolean() ? "2020" : "2100") + "-01-0" + (1 + random.nextInt(2));
   }
 
   private static PartTtl ttl(Written part) {
