@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 
@@ -39,13 +40,11 @@ final class DistinctRows implements AutoCloseable {
       KeyOrder order,
       BufferAllocator allocator) {
     this.columns = List.copyOf(columns);
-    this.compared = new int[compared.size()];
-    int count = 0;
-    for (int i = 0; i < columns.size(); i++) {
-      if (compared.contains(columns.get(i).name())) {
-        this.compared[count++] = i;
-      }
-    }
+    // A column that no source holds is not among them, and is equal in all rows.
+    this.compared =
+        IntStream.range(0, columns.size())
+            .filter(i -> compared.contains(columns.get(i).name()))
+            .toArray();
     this.order = order;
     this.allocator = allocator;
     this.groups = groups();

@@ -53,6 +53,9 @@ record MergeScope(
         absent.add(column.name());
       }
     }
+    if (absent.containsAll(options.distinctIn())) {
+      absent.removeAll(options.distinctIn()); // something must be compared
+    }
     absent.forEach(expiry::forget);
     TableDefinition read = absent.isEmpty() ? table : table.without(absent);
     TableDefinition written = read;

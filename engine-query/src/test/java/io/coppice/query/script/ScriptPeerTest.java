@@ -120,6 +120,10 @@ class ScriptPeerTest {
     // Aggregates that 26.7 compiles take a DateTime64 before 1970 for one behind all others.
     // A default made of a column that an earlier step of its PREWHERE asked for is made of zero.
     peer.run("SET compile_aggregate_expressions = 0," + " enable_multiple_prewhere_read_steps = 0");
+    // Its FINAL would pass over merged rows that overlap no others, though mutations changed them.
+    peer.run(
+        "SET split_parts_ranges_into_intersecting_and_non_intersecting_final = 0,"
+            + " enable_automatic_decision_for_merging_across_partitions_for_final = 0");
   }
 
   private static Engine open(Path path) {

@@ -2,6 +2,7 @@ package io.coppice.engine.alter;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.Column.DefaultKind;
@@ -136,11 +137,14 @@ public final class RowRules {
       }
       case COLUMN -> {
         ColumnDefinition column = table.column(name).orElseThrow(() -> missing(table, name));
-        Set<String> sorting = new HashSet<>();
-        table.sortingKey().forEach(key -> key.collectNames(sorting));
+        boolean sorting =
+            table.sortingKey().stream()
+                .anyMatch(
+                    key ->
+                        key.bare() instanceof Expression.Identifier own && own.name().equals(name));
         boolean computed =
             column.expression().isPresent() && column.defaultKind() != DefaultKind.ALIAS;
-        if (sorting.contains(name) || computed && keyColumns(table).contains(name)) {
+        if (sorting || computed && keyColumns(table).contains(name)) {
           throw EngineException.of(
               ErrorCode.CANNOT_UPDATE_COLUMN,
               "column %s is of a key: with other values its rows might be in no order",
