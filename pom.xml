@@ -25,6 +25,7 @@
     <module>engine-parquet</module>
     <module>engine</module>
     <module>engine-query</module>
+    <module>engine-simulation</module>
     <module>engine-cli</module>
     <module>bench</module>
   </modules>
@@ -214,17 +215,6 @@
         <groupId>org.apache.curator</groupId>
         <artifactId>curator-client</artifactId>
         <version>${curator.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.apache.curator</groupId>
-        <artifactId>curator-test</artifactId>
-        <version>${curator.version}</version>
-        <exclusions>
-          <exclusion>
-            <groupId>org.junit.jupiter</groupId>
-            <artifactId>*</artifactId>
-          </exclusion>
-        </exclusions>
       </dependency>
       <dependency>
         <groupId>io.dropwizard.metrics</groupId>

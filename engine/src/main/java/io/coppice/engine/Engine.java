@@ -2,6 +2,7 @@ package io.coppice.engine;
 
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.ReadOnlyDisk;
+import io.coppice.base.duty.Scheduler;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.alter.RowRules;
@@ -32,6 +33,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -225,10 +227,15 @@ public final class Engine implements AutoCloseable {
       openTables();
       publish();
       if (!config.readOnly()) {
-        // Ends with its executor, and logs its own failures.
-        var unused =
-            housekeeping.scheduleWithFixedDelay(
-                this::cleanTables, CLEANING_MILLIS, CLEANING_MILLIS, TimeUnit.MILLISECONDS);
+        Optional<Scheduler> given = config.replication().flatMap(ReplicationConfig::scheduler);
+        if (given.isPresent()) {
+          cleanOn(given.get());
+        } else {
+          // Ends with its executor, and logs its own failures.
+          var unused =
+              housekeeping.scheduleWithFixedDelay(
+                  this::cleanTables, CLEANING_MILLIS, CLEANING_MILLIS, TimeUnit.MILLISECONDS);
+        }
         tables.values().forEach(background::look);
       }
       opened = true;
@@ -291,6 +298,24 @@ public final class Engine implements AutoCloseable {
 
   private Table opened(TableEntry entry) throws IOException {
     return Table.open(entry, disk.within(Layout.store(entry.uuid())), environment);
+  }
+
+  /** Cleans by a scheduler that was given, so that nothing happens but in its order. */
+  private void cleanOn(Scheduler scheduler) {
+    scheduler.execute(
+        Scheduler.Lane.COORDINATION,
+        Duration.ofMillis(CLEANING_MILLIS),
+        () -> {
+          lock.lock(); // close waits for it
+          try {
+            if (!closed) {
+              cleanTables();
+              cleanOn(scheduler);
+            }
+          } finally {
+            lock.unlock();
+          }
+        });
   }
 
   private void cleanTables() {

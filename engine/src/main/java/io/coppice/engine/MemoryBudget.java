@@ -6,6 +6,9 @@ import java.lang.management.ManagementFactory;
 final class MemoryBudget {
   private static final long LEAST_BYTES = 256L << 20;
 
+  /** Asked once: it takes reading several files of the system. */
+  private static final long OF_THIS_MACHINE = measure();
+
   private MemoryBudget() {}
 
   /**
@@ -13,6 +16,10 @@ final class MemoryBudget {
    * and never more than the JVM lets direct memory grow to if that was said.
    */
   static long ofThisMachine() {
+    return OF_THIS_MACHINE;
+  }
+
+  private static long measure() {
     long total = LEAST_BYTES;
     if (ManagementFactory.getOperatingSystemMXBean()
         instanceof com.sun.management.OperatingSystemMXBean system) {

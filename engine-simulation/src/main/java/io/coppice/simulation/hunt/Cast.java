@@ -1,0 +1,136 @@
+package io.coppice.simulation.hunt;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.simulation.SimReplica;
+import io.coppice.simulation.SimWorld;
+import io.coppice.simulation.hunt.Plot.Feature;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+
+/** The replicas of a story, and how statements are put to them. */
+final class Cast {
+  private static final Duration CLIENT_PATIENCE = Duration.ofSeconds(20);
+
+  /** What a client has to reckon with. Any other error is a finding. */
+  private static final Set<ErrorCode> BEARABLE =
+      EnumSet.of(
+          ErrorCode.NETWORK_ERROR,
+          ErrorCode.QUERY_WAS_CANCELLED,
+          ErrorCode.KEEPER_EXCEPTION,
+          ErrorCode.TABLE_IS_READ_ONLY,
+          ErrorCode.UNKNOWN_STATUS_OF_INSERT,
+          ErrorCode.TOO_FEW_LIVE_REPLICAS,
+          ErrorCode.UNSATISFIED_QUORUM_FOR_PREVIOUS_WRITE,
+          ErrorCode.UNFINISHED,
+          ErrorCode.TIMEOUT_EXCEEDED);
+
+  final SimWorld world;
+  final Plot plot;
+  final SplittableRandom random;
+  final Ledger ledger;
+  final List<SimReplica> replicas = new ArrayList<>();
+  private final Variant variant;
+
+  Cast(SimWorld world, Plot plot, Variant variant) {
+    this.world = world;
+    this.plot = plot;
+    this.variant = variant;
+    random = world.random().split();
+    ledger = new Ledger(world.time());
+    for (int i = 0; i < plot.replicas(); i++) {
+      SimReplica replica = machine("r" + i);
+      String settings = settings(i);
+      for (String table : plot.tables()) {
+        replica.sql(
+            "CREATE TABLE "
+                + table
+                + " (p Int32, id Int32, v Int32, w Int32) ENGINE = ReplicatedMergeTree('/"
+                + table
+                + "', '{replica}') PARTITION BY p ORDER BY id SETTINGS "
+                + settings);
+      }
+      replicas.add(replica);
+    }
+  }
+
+  SimReplica machine(String name) {
+    return world.add(name, variant::configure, variant.sessions());
+  }
+
+  private String settings(int replica) {
+    List<String> settings =
+        new ArrayList<>(
+            List.of(
+                "old_parts_lifetime = " + pick(0, 2, 20), "cleanup_delay_period = " + pick(2, 10)));
+    if (plot.has(Feature.SHORT_LOG)) {
+      settings.add(
+          "min_replicated_logs_to_keep = 1, max_replicated_logs_to_keep = 2, finished_mutations_to_keep = 1");
+    }
+    if (plot.has(Feature.UPGRADE)) {
+      // 18.16 knows no other granularity; the table is from its days.
+      settings.add(
+          "index_granularity_bytes = 0, replicated_format_version = "
+              + (replica == 0 ? 4 : pick(4, 4, 5, 6, 7, 8)));
+    }
+    if (plot.has(Feature.ODD_REPLICA) && replica == 1) {
+      settings.add(
+          pick(
+              "min_bytes_for_wide_part = 0",
+              "always_fetch_merged_part = 1",
+              "execute_merges_on_single_replica_time_threshold = 3",
+              "prefer_fetch_merged_part_time_threshold = 0, prefer_fetch_merged_part_size_threshold = 0"));
+    }
+    return String.join(", ", settings);
+  }
+
+  @SafeVarargs
+  final <T> T pick(T... among) {
+    return among[random.nextInt(among.length)];
+  }
+
+  /** Any replica, but mostly one that is up. */
+  SimReplica any() {
+    SimReplica first = Plot.pick(random, replicas);
+    return first.up() ? first : Plot.pick(random, replicas);
+  }
+
+  /** Waits for up to so many times the plot's pace. */
+  void pause(int paces) {
+    world.run(Duration.ofNanos(1 + random.nextLong(paces * plot.pace().toNanos())));
+  }
+
+  /**
+   * The rows of a statement; empty if it failed in a way that any may, or with one of these codes.
+   */
+  Optional<List<String>> attempt(SimReplica replica, String statement, ErrorCode... refusals) {
+    try {
+      return Optional.of(replica.sql(CLIENT_PATIENCE, statement));
+    } catch (EngineException e) {
+      boolean damage =
+          plot.theme() == Plot.Theme.DAMAGE && e.code().kind() == ErrorCode.Kind.CORRUPTION;
+      if (damage || BEARABLE.contains(e.code()) || List.of(refusals).contains(e.code())) {
+        return Optional.empty();
+      }
+      throw new AssertionError(
+          "unexpected " + e.code() + " of " + statement + " on " + replica + ": " + e.getMessage(),
+          e);
+    }
+  }
+
+  /** Rows of t that a replica has now; none if it does not answer. */
+  List<Ledger.Row> read(SimReplica replica, String where) {
+    return ledger.checkRead(attempt(replica, "SELECT * FROM t WHERE " + where).orElse(List.of()));
+  }
+
+  /** The name of some part of t. */
+  Optional<String> anyPart(SimReplica replica) {
+    List<String> parts = replica.up() ? replica.parts("t") : List.of();
+    return parts.isEmpty() ? Optional.empty() : Optional.of(Plot.pick(random, parts));
+  }
+}

@@ -1,0 +1,109 @@
+package io.coppice.simulation.hunt;
+
+import io.coppice.base.check.Check;
+import io.coppice.base.time.TimeSource;
+import io.coppice.replicated.probe.Probe;
+import io.coppice.simulation.SimWorld;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * Tells the stories of many seeds: {@code engine-simulation/hunt FIRST [COUNT] [--trace]
+ * [--variant=NAME]}. Each failure is printed with the command that tells it again.
+ */
+public final class Hunt {
+  private final Variant variant;
+  private final Map<Probe, Long> seedsByProbe = new EnumMap<>(Probe.class);
+  private long steps;
+
+  Hunt(Variant variant) {
+    this.variant = variant;
+  }
+
+  /** Ends with status 1 if a story failed, 2 if the arguments are wrong. */
+  public static void main(String[] arguments) {
+    List<Long> numbers = new ArrayList<>();
+    Optional<Consumer<String>> trace = Optional.empty();
+    Variant variant = Variant.SOUND;
+    try {
+      for (String argument : arguments) {
+        if (argument.equals("--trace")) {
+          trace = Optional.of(System.out::println);
+        } else if (argument.startsWith("--variant=")) {
+          variant = Variant.valueOf(argument.substring(argument.indexOf('=') + 1));
+        } else {
+          numbers.add(Long.parseLong(argument));
+        }
+      }
+      Check.argument(numbers.size() == 1 || numbers.size() == 2, "expected one or two numbers");
+    } catch (IllegalArgumentException e) {
+      System.err.println(
+          e.getMessage()
+              + "\nusage: hunt FIRST [COUNT] [--trace] [--variant=NAME], of "
+              + List.of(Variant.values()));
+      System.exit(2);
+    }
+    System.exit(
+        new Hunt(variant)
+                .run(numbers.get(0), numbers.size() > 1 ? numbers.get(1) : 1, trace)
+                .isEmpty()
+            ? 0
+            : 1);
+  }
+
+  /** Prints what it finds and a summary; gives the seeds that failed. */
+  List<Long> run(long first, long count, Optional<Consumer<String>> trace) {
+    long startNanos = TimeSource.system().monotonicNanos();
+    List<Long> failed = new ArrayList<>();
+    for (long seed = first; seed < first + count; seed++) {
+      Optional<Throwable> failure = tell(seed, trace);
+      if (failure.isPresent()) {
+        failed.add(seed);
+        System.out.println(
+            "engine-simulation/hunt "
+                + seed
+                + " --trace"
+                + (variant == Variant.SOUND ? "" : " --variant=" + variant)
+                + "  # "
+                + failure.get().getMessage());
+        trace.ifPresent(wanted -> failure.get().printStackTrace(System.out));
+      }
+    }
+    System.out.printf(
+        "%d seeds from %d, %d failed, %d events, %d ms%nseeds by probe: %s%n",
+        count,
+        first,
+        failed.size(),
+        steps,
+        (TimeSource.system().monotonicNanos() - startNanos) / 1_000_000,
+        seedsByProbe);
+    return failed;
+  }
+
+  /** What went wrong in the story of a seed. */
+  Optional<Throwable> tell(long seed, Optional<Consumer<String>> trace) {
+    try (SimWorld world = new SimWorld(seed)) {
+      trace.ifPresent(world::traceTo);
+      new Story(world, Plot.draw(world.random().split()), variant).tell();
+      steps += world.steps();
+      for (Probe probe : Probe.values()) {
+        seedsByProbe.merge(probe, Math.min(1, world.hits(probe)), Long::sum);
+      }
+      return Optional.empty();
+    } catch (RuntimeException | AssertionError e) {
+      return Optional.of(e);
+    }
+  }
+
+  /** The rare paths that no story has taken so far. */
+  List<Probe> neverHit() {
+    return Stream.of(Probe.values())
+        .filter(probe -> seedsByProbe.getOrDefault(probe, 0L) == 0)
+        .toList();
+  }
+}

@@ -1,0 +1,89 @@
+package io.coppice.simulation.hunt;
+
+import io.coppice.simulation.Weather;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.random.RandomGenerator;
+
+/**
+ * What a seed's story is about. Each has a few features only: so they meet often, and the ledger
+ * can be strict about the rest.
+ *
+ * @param pace the longest time between two statements of a client
+ */
+record Plot(
+    int replicas,
+    int partitions,
+    Duration pace,
+    Weather weather,
+    Theme theme,
+    Set<Feature> features) {
+  /** What takes rows out of the table. */
+  enum Theme {
+    NOTHING,
+    DROPS,
+    MOVES,
+    REPLACES,
+    REATTACH,
+    DAMAGE
+  }
+
+  enum Feature {
+    MUTATIONS(0.3),
+    ALTERS(0.2),
+    QUORUMS(0.3),
+    TOKENS(0.4),
+    CRASHES(0.6),
+    CUTS(0.5),
+    BAD_TRANSFERS(0.4),
+    /** Who is away for a few entries is lost. */
+    SHORT_LOG(0.35),
+    /** A replica joins, and may be dropped again. */
+    NEWCOMER(0.25),
+    /** Replicas pin older formats, and are upgraded one by one. */
+    UPGRADE(0.2),
+    /** One replica has other settings for merges. */
+    ODD_REPLICA(0.25),
+    /** SYSTEM STOP and START. */
+    STOPS(0.25);
+
+    private final double share;
+
+    Feature(double share) {
+      this.share = share;
+    }
+  }
+
+  static Plot draw(RandomGenerator random) {
+    Set<Feature> features = EnumSet.allOf(Feature.class);
+    features.removeIf(feature -> random.nextDouble() >= feature.share);
+    Weather weather =
+        new Weather(
+            pick(random, List.of(0.02, 0.05, 0.1, 0.3)),
+            pick(random, List.of(0.0, 0.1, 0.5)),
+            pick(random, List.of(0.0, 0.003, 0.01, 0.04)),
+            pick(random, List.of(0.0, 0.5)));
+    return new Plot(
+        pick(random, List.of(1, 2, 2, 2, 2, 2, 3, 3, 3, 3, 4, 5)),
+        random.nextInt(1, 3),
+        Duration.ofMillis(pick(random, List.of(2, 50, 1000, 3000))),
+        weather,
+        pick(random, List.of(Theme.values())),
+        features);
+  }
+
+  static <T> T pick(RandomGenerator random, List<T> among) {
+    return among.get(random.nextInt(among.size()));
+  }
+
+  boolean has(Feature feature) {
+    return features.contains(feature);
+  }
+
+  /** Rows are inserted into t; u gets partitions of it. */
+  List<String> tables() {
+    return theme == Theme.MOVES || theme == Theme.REPLACES ? List.of("t", "u") : List.of("t");
+  }
+}

@@ -1,0 +1,173 @@
+package io.coppice.simulation.hunt;
+
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.ForwardingCoordinator;
+import io.coppice.coordination.MultiResult;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.Znode;
+import io.coppice.coordination.sim.SimEnsemble;
+import io.coppice.engine.Durability;
+import io.coppice.engine.EngineConfig;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+
+/**
+ * The protocol as it is, or broken on purpose from outside, to show that the checkers would notice.
+ */
+enum Variant {
+  SOUND,
+  /** Ids that this replica has written count as there, without asking the coordinator. */
+  DECIDES_BY_CACHE,
+  /** A commit without an answer counts as refused. */
+  UNKNOWN_IS_FAILED,
+  /** The node of a block number is unlinked before the commit, not in it. */
+  UNLINKS_BEFORE_COMMIT,
+  /** Transactions do not require that their tenure still lasts. */
+  NO_FENCE,
+  /** Parts are committed before their files are synced. */
+  COMMITS_BEFORE_SYNC;
+
+  private static final Predicate<Op> UNLOCKS =
+      op -> op.kind() == Op.Kind.DELETE && op.path().contains("/block-");
+  private static final Predicate<List<Op>> COMMITS_PART =
+      SimEnsemble.touching("/log/log-")
+          .and(SimEnsemble.touching("/parts/"))
+          .and(ops -> ops.stream().anyMatch(UNLOCKS));
+
+  EngineConfig configure(EngineConfig config) {
+    return this == COMMITS_BEFORE_SYNC ? config.withDurability(Durability.FAST) : config;
+  }
+
+  UnaryOperator<Coordinator> sessions() {
+    return switch (this) {
+      case SOUND, COMMITS_BEFORE_SYNC -> session -> session;
+      case DECIDES_BY_CACHE -> Caching::new;
+      case UNKNOWN_IS_FAILED -> Pessimistic::new;
+      case UNLINKS_BEFORE_COMMIT -> Hasty::new;
+      case NO_FENCE -> Unfenced::new;
+    };
+  }
+
+  /** Puts a check that always holds in the place of some operations, so that indexes stay. */
+  private static List<Op> without(List<Op> ops, Predicate<Op> which) {
+    return ops.stream().map(op -> which.test(op) ? Op.check("/", Op.ANY) : op).toList();
+  }
+
+  private static MultiResult refusal(List<Op> ops, Predicate<Op> which, MultiResult.Reason reason) {
+    return new MultiResult.Refused((int) ops.stream().takeWhile(which.negate()).count(), reason);
+  }
+
+  private static final class Caching extends ForwardingCoordinator {
+    private final Map<String, Znode> cache = new HashMap<>();
+
+    Caching(Coordinator session) {
+      super(session);
+    }
+
+    @Override
+    public List<MultiResult> pipeline(List<List<Op>> transactions) {
+      return transactions.stream().map(this::send).toList();
+    }
+
+    private MultiResult send(List<Op> ops) {
+      Predicate<Op> cached =
+          op -> op.kind() == Op.Kind.CHECK_ABSENT && cache.containsKey(op.path());
+      MultiResult result =
+          ops.stream().anyMatch(cached)
+              ? refusal(ops, cached, MultiResult.Reason.NODE_EXISTS)
+              : session.multi(ops);
+      for (Op op : ops) {
+        if (result instanceof MultiResult.Committed
+            && op.kind() == Op.Kind.CREATE
+            && op.path().contains("/blocks/")) {
+          cache.put(
+              op.path(), new Znode(op.data(), List.of(), 0, 0, 0, 0, 0, 0, Long.MAX_VALUE, 0, 0));
+        }
+      }
+      return result;
+    }
+
+    @Override
+    public List<Optional<Znode>> read(List<Read> reads) {
+      Iterator<Optional<Znode>> found = session.read(reads).iterator();
+      return reads.stream()
+          .map(read -> found.next().or(() -> Optional.ofNullable(cache.get(read.path()))))
+          .toList();
+    }
+  }
+
+  private static final class Pessimistic extends ForwardingCoordinator {
+    /** Hides the end of the session until the next transaction. */
+    private boolean pretending;
+
+    Pessimistic(Coordinator session) {
+      super(session);
+    }
+
+    @Override
+    public List<MultiResult> pipeline(List<List<Op>> transactions) {
+      List<MultiResult> results = new ArrayList<>(session.pipeline(transactions));
+      pretending = false;
+      for (int i = 0; i < results.size(); i++) {
+        if (results.get(i) instanceof MultiResult.Unknown
+            && COMMITS_PART.test(transactions.get(i))) {
+          results.set(i, refusal(transactions.get(i), UNLOCKS, MultiResult.Reason.NO_NODE));
+          pretending = true;
+        }
+      }
+      return results;
+    }
+
+    @Override
+    public boolean ended() {
+      return !pretending && session.ended();
+    }
+  }
+
+  private static final class Hasty extends ForwardingCoordinator {
+    Hasty(Coordinator session) {
+      super(session);
+    }
+
+    @Override
+    public List<MultiResult> pipeline(List<List<Op>> transactions) {
+      return transactions.stream().map(this::send).toList();
+    }
+
+    private MultiResult send(List<Op> ops) {
+      boolean unlinked =
+          COMMITS_PART.test(ops)
+              && session.multi(ops.stream().filter(UNLOCKS).toList())
+                  instanceof MultiResult.Committed;
+      return session.multi(unlinked ? without(ops, UNLOCKS) : ops);
+    }
+  }
+
+  private static final class Unfenced extends ForwardingCoordinator {
+    Unfenced(Coordinator session) {
+      super(session);
+    }
+
+    @Override
+    public List<MultiResult> pipeline(List<List<Op>> transactions) {
+      return session.pipeline(
+          transactions.stream()
+              .map(
+                  ops ->
+                      without(
+                          ops,
+                          op ->
+                              op.equals(ops.get(0))
+                                  && op.kind() == Op.Kind.CHECK
+                                  && op.path().endsWith("/host")))
+              .toList());
+    }
+  }
+}
