@@ -1,0 +1,53 @@
+package io.coppice.simulation.hunt;
+
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.stream.LongStream;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import static org.assertj.core.api.Assertions.assertThat;
+@Tag("simulation")
+class HuntTest {
+  private static final long FIRST = Long.getLong("coppice.seed", 0);
+
+  @Test
+  void fiveHundredStoriesEndWellAndTakeEveryRarePath() {
+    Hunt hunt = new Hunt(Variant.SOUND);
+    assertThat(hunt.run(FIRST, 500, Optional.empty())).as("seeds that failed").isEmpty();
+    assertThat(hunt.neverHit()).isEmpty();
+  }
+
+  @Test
+  void aSeedTellsTheSameStoryEachTime() {
+    Set<List<String>> stories = new HashSet<>();
+    for (long seed = FIRST; seed < FIRST + 15; seed++) {
+      List<String> once = trace(seed);
+      assertThat(trace(seed)).as("seed %d", seed).hasSizeGreaterThan(50).isEqualTo(once);
+      stories.add(once);
+    }
+    assertThat(stories).hasSize(15);
+  }
+
+  private static List<String> trace(long seed) {
+    List<String> lines = new ArrayList<>();
+    assertThat(new Hunt(Variant.SOUND).tell(seed, Optional.of(lines::add))).isEmpty();
+    return lines;
+  }
+
+  @Test
+  void everyBrokenProtocolIsCaughtInAStoryThatTheSoundOnePasses() {
+    for (Variant variant : EnumSet.complementOf(EnumSet.of(Variant.SOUND))) {
+      Hunt hunt = new Hunt(variant);
+      long seed = LongStream.range(0, 3000).filter(each -> hunt.tell(each, Optional.empty()).isPresent()).findFirst()
+          .orElseThrow(() -> new AssertionError(variant + " is never caught"));
+      Throwable finding = hunt.tell(seed, Optional.empty()).orElseThrow();
+      System.out.println(variant + " is caught by seed " + seed + ": " + finding.getMessage());
+      assertThat(finding).hasMessageFindingMatch("lost|stale read|no rest|differ|back from the dead|doubled");
+      assertThat(new Hunt(Variant.SOUND).tell(seed, Optional.empty())).isEmpty();
+    }
+  }
+}
