@@ -97,7 +97,13 @@ public final class Activation {
 
   /** Deletes the nodes that say that a replica is active, if they are its own. */
   public static void end(Replica replica, Coordinator session) {
-    Znodes.each(session, leaving(replica, session));
+    Optional<Znode> host = session.get(replica.own().host());
+    List<Op> ops = leaving(replica, session);
+    if (!ops.isEmpty()) {
+      // Arriving late, it must not take the nodes of the next tenure.
+      host.ifPresent(node -> ops.add(Op.check(replica.own().host(), node.version())));
+      Znodes.answered(session.multi(ops));
+    }
   }
 
   private static List<Op> leaving(Replica replica, Coordinator session) {

@@ -80,9 +80,10 @@ public final class BlockLocks implements AutoCloseable {
         tenure.partitions().add(wish.partition());
         locks.add(Optional.of(new Lock(wish.partition(), SequentialName.number(path), path)));
       } else {
-        if (results.get(first + locks.size()) instanceof MultiResult.Refused refused && refused.index() == wish.conditions().size()) {
-tenure.partitions().remove(wish.partition()); // it was forgotten
-}
+        if (results.get(first + locks.size()) instanceof MultiResult.Refused refused
+            && refused.index() == wish.conditions().size()) {
+          tenure.partitions().remove(wish.partition()); // it was forgotten
+        }
         locks.add(Optional.empty());
       }
     }

@@ -1,15 +1,17 @@
 package io.coppice.simulation.hunt;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
-import java.util.stream.LongStream;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
+
 @Tag("simulation")
 class HuntTest {
   private static final long FIRST = Long.getLong("coppice.seed", 0);
@@ -42,11 +44,15 @@ class HuntTest {
   void everyBrokenProtocolIsCaughtInAStoryThatTheSoundOnePasses() {
     for (Variant variant : EnumSet.complementOf(EnumSet.of(Variant.SOUND))) {
       Hunt hunt = new Hunt(variant);
-      long seed = LongStream.range(0, 3000).filter(each -> hunt.tell(each, Optional.empty()).isPresent()).findFirst()
-          .orElseThrow(() -> new AssertionError(variant + " is never caught"));
+      long seed =
+          LongStream.range(0, 3000)
+              .filter(each -> hunt.tell(each, Optional.empty()).isPresent())
+              .findFirst()
+              .orElseThrow(() -> new AssertionError(variant + " is never caught"));
       Throwable finding = hunt.tell(seed, Optional.empty()).orElseThrow();
       System.out.println(variant + " is caught by seed " + seed + ": " + finding.getMessage());
-      assertThat(finding).hasMessageFindingMatch("lost|stale read|no rest|differ|back from the dead|doubled");
+      assertThat(finding)
+          .hasMessageFindingMatch("lost|stale read|no rest|differ|back from the dead|doubled");
       assertThat(new Hunt(Variant.SOUND).tell(seed, Optional.empty())).isEmpty();
     }
   }
