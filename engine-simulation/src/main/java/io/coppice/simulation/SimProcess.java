@@ -35,6 +35,9 @@ final class SimProcess {
    * Threads can't be killed. A process without power is cut off instead, from disk, coordinator and
    * peers at the same instant, and then closed; nothing that it does meanwhile reaches anybody.
    */
+  /** Of a thousand, looking through all after each event would be all that is done. */
+  private static final int MOST_CHECKED_TABLES = 8;
+
   private final SimWorld world;
   private final Timeline timeline;
   private final String name;
@@ -144,8 +147,8 @@ final class SimProcess {
     noticePower();
     if (up()) {
       try {
-        engine()
-            .tables()
+        engine().tables().stream()
+            .limit(MOST_CHECKED_TABLES)
             .forEach(table -> table.replica().ifPresent(replica -> replica.checkInvariants()));
       } catch (AssertionError e) {
         timeline.fail(new AssertionError(name + ": " + e.getMessage(), e));

@@ -396,19 +396,12 @@ final class ReplicaStore implements LocalTable {
   }
 
   @Override
-  public Optional<String> damage(PartName part) {
-    Optional<PartSnapshot> held = parts().lend(part);
-    try {
-      return held.flatMap(
-              lent ->
-                  PartInspector.of(directory().within(part.text()), part.text())
-                      .inspect(table.backgroundAllocator())
-                      .faults()
-                      .stream()
-                      .findFirst())
-          .map(Object::toString);
-    } finally {
-      held.ifPresent(PartSnapshot::close);
-    }
+  public Optional<String> damage(String directory, PartName part) {
+    return PartInspector.of(directory().within(directory), part.text())
+        .inspect(table.backgroundAllocator())
+        .faults()
+        .stream()
+        .findFirst()
+        .map(Object::toString);
   }
 }

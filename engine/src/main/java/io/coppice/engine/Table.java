@@ -851,8 +851,10 @@ public final class Table {
             && part.loaded().orElseThrow().rowCount() > 0
             && visible.test(part.name())) {
           List<Part> patches = Patches.of(part.name(), snapshot.parts(), Long.MAX_VALUE);
-          loaded.add(
-              shape.isPresent() ? shape.get().seen(part, patches) : seen(part, patches, now));
+          LoadedPart seen =
+              shape.isPresent() ? shape.get().seen(part, patches) : seen(part, patches, now);
+          replica().ifPresent(replica -> seen.onDamage(() -> replica.check(part.name())));
+          loaded.add(seen);
         }
       }
       held = true;

@@ -342,6 +342,18 @@ final class TableReplica {
 
   private void attachEach(List<String> directories) throws IOException {
     for (String detached : directories) {
+      // All replicas would try to fetch it.
+      Optional<String> damage =
+          store.damage("detached/" + detached, PartitionCommands.detachedPart(table, detached));
+      if (damage.isPresent()) {
+        throw replica.error(
+            ErrorCode.CORRUPTED_DATA,
+            "can't attach detached/%s, and nothing was attached: %s",
+            detached,
+            damage.get());
+      }
+    }
+    for (String detached : directories) {
       PartName old = PartitionCommands.detachedPart(table, detached);
       // 18.16 leaves the mutation in the name, which is right if there was no other since.
       boolean kept =

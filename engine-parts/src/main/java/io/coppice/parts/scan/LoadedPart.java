@@ -65,6 +65,8 @@ public final class LoadedPart {
   /** Read when it is first asked for. */
   private volatile int metadataVersion = -1;
 
+  private volatile Runnable suspicion = () -> {};
+
   private final Map<String, Long> files;
   private final long sizeBytes;
   private final Optional<ChecksumsFile> checksums;
@@ -796,6 +798,19 @@ public final class LoadedPart {
 
   public String name() {
     return name;
+  }
+
+  /** Has something run, which must not wait, whenever a scan finds bytes of it damaged. */
+  public void onDamage(Runnable told) {
+    suspicion = told;
+  }
+
+  /** An error of reading a column, with where it happened. */
+  EngineException unreadable(String column, EngineException why) {
+    if (why.code().kind() == ErrorCode.Kind.CORRUPTION) {
+      suspicion.run();
+    }
+    return why.within("part " + name + ", column " + column);
   }
 
   /** The version of a replicated table's schema that it was written with; 0 if it does not say. */

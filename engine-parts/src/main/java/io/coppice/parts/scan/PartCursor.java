@@ -205,7 +205,7 @@ final class PartCursor implements AutoCloseable {
         row += part.rowsIn(granule);
       }
     } catch (EngineException e) {
-      throw e.within("part " + part.name() + ", column " + column);
+      throw part.unreadable(column, e);
     }
   }
 
@@ -263,7 +263,7 @@ final class PartCursor implements AutoCloseable {
       return new Column(Optional.of(reader), Defaults.of(type), conversion);
     } catch (EngineException e) {
       encoding.close();
-      throw e.within("part " + part.name() + ", column " + column);
+      throw part.unreadable(column, e);
     } catch (Throwable e) {
       encoding.close();
       throw e;

@@ -54,7 +54,10 @@ final class Fetching {
     PartName part = entry.produces().get(0);
     Optional<String> twin =
         entry.action() instanceof Action.AttachPart attach ? detached(attach) : Optional.empty();
-    boolean attached = twin.isPresent() && attach(entry, twin.get());
+    boolean attached =
+        twin.isPresent()
+            && replica.local().damage("detached/" + twin.get(), part).isEmpty()
+            && attach(entry, twin.get());
     if (!attached && !fetch(entry)) {
       lost.judge(entry, part);
     }
@@ -96,11 +99,6 @@ final class Fetching {
           entry,
           List.of(new Downloads.Received(directory, part, PartHeader.of(disk.within(directory)))));
       return true;
-    } catch (EngineException e) {
-      if (e.code().kind() != ErrorCode.Kind.CORRUPTION) {
-        throw e;
-      }
-      return false;
     } finally {
       disk.deleteRecursively(directory);
     }

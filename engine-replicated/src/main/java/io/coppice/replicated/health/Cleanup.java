@@ -20,7 +20,6 @@ import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -56,10 +55,16 @@ public final class Cleanup {
 
   /** Cleans up when the period has passed, and so on. */
   public void start() {
-    duty.wakeIn(
-        Collections.max(
-            List.of(
-                Duration.ofSeconds(1), replica.settings().time(ReplicaSettings.CLEANUP_PERIOD))));
+    // A short window of deduplication is kept to, whatever the period is.
+    long seconds =
+        Stream.of(
+                ReplicaSettings.CLEANUP_PERIOD,
+                ReplicaSettings.DEDUP_SECONDS,
+                ReplicaSettings.ASYNC_DEDUP_SECONDS)
+            .mapToLong(setting -> replica.settings().time(setting).toSeconds())
+            .min()
+            .orElseThrow();
+    duty.wakeIn(Duration.ofSeconds(Math.max(1, seconds)));
   }
 
   private void run() throws IOException {

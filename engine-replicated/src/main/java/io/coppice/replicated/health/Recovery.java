@@ -11,6 +11,7 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import io.coppice.parts.set.PartState;
+import io.coppice.replicated.execute.Downloads;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.replica.PartRegistry;
@@ -66,6 +67,9 @@ public final class Recovery {
     tenure.log().pull();
     List<PartName> unexpected = unexpected();
     requireFew(unexpected);
+    if (!lost) {
+      askForForgotten(unexpected);
+    }
     for (PartName part : unexpected) {
       setAside(part);
     }
@@ -157,6 +161,21 @@ public final class Recovery {
         tenure.queue().open(entry -> true).stream()
             .flatMap(entry -> entry.produces().stream())
             .toList());
+  }
+
+  /** A part that others have did count, whatever became of its znode: no merge may pass over it. */
+  private void askForForgotten(List<PartName> unexpected) throws IOException {
+    List<Peer> others =
+        unexpected.isEmpty()
+            ? List.of()
+            : tenure.others().stream().filter(peer -> !peer.lost()).toList();
+    for (PartName part : unexpected) {
+      if (!tenure.queue().awaits(part)
+          && !dropped(part)
+          && Downloads.offer(tenure.session(), others, part).isPresent()) {
+        tenure.log().enqueue(List.of(tenure.log().wish(part)), List.of());
+      }
+    }
   }
 
   private void setAside(PartName part) throws IOException {

@@ -83,6 +83,6 @@ public interface LocalTable {
   /** Detaches all parts as they read now, runs something, and attaches them again. */
   void attachAnew(Runnable between) throws IOException;
 
-  /** Looks through all files of a part, and says what is wrong with them. */
-  Optional<String> damage(PartName part);
+  /** Looks through all files of the part in a directory, and says what is wrong with them. */
+  Optional<String> damage(String directory, PartName part);
 }

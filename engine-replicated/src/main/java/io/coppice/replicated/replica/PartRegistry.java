@@ -205,6 +205,14 @@ public final class PartRegistry {
       local.parts().expire(part);
     }
     local.deleteUnused();
+    for (PartName part : parts) {
+      Optional<PartSnapshot> read = local.parts().lend(part);
+      if (read.isPresent()) {
+        try (PartSnapshot held = read.get()) {
+          AtomicFile.write(local.directory(), part.text() + "/" + DROPPED_MARK, new byte[0]);
+        }
+      }
+    }
   }
 
   /** Notes, durably, that a part is about to get other files under its name. */
@@ -244,13 +252,5 @@ public final class PartRegistry {
                 range));
     registered.stream().filter(name -> VirtualParts.holds(range, name)).forEach(gone::add);
     forget(tenure, gone);
-    for (PartName part : gone) {
-      Optional<PartSnapshot> read = local.parts().lend(part);
-      if (read.isPresent()) {
-        try (PartSnapshot held = read.get()) {
-          AtomicFile.write(local.directory(), part.text() + "/" + DROPPED_MARK, new byte[0]);
-        }
-      }
-    }
   }
 }

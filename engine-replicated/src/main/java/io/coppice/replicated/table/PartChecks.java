@@ -72,7 +72,16 @@ final class PartChecks implements PartSource {
     try {
       while (tenure.isPresent() && !tenure.get().ended() && !suspected.isEmpty()) {
         PartName part = suspected.first();
-        Optional<String> damage = replica.local().damage(part);
+        Optional<String> damage =
+            replica
+                .parts()
+                .lend(part)
+                .flatMap(
+                    lent -> {
+                      try (lent) {
+                        return replica.local().damage(part.text(), part);
+                      }
+                    });
         if (damage.isPresent()) {
           replica.log(Level.ERROR, "part %s is broken: %s", part, damage.get());
           broken.add(part);
