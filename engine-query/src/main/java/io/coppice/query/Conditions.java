@@ -3,9 +3,19 @@ package io.coppice.query;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.TypedExpression;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** Conditions on rows. Stateless. */
 final class Conditions {
@@ -27,5 +37,62 @@ final class Conditions {
           compiled.type().text());
     }
     return compiled;
+  }
+
+  /**
+   * The strings to which =, IN, AND and OR confine a column; it may be that not all of them pass.
+   */
+  static Optional<Set<String>> values(Context context, Expression condition, String column) {
+    if (!(condition.bare() instanceof Expression.FunctionCall call)) {
+      return Optional.empty();
+    }
+    List<Expression> sides = call.arguments().stream().map(Expression::bare).toList();
+    int at = sides.indexOf(Expression.Identifier.of(column));
+    return switch (call.name()) {
+      case "and" ->
+          sides.stream().flatMap(side -> values(context, side, column).stream()).findFirst();
+      case "or" -> united(sides, side -> values(context, side, column));
+      case "equals" -> at < 0 ? Optional.empty() : strings(context, sides.get(1 - at));
+      case "in" -> at != 0 ? Optional.empty() : strings(context, sides.get(1));
+      default -> Optional.empty();
+    };
+  }
+
+  private static Optional<Set<String>> strings(Context context, Expression value) {
+    if (value.bare() instanceof Expression.FunctionCall list
+        && Set.of("tuple", "array").contains(list.name())) {
+      return united(list.arguments(), one -> strings(context, one));
+    }
+    Set<String> names = new HashSet<>();
+    value.collectNames(names);
+    if (!names.isEmpty()) {
+      return Optional.empty();
+    }
+    TypedExpression compiled = context.compiler(Map.of()).compile(value);
+    if (compiled.type().bare() != PlainType.STRING) {
+      return Optional.empty();
+    }
+    try (VectorSchemaRoot one = Batches.bare(1);
+        FieldVector vector = compiled.evaluate(one, context.allocator())) {
+      return Optional.of(
+          vector.isNull(0)
+              ? Set.of()
+              : Set.of(
+                  Settings.text(
+                      (Literal) Constants.comparable(context, vector, 0, compiled.type()))));
+    }
+  }
+
+  private static Optional<Set<String>> united(
+      List<Expression> all, Function<Expression, Optional<Set<String>>> values) {
+    Set<String> united = new TreeSet<>();
+    for (Expression one : all) {
+      Optional<Set<String>> some = values.apply(one);
+      if (some.isEmpty()) {
+        return some;
+      }
+      united.addAll(some.get());
+    }
+    return Optional.of(united);
   }
 }

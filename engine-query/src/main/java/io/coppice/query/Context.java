@@ -1,6 +1,7 @@
 package io.coppice.query;
 
 import io.coppice.engine.Engine;
+import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
@@ -9,6 +10,7 @@ import io.coppice.parts.text.FormatSettings;
 import io.coppice.query.system.SystemTables;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
 
 /**
@@ -38,13 +40,16 @@ record Context(
   }
 
   /** What a table of the database {@code system} needs to know. */
-  SystemTables.Asked asked() {
+  SystemTables.Asked asked(Optional<Expression> filter) {
     Map<String, String> values = new HashMap<>();
     settings.forEach(
         (name, value) ->
             values.put(
                 name, value instanceof Literal.StringLiteral text ? text.value() : value.text()));
-    return new SystemTables.Asked(engine, values);
+    return new SystemTables.Asked(
+        engine,
+        values,
+        column -> filter.flatMap(condition -> Conditions.values(this, condition, column)));
   }
 
   /** Compiles expressions over columns. */

@@ -66,7 +66,7 @@ final class Definitions {
     } else if (statement instanceof UpdateRows update) {
       engine.updateRows(new UpdateRows(here(update.table()), update.update(), context.settings()));
     } else if (statement instanceof TruncateTable truncate) {
-      engine.truncateTable(here(truncate.table()), truncate.ifExists());
+      engine.truncateTable(here(truncate.table()), truncate.ifExists(), context.settings());
     } else if (statement instanceof OptimizeTable optimize) {
       engine.optimizeTable(here(optimize));
     } else {

@@ -158,13 +158,7 @@ final class FinalSource implements Source {
   private Rows merged(List<String> columns, Optional<Expression> early, Optional<Expression> whole)
       throws IOException {
     Scan scan =
-        table
-            .scan()
-            .columns(FinalRead.columns(definition, columns))
-            .database(plain.database())
-            .in(context.surroundings())
-            .batchRows(BATCH_ROWS)
-            .readingAhead(true);
+        plain.scan(FinalRead.columns(definition, columns)).batchRows(BATCH_ROWS).readingAhead(true);
     scan = early.isPresent() ? scan.where(early.get()) : scan;
     scan = whole.isPresent() ? scan.nearKey(whole.get()) : scan;
     PartStreams parts = scan.openParts(false, Integer.MAX_VALUE, context.allocator()).orElseThrow();

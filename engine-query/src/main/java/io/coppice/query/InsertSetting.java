@@ -52,7 +52,10 @@ enum InsertSetting {
       Kind.POSITIVE,
       AsyncInsertSettings.DEFAULT.maxWait().toMillis()),
   ASYNC_ADAPTIVE("async_insert_use_adaptive_busy_timeout", Kind.FLAG, 1),
-  ASYNC_DEDUPLICATE("async_insert_deduplicate", Kind.FLAG, 0);
+  ASYNC_DEDUPLICATE("async_insert_deduplicate", Kind.FLAG, 0),
+  DEDUPLICATE("insert_deduplicate", Kind.FLAG, 1),
+  QUORUM_MILLIS("insert_quorum_timeout", Kind.COUNT, 600_000),
+  QUORUM_PARALLEL("insert_quorum_parallel", Kind.FLAG, 1);
 
   private static final long MOST_MILLIS = 365L * 24 * 60 * 60 * 1000;
 
@@ -173,7 +176,8 @@ enum InsertSetting {
             OptionalLong.of(PARTS_TO_DELAY.of(settings)),
             OptionalLong.of(PARTS_TO_THROW.of(settings)))
         .withoutViews(WITHOUT_VIEWS.is(settings))
-        .withFolding(FOLDING.is(settings));
+        .withFolding(FOLDING.is(settings))
+        .withReplicated(ReplicationSettings.insert(settings));
   }
 
   /** When gathered inserts are written. */

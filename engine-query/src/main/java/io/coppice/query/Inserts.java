@@ -62,21 +62,21 @@ final class Inserts {
       }
       all = Optional.of(new SequenceInputStream(new ByteArrayInputStream(head), in));
     }
-    try (TableInsert into = begin(table, columns, false)) {
+    try (TableInsert into = begin(table, columns, true)) {
       read(insert, all, table.definition(), columns, into::add);
       return into.finish();
     }
   }
 
-  /** Rows of a query come in no certain order: they are known again by a token alone. */
-  private TableInsert begin(Table table, List<ColumnDefinition> columns, boolean query) {
+  private TableInsert begin(Table table, List<ColumnDefinition> columns, boolean deduplicated) {
     TableInsert into =
         table
             .insert(InsertSetting.insert(context.settings()))
             .ofColumns(columns.stream().map(ColumnDefinition::name).toList());
     Optional<String> token = token();
     // 26.7 looks at insert_deduplicate for replicated tables only.
-    if (query && token.isEmpty()) {
+    if (!deduplicated
+        || (table.replica().isPresent() && InsertSetting.DEDUPLICATE.of(context.settings()) == 0)) {
       into.withoutDeduplication();
     }
     token.ifPresent(into::withToken);
@@ -185,7 +185,11 @@ final class Inserts {
         throw mismatch(table.name().text(), rows.columns().size(), columns.size());
       }
       rows = planner.converted(rows, named);
-      try (TableInsert into = begin(table, columns, true)) {
+      try (TableInsert into =
+          begin(
+              table,
+              columns,
+              ReplicationSettings.deduplicated(query, token().isPresent(), context.settings()))) {
         while (rows.next()) {
           add(rows.batch(), named, into);
         }

@@ -288,6 +288,9 @@ public final class Session {
     if (statement instanceof Insert insert) {
       return QueryResult.inserted(new Inserts(context).insert(insert, data));
     }
+    if (new ReplicaCommands(context).run(statement)) {
+      return QueryResult.written(0);
+    }
     if (statement instanceof SystemCommand system) {
       new SystemCommands(context).run(system);
       return QueryResult.written(0);

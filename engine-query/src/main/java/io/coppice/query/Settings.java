@@ -40,7 +40,7 @@ final class Settings {
           "lightweight_delete_mode",
           "lightweight_deletes_sync",
           "mutations_sync",
-          "insert_deduplicate",
+          "allow_unrestricted_reads_from_keeper",
           "optimize_skip_merged_partitions",
           "optimize_throw_if_noop",
           "insert_deduplication_token",
@@ -82,12 +82,15 @@ final class Settings {
   static void check(Map<String, Literal> settings) {
     settings.forEach(
         (name, value) -> {
-          KnownSettings.check(name, value, served(name));
+          if (!name.equals(ReplicationSettings.VERSION)) {
+            KnownSettings.check(name, value, served(name));
+          }
           if (name.equals(TIMEZONE)) {
             zone(value);
           }
         });
     formats(settings);
+    ReplicationSettings.check(settings);
     for (InsertSetting setting : InsertSetting.values()) {
       setting.of(settings); // refuses what it cannot be
     }
@@ -98,6 +101,7 @@ final class Settings {
         || name.equals(MAX_MEMORY_USAGE)
         || WITHOUT_EFFECT.contains(name)
         || ALLOWING.contains(name)
+        || ReplicationSettings.NAMES.contains(name)
         || InsertSetting.named(name).isPresent()
         || FormatSetting.named(name).isPresent();
   }

@@ -54,7 +54,7 @@ final class SystemCommands {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
           "SYSTEM %s is not served; there are STOP MERGES, START MERGES, FLUSH LOGS,"
-              + " FLUSH ASYNC INSERT QUEUE and CLEAR MARK CACHE",
+              + " FLUSH ASYNC INSERT QUEUE, CLEAR MARK CACHE and those about replicas",
           command);
     }
   }

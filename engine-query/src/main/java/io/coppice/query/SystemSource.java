@@ -1,7 +1,6 @@
 package io.coppice.query;
 
 import io.coppice.language.expression.Expression;
-import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.text.Identifiers;
@@ -13,7 +12,6 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings.Profile;
 import io.coppice.parts.text.BatchReader;
 import io.coppice.parts.text.DataFormat;
-import io.coppice.query.explain.WrittenFilter;
 import io.coppice.query.system.SystemRow;
 import io.coppice.query.system.SystemTables;
 import io.coppice.query.system.SystemTables.SystemColumn;
@@ -76,29 +74,11 @@ final class SystemSource implements Source {
     if (wanted.isEmpty()) {
       wanted.add(table.columns().get(0).name());
     }
-    Rows rows =
-        new TextRows(
-            read(wanted, filter.flatMap(SystemSource::onlyTable)),
-            columns(wanted),
-            context.allocator());
+    Rows rows = new TextRows(read(wanted, filter), columns(wanted), context.allocator());
     return filter.isPresent()
         ? new FilterRows(
             rows, Conditions.compile(context, filter.get(), types), context.allocator())
         : rows;
-  }
-
-  /** The name in {@code table = 'name'}, where no row passes without it. */
-  private static Optional<String> onlyTable(Expression filter) {
-    for (Expression condition : WrittenFilter.conjuncts(filter)) {
-      if (condition.bare() instanceof Expression.FunctionCall call
-          && call.name().equals("equals")
-          && call.arguments().get(0) instanceof Expression.Identifier column
-          && column.name().equals("table")
-          && call.arguments().get(1) instanceof Literal.StringLiteral name) {
-        return Optional.of(name.value());
-      }
-    }
-    return Optional.empty();
   }
 
   private static void addTo(List<String> names, String name) {
@@ -112,7 +92,7 @@ final class SystemSource implements Source {
   }
 
   /** The rows as text, read like any other: one place knows how values of each type are written. */
-  private BatchReader read(List<String> wanted, Optional<String> only) throws IOException {
+  private BatchReader read(List<String> wanted, Optional<Expression> filter) throws IOException {
     Map<String, String> sources = new LinkedHashMap<>();
     for (SystemColumn column : table.columns()) {
       if (wanted.contains(column.name())) {
@@ -126,8 +106,7 @@ final class SystemSource implements Source {
                 Collectors.joining(
                     ", ", "CREATE TABLE system (", ") ENGINE = MergeTree ORDER BY tuple()"));
     StringBuilder text = new StringBuilder();
-    SystemTables.Asked all = context.asked();
-    for (SystemRow row : table.rows(new SystemTables.Asked(all.engine(), all.settings(), only))) {
+    for (SystemRow row : table.rows(context.asked(filter))) {
       text.append(
           sources.values().stream().map(row::field).collect(Collectors.joining("\t", "", "\n")));
     }

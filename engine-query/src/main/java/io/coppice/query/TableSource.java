@@ -78,6 +78,9 @@ final class TableSource implements Source {
   /** The rows of all parts, unless some of them are deleted. */
   @Override
   public OptionalLong rowCount() {
+    if (ReplicationSettings.consistent(table, context.settings())) {
+      return OptionalLong.empty();
+    }
     long rows = 0;
     for (Part part : table.allParts()) {
       if (part.state() != PartState.ACTIVE) {
@@ -228,7 +231,11 @@ final class TableSource implements Source {
     return table.name().table();
   }
 
-  private Scan scan(List<String> names) {
-    return table.scan().columns(names).database(database()).in(context.surroundings());
+  Scan scan(List<String> names) {
+    Scan scan =
+        ReplicationSettings.consistent(table, context.settings())
+            ? table.scanConsistent()
+            : table.scan();
+    return scan.columns(names).database(database()).in(context.surroundings());
   }
 }

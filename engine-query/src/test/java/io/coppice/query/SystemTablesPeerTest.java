@@ -115,10 +115,10 @@ class SystemTablesPeerTest {
   }
 
   private static List<String> tables() {
-    // A server makes part_log when it first writes to it.
+    // A server makes part_log when it first writes to it, and chDB has no tables of ZooKeeper.
     return io.coppice.query.system.SystemTables.all().stream()
         .map(table -> table.name())
-        .filter(name -> !name.equals("part_log"))
+        .filter(name -> !name.equals("part_log") && !name.startsWith("zookeeper"))
         .toList();
   }
 

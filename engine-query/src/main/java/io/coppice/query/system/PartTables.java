@@ -71,9 +71,7 @@ final class PartTables {
   private static List<SystemRow> eachPart(SystemTables.Asked asked, OfPart of) throws IOException {
     Engine engine = asked.engine();
     return ServedTables.rows(
-        engine.tables().stream()
-            .filter(table -> asked.table().map(table.name().table()::equals).orElse(true))
-            .toList(),
+        asked.tables(),
         (table, rows) -> {
           for (Part part : table.allParts()) {
             Optional<LoadedPart> loaded = part.loaded();

@@ -120,13 +120,17 @@ final class StaticTables {
   private static List<SystemRow> engines() {
     List<SystemRow> rows = new ArrayList<>();
     for (MergingKind kind : MergingKind.values()) {
-      rows.add(
-          new SystemRow()
-              .set("name", kind.engine())
-              .set("supports_settings", true)
-              .set("supports_skipping_indices", true)
-              .set("supports_sort_order", true)
-              .set("supports_ttl", true));
+      for (boolean replicated : List.of(false, true)) {
+        rows.add(
+            new SystemRow()
+                .set("name", (replicated ? "Replicated" : "") + kind.engine())
+                .set("supports_replication", replicated)
+                .set("supports_deduplication", replicated)
+                .set("supports_settings", true)
+                .set("supports_skipping_indices", true)
+                .set("supports_sort_order", true)
+                .set("supports_ttl", true));
+      }
     }
     return rows;
   }

@@ -1,5 +1,6 @@
 package io.coppice.query.system;
 
+import io.coppice.language.text.Identifiers;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
@@ -81,6 +82,19 @@ public final class SystemRow {
   }
 
   private static String escaped(String text) {
-    return text.replace("\\", "\\\\").replace("\t", "\\t").replace("\n", "\\n");
+    return text.replace("\\", "\\\\")
+        .replace("\t", "\\t")
+        .replace("\n", "\\n")
+        .replace("\r", "\\r");
+  }
+
+  /** Sets a column that maps strings to 0 or 1. */
+  SystemRow flags(String column, Map<String, Boolean> flags) {
+    fields.put(
+        column,
+        flags.entrySet().stream()
+            .map(e -> Identifiers.quoteString(e.getKey()) + (e.getValue() ? ":1" : ":0"))
+            .collect(Collectors.joining(",", "{", "}")));
+    return this;
   }
 }

@@ -3,6 +3,7 @@ package io.coppice.query.system;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
+import io.coppice.engine.Table;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.type.DataType;
 import java.io.IOException;
@@ -14,6 +15,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
 
 /**
  * The tables of the database {@code system}. Names, columns and types are those of ClickHouse 26.7;
@@ -39,17 +42,20 @@ public final class SystemTables {
    *
    * @param engine that the tables tell of
    * @param settings those of the statement, by name, that were set
-   * @param table the name that the statement asks the column {@code table} to have, if it does:
-   *     rows of others need not be made
+   * @param only of a column of strings, the values to which the condition confines it, if it does
    */
-  public record Asked(Engine engine, Map<String, String> settings, Optional<String> table) {
-    /** About all tables. */
-    public Asked(Engine engine, Map<String, String> settings) {
-      this(engine, settings, Optional.empty());
-    }
-
+  public record Asked(
+      Engine engine, Map<String, String> settings, Function<String, Optional<Set<String>>> only) {
     public Asked {
       settings = Map.copyOf(settings);
+    }
+
+    /** The tables that the column {@code table} may name: rows of others need not be made. */
+    List<Table> tables() {
+      Optional<Set<String>> names = only.apply("table");
+      return engine.tables().stream()
+          .filter(table -> names.isEmpty() || names.get().contains(table.name().table()))
+          .toList();
     }
   }
 
@@ -108,6 +114,8 @@ public final class SystemTables {
     }
     Map<String, Source> sources = new LinkedHashMap<>();
     PartTables.addTo(sources);
+    ReplicaTables.addTo(sources);
+    ZooKeeperTables.addTo(sources);
     SchemaTables.addTo(sources);
     StaticTables.addTo(sources);
     StatisticsTables.addTo(sources);

@@ -36,6 +36,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -199,6 +200,13 @@ public final class ReplicatedTable {
    * @throws EngineException TIMEOUT_EXCEEDED naming an entry that is left, and why
    */
   public void sync(SyncMode mode, Duration limit) {
+    sync(mode, Set.of(), limit);
+  }
+
+  /**
+   * The same; if replicas are named, LIGHTWEIGHT does not wait for what others put into the log.
+   */
+  public void sync(SyncMode mode, Set<String> from, Duration limit) {
     String newest =
         succession.during(
             tenure -> {
@@ -214,7 +222,14 @@ public final class ReplicatedTable {
         switch (mode) {
           case DEFAULT -> older;
           case STRICT -> entry -> true;
-          case LIGHTWEIGHT -> older.and(entry -> entry.sources().isEmpty());
+          case LIGHTWEIGHT ->
+              older
+                  .and(entry -> entry.sources().isEmpty())
+                  .and(
+                      entry ->
+                          from.isEmpty()
+                              || entry.entry().sourceReplica().isEmpty()
+                              || from.contains(entry.entry().sourceReplica()));
           case PULL -> entry -> false;
         };
     if (!succession.await(

@@ -1,0 +1,148 @@
+package io.coppice.query;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.Engine;
+import io.coppice.engine.Replication;
+import io.coppice.engine.Table;
+import io.coppice.language.statement.DropReplica;
+import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.SyncReplica;
+import io.coppice.language.statement.SystemCommand;
+import io.coppice.language.statement.TableName;
+import io.coppice.replicated.queue.Activity;
+import io.coppice.replicated.table.ReplicatedTable;
+import io.coppice.replicated.table.SyncMode;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** The SYSTEM statements that are about replicas. */
+final class ReplicaCommands {
+  private final Context context;
+  private final Engine engine;
+
+  ReplicaCommands(Context context) {
+    this.context = context;
+    this.engine = context.engine();
+  }
+
+  /** Carries out a statement if it is one of these, and says whether it was. */
+  boolean run(Statement statement) {
+    if (statement instanceof SyncReplica sync) {
+      sync(sync);
+      return true;
+    }
+    if (statement instanceof DropReplica drop) {
+      drop(drop);
+      return true;
+    }
+    return statement instanceof SystemCommand system && command(system);
+  }
+
+  private boolean command(SystemCommand system) {
+    switch (system.command()) {
+      case "RESTART REPLICAS" -> replicas(engine.tables()).forEach(ReplicatedTable::restart);
+      case "RESTART REPLICA" -> replica(named(system)).restart();
+      case "RESTORE REPLICA" -> replica(named(system)).restore();
+      case "SYNC REPLICA" -> throw unnamed(system);
+      default -> {
+        return stopOrStart(system);
+      }
+    }
+    return true;
+  }
+
+  private boolean stopOrStart(SystemCommand system) {
+    // Merges are every table's matter.
+    for (Activity activity : EnumSet.complementOf(EnumSet.of(Activity.MERGES))) {
+      String words = activity.name().replace('_', ' ');
+      boolean stop = system.command().equals("STOP " + words);
+      if (stop || system.command().equals("START " + words)) {
+        replicas(system.table().map(name -> List.of(table(name))).orElseGet(engine::tables))
+            .forEach(replica -> replica.stop(activity, stop));
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private void sync(SyncReplica sync) {
+    if (!sync.ifExists() || engine.findTable(sync.table().in(context.database())).isPresent()) {
+      replica(sync.table())
+          .sync(
+              SyncMode.valueOf(sync.mode().name()),
+              Set.copyOf(sync.from()),
+              ReplicationSettings.syncLimit(context.settings()));
+    }
+  }
+
+  private void drop(DropReplica drop) {
+    if (drop.table().isPresent()) {
+      requireDropped(drop, replica(drop.table().get()).dropReplica(drop.replica()));
+    } else if (drop.path().isPresent()) {
+      Replication replication = engine.requireReplication(drop.text());
+      Replication.Place place = replication.place(drop.path().get());
+      for (Table table : engine.tables()) {
+        if (table.replica().filter(own -> own.name().equals(drop.replica())).isPresent()
+            && replication.place(table).equals(place)) {
+          throw EngineException.of(
+              ErrorCode.TABLE_WAS_NOT_DROPPED,
+              "%s: that is the table %s here; say DROP TABLE",
+              drop.text(),
+              table.name().text());
+        }
+      }
+      requireDropped(drop, replication.dropReplica(drop.path().get(), drop.replica()));
+    } else {
+      if (!drop.database().map(engine.databases()::contains).orElse(true)) {
+        throw EngineException.of(
+            ErrorCode.UNKNOWN_DATABASE, "database %s does not exist", drop.database().get());
+      }
+      replicas(
+              engine.tables().stream()
+                  .filter(
+                      table ->
+                          drop.database().isEmpty()
+                              || drop.database().equals(table.name().database()))
+                  .toList())
+          .forEach(replica -> replica.dropReplica(drop.replica()));
+    }
+  }
+
+  private static void requireDropped(DropReplica drop, boolean wasThere) {
+    if (!wasThere) {
+      throw EngineException.of(
+          ErrorCode.TABLE_WAS_NOT_DROPPED,
+          "%s: there is no such replica; system.replicas names them",
+          drop.text());
+    }
+  }
+
+  private static TableName named(SystemCommand system) {
+    return system.table().orElseThrow(() -> unnamed(system));
+  }
+
+  private static EngineException unnamed(SystemCommand system) {
+    return EngineException.of(
+        ErrorCode.SYNTAX_ERROR, "%s: expected the name of a table", system.text());
+  }
+
+  private Table table(TableName name) {
+    return engine.table(name.in(context.database()));
+  }
+
+  private ReplicatedTable replica(TableName name) {
+    return table(name)
+        .replica()
+        .orElseThrow(
+            () ->
+                EngineException.of(
+                    ErrorCode.BAD_ARGUMENTS, "table %s is not replicated", name.text()));
+  }
+
+  private static Stream<ReplicatedTable> replicas(List<Table> tables) {
+    return tables.stream().flatMap(table -> table.replica().stream());
+  }
+}
