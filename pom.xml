@@ -45,6 +45,7 @@
     <jvm.flags.newer/>
     <jvm.flags>--add-opens=java.base/java.nio=ALL-UNNAMED ${jvm.flags.newer}</jvm.flags>
     <test.heap>-Xmx1536m</test.heap>
+    <test.flags/>
     <test.groups/>
     <test.excludedGroups>peer,hunt</test.excludedGroups>
     <coppice.seed/>
@@ -323,6 +324,10 @@
               <!-- Off: matters of taste (grouping, text blocks, switch forms), checks that suit neither byte code nor
                    records of arrays inside a package. All others are fixed, not silenced. -->
               <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -Xep:OperatorPrecedence:OFF -Xep:StringSplitter:OFF -Xep:ArrayRecordComponent:OFF -Xep:EnumOrdinal:OFF -Xep:StringConcatToTextBlock:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:IdentityHashMapUsage:OFF -Xep:NonApiType:OFF -Xep:ReachabilityFenceUsage:OFF -Xep:CanonicalDuration:OFF -Xep:ByteBufferBackingArray:OFF</arg>
+              <!-- javac ends before the optimizing compiler and a concurrent collector would pay. -->
+              <arg>-J-XX:TieredStopAtLevel=1</arg>
+              <arg>-J-XX:+UseSerialGC</arg>
+              <arg>-J-Xms512m</arg>
               <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
               <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
               <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
@@ -348,7 +353,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>${jvm.flags} ${test.heap} -Duser.language=en -Duser.country=US -Dfile.encoding=UTF-8</argLine>
+            <argLine>${jvm.flags} ${test.heap} -XX:+UseSerialGC ${test.flags} -Duser.language=en -Duser.country=US -Dfile.encoding=UTF-8</argLine>
             <groups>${test.groups}</groups>
             <excludedGroups>${test.excludedGroups}</excludedGroups>
             <trimStackTrace>false</trimStackTrace>
