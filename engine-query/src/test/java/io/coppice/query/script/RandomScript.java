@@ -58,6 +58,14 @@ final class RandomScript {
     /** Parts may have lost all rows, which 26.7 removes whenever it finds the time. */
     boolean emptied;
 
+    /** Rows may be marked as deleted. */
+    boolean masked;
+
+    /**
+     * An ALTER DELETE may have met marked rows only: whether 26.7 sees them depends on its plan.
+     */
+    boolean unmasked;
+
     String create;
 
     /**
@@ -65,6 +73,13 @@ final class RandomScript {
      * the table before it cleans up: then block numbers depend on when that is.
      */
     boolean covered;
+
+    /** Parts of another table may come to this one. */
+    void takeFrom(Model other) {
+      emptied |= other.emptied;
+      masked |= other.masked;
+      unmasked |= other.unmasked;
+    }
 
     List<Column> plain() {
       return columns.stream().filter(column -> ordered(column.type())).toList();
@@ -288,6 +303,7 @@ final class RandomScript {
     switch (random.nextInt(8)) {
       case 0, 1 -> {
         add(alter + "DELETE WHERE " + condition(table, 1));
+        table.unmasked |= table.masked;
         table.emptied = true;
       }
       case 2, 3 -> {
@@ -300,6 +316,7 @@ final class RandomScript {
       }
       case 4, 5 -> {
         add("DELETE FROM " + table.name + " WHERE " + condition(table, 1));
+        table.masked = true;
         table.emptied = true;
       }
       case 6 -> add(alter + "MATERIALIZE COLUMN " + column.quotedName());
@@ -432,6 +449,10 @@ final class RandomScript {
       add("SELECT * FROM " + table.name + " FINAL");
     }
     add("SELECT count() FROM " + table.name);
+    if (table.unmasked) {
+      add("SELECT _partition_id, count() FROM " + table.name + " GROUP BY _partition_id, _part");
+      return;
+    }
     add(
         "SELECT partition_id, partition, "
             + (table.emptied ? "" : "name, ")
@@ -707,9 +728,23 @@ final class RandomScript {
                   + prefix
                   + names++
                   + "'");
-      case 4 -> table.covered |= add(alter + "REPLACE PARTITION " + which + " FROM " + other.name);
-      case 5 -> add(alter + "ATTACH PARTITION " + which + " FROM " + other.name);
-      case 6 -> table.covered |= add(alter + "MOVE PARTITION " + which + " TO TABLE " + other.name);
+      case 4 -> {
+        // Parts without rows are a source for 26.7 until it finds the time to remove them.
+        String where =
+            which.startsWith("'") && other.partitioned ? " WHERE toString(p) = " + which : "";
+        if (add("SELECT intDiv(1, count()) FROM " + other.name + where)) {
+          table.covered |= add(alter + "REPLACE PARTITION " + which + " FROM " + other.name);
+          table.takeFrom(other);
+        }
+      }
+      case 5 -> {
+        add(alter + "ATTACH PARTITION " + which + " FROM " + other.name);
+        table.takeFrom(other);
+      }
+      case 6 -> {
+        table.covered |= add(alter + "MOVE PARTITION " + which + " TO TABLE " + other.name);
+        other.takeFrom(table);
+      }
       default ->
           add(
               alter

@@ -16,6 +16,7 @@ import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
@@ -90,7 +91,7 @@ class ScriptPeerTest {
     Path ours = both.resolve("ours");
     Map<Integer, List<RandomScript.Step>> sound = new LinkedHashMap<>();
     Map<Integer, List<String>> answers = new LinkedHashMap<>();
-    try (ChdbPeer peer = ChdbPeer.start(theirs);
+    try (ChdbPeer peer = start(theirs);
         Engine engine = open(ours)) {
       Session session = new Session(engine);
       allocator = engine.allocator();
@@ -112,6 +113,18 @@ class ScriptPeerTest {
     askTheOther(theirs, ours, sound, answers);
   }
 
+  /** With room for the mutations of all parts at once: 26.7 sleeps when its pool is nearly full. */
+  private ChdbPeer start(Path data) throws IOException {
+    String config =
+        """
+        <clickhouse>
+          <background_pool_size>2</background_pool_size>
+          <background_merges_mutations_concurrency_ratio>500</background_merges_mutations_concurrency_ratio>
+        </clickhouse>
+        """;
+    return ChdbPeer.start(data, Files.writeString(directory.resolve("config.xml"), config));
+  }
+
   private static void begin(ChdbPeer peer, Session session) throws IOException {
     for (String setting : SETTINGS) {
       peer.run(setting);
@@ -119,7 +132,9 @@ class ScriptPeerTest {
     }
     // Aggregates that 26.7 compiles take a DateTime64 before 1970 for one behind all others.
     // A default made of a column that an earlier step of its PREWHERE asked for is made of zero.
-    peer.run("SET compile_aggregate_expressions = 0," + " enable_multiple_prewhere_read_steps = 0");
+    peer.run(
+        "SET max_threads = 1, compile_aggregate_expressions = 0,"
+            + " enable_multiple_prewhere_read_steps = 0");
     // Its FINAL would pass over merged rows that overlap no others, though mutations changed them.
     peer.run(
         "SET split_parts_ranges_into_intersecting_and_non_intersecting_final = 0,"
@@ -181,7 +196,7 @@ class ScriptPeerTest {
       Map<Integer, List<RandomScript.Step>> sound,
       Map<Integer, List<String>> answers)
       throws IOException {
-    try (ChdbPeer peer = ChdbPeer.start(ours);
+    try (ChdbPeer peer = start(ours);
         Engine engine = open(theirs)) {
       Session session = new Session(engine);
       allocator = engine.allocator();
