@@ -1,0 +1,113 @@
+package io.coppice.simulation.story;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.sim.SimEnsemble;
+import io.coppice.engine.InsertResult;
+import io.coppice.replicated.table.ReplicatedTable;
+import io.coppice.simulation.SimReplica;
+import io.coppice.simulation.SimWorld;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+
+/** A calm world with machines a and b, for stories that chance would not tell. */
+abstract class TwoReplicas {
+  static final String COLUMNS = "(p UInt8, x Int32, v Int32)";
+  static final Predicate<List<Op>> COMMIT = SimEnsemble.touching("/log/log-");
+  private static final long SEED = Long.getLong("coppice.seed", 20261224L);
+
+  SimWorld world;
+  SimReplica a;
+  SimReplica b;
+
+  @BeforeAll
+  static void sayTheSeed() {
+    System.out.println("seed: -Dcoppice.seed=" + SEED);
+  }
+
+  @BeforeEach
+  void begin() {
+    world = new SimWorld(SEED);
+    a = world.add("a");
+    b = world.add("b");
+  }
+
+  @AfterEach
+  void end() {
+    world.close();
+  }
+
+  static String table(String name, String... settings) {
+    return "CREATE TABLE %s %s ENGINE = ReplicatedMergeTree('/%s', '{replica}') PARTITION BY p ORDER BY x"
+            .formatted(name, COLUMNS, name)
+        + (settings.length == 0 ? "" : " SETTINGS " + String.join(", ", settings));
+  }
+
+  /** The table t on all machines. */
+  void create(String... settings) {
+    world.everywhere(table("t", settings));
+  }
+
+  /** The row (0, x, x). */
+  static InsertResult insert(SimReplica into, int x, String... settings) {
+    return into.insert(
+        "INSERT INTO t %s VALUES (0, %d, %d)"
+            .formatted(
+                settings.length == 0 ? "" : "SETTINGS " + String.join(", ", settings), x, x));
+  }
+
+  static List<Integer> rows(SimReplica of) {
+    return of.sql("SELECT x FROM t ORDER BY x").stream().map(Integer::valueOf).toList();
+  }
+
+  static ReplicatedTable replica(SimReplica of) {
+    return of.table("t").replica().orElseThrow();
+  }
+
+  static List<String> detached(SimReplica of) {
+    return of.sql("SELECT name FROM system.detached_parts WHERE table = 't' ORDER BY name");
+  }
+
+  void seconds(long count) {
+    world.run(Duration.ofSeconds(count));
+  }
+
+  /** All comes to rest and is in order, with these rows everywhere. */
+  void endsWith(Integer... xs) {
+    world.check();
+    world
+        .running()
+        .forEach(
+            machine -> assertThat(rows(machine)).as("rows of %s", machine).containsExactly(xs));
+  }
+
+  /** The message of an error that must come. */
+  static String refused(ErrorCode code, Runnable call) {
+    EngineException error =
+        org.junit.jupiter.api.Assertions.assertThrows(EngineException.class, call::run);
+    assertThat(error.code()).as(error.getMessage()).isEqualTo(code);
+    return error.getMessage();
+  }
+
+  /** Damages a part, and has it found. */
+  static void ruin(SimReplica on, String part) {
+    on.damage("t", part);
+    on.sql("CHECK TABLE t");
+  }
+
+  /** Deletes znodes as an operator might. */
+  void wipe(String root) {
+    world.keeper().paths().stream()
+        .filter(path -> (path + "/").startsWith(root + "/"))
+        .sorted(Comparator.reverseOrder())
+        .forEach(path -> world.keeper().apply(Op.delete(path)));
+  }
+}
