@@ -1399,7 +1399,7 @@ public final class Table {
                 .map(Part::name)
                 .filter(name -> name.partition().equals(partition.get()))
                 .allMatch(name -> name.dataVersion() >= version)) {
-          parts.remove(patch.name());
+          removeUnlessInUse(patch.name());
         }
       }
     } finally {
@@ -1426,11 +1426,22 @@ public final class Table {
       for (Part part : parts.active()) {
         boolean empty = part.loaded().orElseThrow().rowCount() == 0;
         if (empty && all.stream().noneMatch(p -> p != part && part.name().covers(p.name()))) {
-          parts.remove(part.name());
+          removeUnlessInUse(part.name());
         }
       }
     } finally {
       commits.readLock().unlock();
+    }
+  }
+
+  /** A merge whose source went away would fail, and the OPTIMIZE that asked for it. */
+  private void removeUnlessInUse(PartName part) {
+    if (merges.inUse().take(List.of(part))) {
+      try {
+        parts.remove(part);
+      } finally {
+        merges.inUse().free(List.of(part));
+      }
     }
   }
 

@@ -349,4 +349,20 @@ class MutationsTest {
                 .faults())
         .isEmpty();
   }
+
+  /** The cleaning once took such a part away under its merge, which failed. */
+  @Test
+  void aPartWithoutRowsStaysWhileItIsMerged() throws IOException {
+    for (int i = 0; i < 20; i++) {
+      insert(i, 1);
+    }
+    engine.alterTable("ALTER TABLE t DELETE WHERE a = 3");
+    time.advance(Duration.ofHours(1));
+    try (PartWork merge = table.nextWork().orElseThrow()) {
+      table.clean(); // the part that the empty one covers
+      table.clean();
+      while (merge.advance()) {}
+    }
+    assertThat(parts()).containsExactly("all_1_20_1_21");
+  }
 }

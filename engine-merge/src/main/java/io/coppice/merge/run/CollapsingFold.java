@@ -2,6 +2,11 @@ package io.coppice.merge.run;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.LoadedPart;
+import io.coppice.parts.table.MergingKind;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableSettings.Profile;
 import org.apache.arrow.vector.TinyIntVector;
 
 /**
@@ -52,6 +57,17 @@ final class CollapsingFold implements RowFold {
   CollapsingFold(int sign, boolean beginsOnly) {
     this.sign = sign;
     this.beginsOnly = beginsOnly;
+  }
+
+  /**
+   * Whether an end and a begin that a part has of one key are of two runs, if the end is the first
+   * of its run. 26.7 takes the keys of a merged part for different; that shows only where signs do
+   * not take turns.
+   */
+  static boolean keepsApart(TableDefinition table, LoadedPart part) {
+    return table.kind() == MergingKind.COLLAPSING
+        && table.settings().profile() == Profile.MODERN
+        && PartName.tryParse(part.name()).filter(name -> name.level() > 0).isPresent();
   }
 
   @Override

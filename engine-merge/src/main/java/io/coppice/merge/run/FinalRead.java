@@ -63,7 +63,7 @@ public final class FinalRead implements BatchStream {
   private final KeyOrder order;
 
   /** Parts that are merged with each other. */
-  private final Iterator<List<BatchStream>> groups;
+  private final Iterator<List<Batches>> groups;
 
   private final int[] places;
   private final Schema schema;
@@ -95,10 +95,14 @@ public final class FinalRead implements BatchStream {
     this.schema =
         new Schema(wanted.stream().map(n -> ArrowMapping.field(n, known.get(n).type())).toList());
     boolean together = acrossPartitions && !apart(table);
-    Map<String, List<BatchStream>> merged = new LinkedHashMap<>();
+    Map<String, List<Batches>> merged = new LinkedHashMap<>();
     for (int i = 0; i < parts.parts().size(); i++) {
       String partition = together ? "" : PartName.parse(parts.parts().get(i).name()).partition();
-      merged.computeIfAbsent(partition, p -> new ArrayList<>()).add(parts.streams().get(i));
+      merged
+          .computeIfAbsent(partition, p -> new ArrayList<>())
+          .add(
+              new Batches(
+                  parts.streams().get(i), CollapsingFold.keepsApart(table, parts.parts().get(i))));
     }
     this.groups = merged.values().iterator();
   }
@@ -108,9 +112,9 @@ public final class FinalRead implements BatchStream {
     return table.partitionKey().stream().allMatch(element -> byKey(table, element));
   }
 
-  private SortedMerge merge(List<BatchStream> streams) {
+  private SortedMerge merge(List<Batches> streams) {
     return new SortedMerge(
-        streams.stream().map(Batches::new).toList(),
+        streams,
         columns,
         order,
         BLOCK_ROWS,
@@ -201,7 +205,7 @@ public final class FinalRead implements BatchStream {
   }
 
   /** The batches of a part, whose vectors go over to who asks. */
-  private record Batches(BatchStream stream) implements SortedRows {
+  private record Batches(BatchStream stream, boolean apart) implements SortedRows {
     @Override
     public Optional<List<FieldVector>> next(List<ColumnDefinition> columns) throws IOException {
       if (!stream.next()) {

@@ -73,6 +73,11 @@ final class MergeSource implements AutoCloseable {
       private int nextGranule;
 
       @Override
+      public boolean apart() {
+        return CollapsingFold.keepsApart(table, part);
+      }
+
+      @Override
       public Optional<List<FieldVector>> next(List<ColumnDefinition> columns) throws IOException {
         return nextGranule < granuleCount()
             ? Optional.of(read(columns, nextGranule++))

@@ -58,9 +58,11 @@ final class SortedMerge implements AutoCloseable {
 
   private Chunk last;
   private int lastRow;
+  private int firstSource;
 
   private static final class Cursor {
     final int source;
+    final boolean apart;
     Chunk chunk;
     int row;
 
@@ -69,7 +71,8 @@ final class SortedMerge implements AutoCloseable {
 
     long second;
 
-    Cursor(int source) {
+    Cursor(int source, boolean apart) {
+      this.apart = apart;
       this.source = source;
     }
 
@@ -108,7 +111,7 @@ final class SortedMerge implements AutoCloseable {
     this.cursors = new Cursor[sources.size()];
     this.line = new int[sources.size()];
     for (int i = 0; i < cursors.length; i++) {
-      cursors[i] = new Cursor(i);
+      cursors[i] = new Cursor(i, sources.get(i).apart());
     }
   }
 
@@ -150,7 +153,9 @@ final class SortedMerge implements AutoCloseable {
   private Optional<MergedBlock> folded(RowFold folding) throws IOException {
     for (int looked = 0; lineSize > 0 && full.isEmpty(); looked++) {
       Cursor top = at(0);
-      if (runRows > 0 && order.compare(last, lastRow, top.chunk, top.row) != 0) {
+      if (runRows > 0
+          && (top.apart && top.source == firstSource
+              || order.compare(last, lastRow, top.chunk, top.row) != 0)) {
         if (gathered.full()) {
           return Optional.of(gathered.take());
         }
@@ -220,6 +225,9 @@ final class SortedMerge implements AutoCloseable {
       last = top.chunk;
     }
     lastRow = top.row;
+    if (runRows == 1) {
+      firstSource = top.source;
+    }
   }
 
   private void forgetLast() {

@@ -14,4 +14,7 @@ interface SortedRows {
 
   /** The dictionaries that values of columns given last have in common with their part. */
   List<SharedDictionaries> shared(List<ColumnDefinition> columns);
+
+  /** Whether a run that one of these rows begins ends before the next, even if its key is equal. */
+  boolean apart();
 }

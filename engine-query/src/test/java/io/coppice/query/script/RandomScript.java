@@ -55,6 +55,9 @@ final class RandomScript {
     boolean partitioned;
     boolean folds;
 
+    /** Whether a merge may leave no row. */
+    boolean cancels;
+
     /** Parts may have lost all rows, which 26.7 removes whenever it finds the time. */
     boolean emptied;
 
@@ -177,6 +180,11 @@ final class RandomScript {
     return runner.run(step);
   }
 
+  /** Without any there may be empty parts or none: each engine removes them in its own time. */
+  private boolean hasRows(Model table, String where) throws Unlike {
+    return add("SELECT intDiv(1, count()) FROM " + table.name + where);
+  }
+
   private <T> T oneOf(List<T> list) {
     return list.get(random.nextInt(list.size()));
   }
@@ -206,6 +214,7 @@ final class RandomScript {
       like.samples.forEach((name, list) -> table.samples.put(name, new ArrayList<>(list)));
       table.partitioned = like.partitioned;
       table.folds = like.folds;
+      table.cancels = like.cancels;
       table.create = "CREATE TABLE " + table.name + " AS " + like.name;
     } else {
       RandomSchemas.Table schema = schemas.next(6);
@@ -216,6 +225,7 @@ final class RandomScript {
       // Rows without a key, in parts that were merged, 26.7 takes for rows of different keys.
       table.folds =
           folding && (schema.partitionBy().isEmpty() || !schema.orderBy().equals("tuple()"));
+      table.cancels = kind.engine().matches(".*(Summing|Collapsing).*");
       table.columns.addAll(columns);
       table.partitioned = !schema.partitionBy().isEmpty();
       List<String> settings = new ArrayList<>(schema.settings());
@@ -281,7 +291,8 @@ final class RandomScript {
   private void merge(Model table) throws Unlike {
     String optimize = "OPTIMIZE TABLE " + table.name;
     switch (random.nextInt(6)) {
-      case 0 -> add(optimize);
+      // What it chooses depends on whether empty parts are still there.
+      case 0 -> add(table.emptied ? optimize + " FINAL" : optimize);
       case 5 ->
           add(
               optimize
@@ -294,6 +305,7 @@ final class RandomScript {
       default -> add(optimize + " FINAL");
     }
     everything(table);
+    table.emptied |= table.cancels;
   }
 
   /** Changes rows, or lets them expire. */
@@ -341,7 +353,9 @@ final class RandomScript {
       case 0 -> add("TRUNCATE TABLE " + table.name);
       case 6 -> {
         add("SYSTEM STOP MERGES " + table.name);
-        add("OPTIMIZE TABLE " + table.name + " FINAL");
+        if (hasRows(table, "")) {
+          add("OPTIMIZE TABLE " + table.name + " FINAL");
+        }
         add("SYSTEM START MERGES " + table.name);
       }
       case 1 -> {
@@ -729,10 +743,9 @@ final class RandomScript {
                   + names++
                   + "'");
       case 4 -> {
-        // Parts without rows are a source for 26.7 until it finds the time to remove them.
         String where =
             which.startsWith("'") && other.partitioned ? " WHERE toString(p) = " + which : "";
-        if (add("SELECT intDiv(1, count()) FROM " + other.name + where)) {
+        if (hasRows(other, where)) {
           table.covered |= add(alter + "REPLACE PARTITION " + which + " FROM " + other.name);
           table.takeFrom(other);
         }

@@ -7,3 +7,9 @@ CREATE TABLE fixed (k UInt32, s String, a Array(UInt8)) ENGINE = MergeTree ORDER
 INSERT INTO fixed SELECT number * 2, toString(number), [1] FROM numbers(100);
 INSERT INTO fixed SELECT number * 3, toString(number), [2, 3] FROM numbers(115);
 OPTIMIZE TABLE fixed FINAL;
+DROP TABLE fixed;
+CREATE TABLE signs (k UInt32, v UInt64, sign Int8) ENGINE = CollapsingMergeTree(sign) ORDER BY k SETTINGS auto_statistics_types = '';
+INSERT INTO signs SELECT number % 200, number, if(intHash64(number) % 2, 1, -1) FROM numbers(400);
+INSERT INTO signs SELECT number % 200, number, if(intHash64(number) % 2, 1, -1) FROM numbers(400, 400);
+INSERT INTO signs SELECT number % 200, number, if(intHash64(number) % 2, 1, -1) FROM numbers(800, 400);
+OPTIMIZE TABLE signs FINAL;
