@@ -9,6 +9,7 @@ import io.coppice.engine.TableCheck;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartState;
+import io.coppice.replicated.plan.Leader;
 import io.coppice.replicated.queue.QueueInfo;
 import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.replica.TablePaths;
@@ -19,6 +20,7 @@ import io.coppice.replicated.znode.QuorumEntry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -182,7 +184,11 @@ final class Checkers {
             copy.active());
         for (PartName part : copy.active()) {
           PartHeader files = PartHeader.of(copy.table().directory().within(part.text()));
-          for (Copy teller : List.of(copy, first)) {
+          // ALTERs in 18.16's way change parts under their names, each replica as it finds the
+          // table.
+          boolean ownWay =
+              alteredInPlace(copy.paths()) && !files.sameColumns(told(first.own().part(part)));
+          for (Copy teller : ownWay ? List.of(copy) : List.of(copy, first)) {
             PartHeader told = told(teller.own().part(part));
             Check.invariant(
                 files.sameColumns(told) && files.sameData(told),
@@ -192,6 +198,9 @@ final class Checkers {
                 teller);
           }
         }
+        if (!copy.equals(first) && sameBytes(copy, first)) {
+          continue;
+        }
         for (TableCheck.Result result : TableCheck.of(copy.table(), Optional.empty())) {
           Check.invariant(result.passed(), "damage: %s has %s", copy, result);
         }
@@ -199,6 +208,32 @@ final class Checkers {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  private boolean alteredInPlace(TablePaths paths) {
+    return keeper.get(paths.columns()).orElseThrow().version() > 0
+        && !keeper.children(paths.leaderElection()).contains(Leader.EVERYBODY);
+  }
+
+  /** Comparing with parts that were looked through is cheaper than looking through. */
+  private static boolean sameBytes(Copy one, Copy other) throws IOException {
+    for (PartName part : one.active()) {
+      Disk these = one.table().directory().within(part.text());
+      Disk those = other.table().directory().within(part.text());
+      List<Disk.Entry> files = these.list("");
+      if (!files.equals(those.list(""))) {
+        return false;
+      }
+      for (Disk.Entry file : files) {
+        if (file.directory()
+            || !Arrays.equals(
+                these.readAll(file.name(), Integer.MAX_VALUE),
+                those.readAll(file.name(), Integer.MAX_VALUE))) {
+          return false;
+        }
+      }
+    }
+    return true;
   }
 
   private PartHeader told(String path) {

@@ -47,6 +47,8 @@ final class SimProcess {
   private final Set<Runnable> served = new LinkedHashSet<>();
   private final List<Timeline.Strand> clients = new ArrayList<>();
   private Optional<Engine> engine = Optional.empty();
+  private long transactionCount;
+  private long checkedChanges;
   private boolean ending;
   private boolean cutOff;
   private boolean ended;
@@ -142,10 +144,12 @@ final class SimProcess {
     stepped();
   }
 
-  /** Some of its code has run. */
+  /** Some of its code has run. Invariants are checked if it has written to disk or coordinator. */
   void stepped() {
     noticePower();
-    if (up()) {
+    long changes = transactionCount + disk.operations();
+    if (up() && changes != checkedChanges) {
+      checkedChanges = changes;
       try {
         engine().tables().stream()
             .limit(MOST_CHECKED_TABLES)
@@ -203,6 +207,7 @@ final class SimProcess {
     public List<MultiResult> pipeline(List<List<Op>> transactions) {
       noticePower();
       List<MultiResult> results = session.pipeline(transactions);
+      transactionCount += transactions.size();
       if (session.ended()) {
         world.trace(() -> name + " has lost session " + sessionId());
       }

@@ -139,6 +139,7 @@ public final class SimReplica {
           Disk files = table(table).directory().within(part);
           String file =
               files.list("").stream()
+                  .filter(entry -> entry.sizeBytes() > 0)
                   .map(Disk.Entry::name)
                   .filter(each -> each.endsWith(".bin"))
                   .findFirst()

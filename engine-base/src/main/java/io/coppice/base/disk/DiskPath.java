@@ -22,10 +22,15 @@ public final class DiskPath {
       return path;
     }
     Check.argument(path.length() <= MOST_CHARS, "path of %d characters", path.length());
-    for (String name : path.split("/", -1)) {
-      boolean plain = !name.isEmpty() && !name.equals(".") && !name.equals("..");
+    for (int from = 0; from <= path.length(); ) {
+      int slash = path.indexOf('/', from);
+      int to = slash < 0 ? path.length() : slash;
+      boolean plain = !path.regionMatches(from, "..", 0, to - from); // not nothing, one dot or two
       Check.argument(
-          plain && name.indexOf('\0') < 0, "path \"%s\" is not plain and relative", path);
+          plain && (from > 0 || path.indexOf('\0') < 0),
+          "path \"%s\" is not plain and relative",
+          path);
+      from = to + 1;
     }
     return path;
   }

@@ -95,6 +95,7 @@ public final class QueueRunner {
       EngineException why = failure.get();
       boolean usual =
           entry.cancelled()
+              || tenure.ended()
               || why.code().kind() == ErrorCode.Kind.COORDINATION
               || why.code() == ErrorCode.NO_SUCH_DATA_PART;
       replica.log(

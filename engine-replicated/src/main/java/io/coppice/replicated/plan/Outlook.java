@@ -33,6 +33,7 @@ import java.util.function.Predicate;
  *
  * @param logVersion that a transaction requires which acts on this
  * @param held parts that a quorum keeps as they are
+ * @param unmerged the last parts of quorums, which 18.16 mutates but does not merge
  */
 record Outlook(
     List<Part> parts,
@@ -41,12 +42,14 @@ record Outlook(
     VirtualParts virtual,
     MutationList mutations,
     Predicate<PartName> held,
+    Collection<PartName> unmerged,
     Predicate<PartName> changing)
     implements MergePredicate {
 
   /** Without asking the coordinator: what is not possible by this is not at all. */
   static Outlook hoped(Tenure tenure) {
-    return of(tenure, tenure.replica().parts().active(), Map.of(), Op.ANY, part -> false);
+    return of(
+        tenure, tenure.replica().parts().active(), Map.of(), Op.ANY, part -> false, List.of());
   }
 
   /** 3 RTT. */
@@ -57,15 +60,10 @@ record Outlook(
     Map<String, NavigableSet<Long>> inUse = BlockLocks.inUse(tenure, partitions);
     int logVersion = tenure.log().pull();
     Quorums quorums = Quorums.read(tenure);
-    // 18.16 looks for the last part of a quorum by its very name.
+
     Collection<PartName> last =
         tenure.replica().settings().classic() ? quorums.lastParts().values() : List.of();
-    return of(
-        tenure,
-        parts,
-        inUse,
-        logVersion,
-        part -> quorums.required(part) > 0 || last.contains(part));
+    return of(tenure, parts, inUse, logVersion, part -> quorums.required(part) > 0, last);
   }
 
   private static Outlook of(
@@ -73,7 +71,8 @@ record Outlook(
       List<Part> parts,
       Map<String, NavigableSet<Long>> inUse,
       int logVersion,
-      Predicate<PartName> held) {
+      Predicate<PartName> held,
+      Collection<PartName> unmerged) {
     Set<String> patched = new HashSet<>();
     parts.forEach(part -> part.name().patchedPartition().ifPresent(patched::add));
     List<PartName> ranges =
@@ -87,6 +86,7 @@ record Outlook(
         tenure.queue().virtualParts(),
         tenure.log().mutations(),
         held,
+        unmerged,
         part ->
             patched.contains(part.partition())
                 || ranges.stream().anyMatch(range -> !range.disjoint(part)));
@@ -103,13 +103,15 @@ record Outlook(
           "part " + part + future.map(name -> " is to become " + name).orElse(" is gone"));
     }
     return held.test(part)
-        ? Optional.of("part " + part + " is the last of a quorum")
+        ? Optional.of("part " + part + " waits for its quorum")
         : Optional.empty();
   }
 
   @Override
   public Optional<String> against(CandidatePart part) {
-    return against(part.name());
+    return unmerged.contains(part.name())
+        ? Optional.of("part " + part.name() + " is the last of a quorum")
+        : against(part.name());
   }
 
   @Override

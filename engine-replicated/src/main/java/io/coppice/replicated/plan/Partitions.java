@@ -306,7 +306,14 @@ public final class Partitions {
       List<Op> ops)
       throws IOException {
     try (BlockLocks locks = new BlockLocks(tenure)) {
-      BlockLocks.Lock first = locks.take(partition);
+      List<BlockLocks.Wish> wishes =
+          new ArrayList<>(List.of(new BlockLocks.Wish(partition, false, List.of())));
+      parts.forEach(part -> wishes.add(part.wish(paths)));
+      List<BlockLocks.Lock> taken = locks.takeInARow(wishes);
+      if (taken.isEmpty()) {
+        return Optional.empty();
+      }
+      BlockLocks.Lock first = taken.get(0);
       long number = first.number();
       Optional<PartName> dropped = Optional.empty();
       if (replace && number > 0) {
@@ -323,14 +330,9 @@ public final class Partitions {
         ops.addAll(forgetting(tenure, dropped.get()));
       }
       List<PartName> names = new ArrayList<>();
-      for (Optional<BlockLocks.Lock> lock :
-          locks.take(parts.stream().map(part -> part.wish(paths)).toList())) {
-        if (lock.isEmpty()) {
-          return Optional.empty();
-        }
+      for (BlockLocks.Lock lock : taken.subList(1, taken.size())) {
         NewPart part = parts.get(names.size());
-        PartName name =
-            new PartName(partition, lock.get().number(), lock.get().number(), part.like().level());
+        PartName name = new PartName(partition, lock.number(), lock.number(), part.like().level());
         names.add(name);
         ops.addAll(part.creation(replica, name));
       }

@@ -45,26 +45,17 @@ public final class BlockLocks implements AutoCloseable {
 
   /** A number for each wish whose conditions hold. 1 RTT, also for partitions that are new. */
   public List<Optional<Lock>> take(List<Wish> wishes) {
-    TablePaths paths = tenure.paths();
+
     List<List<Op>> transactions = new ArrayList<>();
     wishes.stream()
         .map(Wish::partition)
         .distinct()
         .filter(partition -> !tenure.partitions().contains(partition))
-        .forEach(
-            partition ->
-                transactions.add(
-                    List.of(
-                        Op.create(paths.blockNumbers(partition), ""),
-                        Op.set(paths.blockNumbers(), ""))));
+        .forEach(partition -> transactions.add(counter(partition)));
     int first = transactions.size();
     for (Wish wish : wishes) {
       List<Op> ops = new ArrayList<>(wish.conditions());
-      ops.add(
-          Op.create(
-              Op.Kind.CREATE_EPHEMERAL_SEQUENTIAL,
-              paths.blockNumbers(wish.partition()) + "/block-",
-              paths.lockHolder(wish.insert())));
+      ops.add(number(wish));
       transactions.add(ops);
     }
     if (transactions.isEmpty()) {
@@ -89,6 +80,41 @@ public final class BlockLocks implements AutoCloseable {
     }
     results.forEach(Znodes::answered);
     return locks;
+  }
+
+  /**
+   * Numbers of one partition with nobody else's between them, so that no range or mutation parts
+   * them; none if a condition does not hold. 1 RTT.
+   */
+  public List<Lock> takeInARow(List<Wish> wishes) {
+    String partition = wishes.get(0).partition();
+    List<Op> ops = new ArrayList<>();
+    wishes.forEach(wish -> ops.addAll(wish.conditions()));
+    int first = ops.size();
+    wishes.forEach(wish -> ops.add(number(wish)));
+    roundTrips++;
+    if (!(Znodes.answered(tenure.pipeline(List.of(counter(partition), ops)).get(1))
+        instanceof Committed committed)) {
+      return List.of();
+    }
+    List<String> paths = committed.paths().subList(first, ops.size());
+    held.addAll(paths);
+    return paths.stream()
+        .map(path -> new Lock(partition, SequentialName.number(path), path))
+        .toList();
+  }
+
+  private List<Op> counter(String partition) {
+    return List.of(
+        Op.create(tenure.paths().blockNumbers(partition), ""),
+        Op.set(tenure.paths().blockNumbers(), ""));
+  }
+
+  private Op number(Wish wish) {
+    return Op.create(
+        Op.Kind.CREATE_EPHEMERAL_SEQUENTIAL,
+        tenure.paths().blockNumbers(wish.partition()) + "/block-",
+        tenure.paths().lockHolder(wish.insert()));
   }
 
   /** A number that is not for a part. */

@@ -43,10 +43,10 @@ final class MetadataText {
     IS_DELETED_COLUMN,
     COLUMNS_TO_SUM;
 
+    private final String label = name().toLowerCase(Locale.ROOT).replace('_', ' ');
+
     String label() {
-      return this == IS_DELETED_COLUMN
-          ? "is_deleted column"
-          : name().toLowerCase(Locale.ROOT).replace('_', ' ');
+      return this == IS_DELETED_COLUMN ? "is_deleted column" : label;
     }
   }
 

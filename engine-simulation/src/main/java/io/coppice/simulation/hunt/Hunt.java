@@ -17,6 +17,9 @@ import java.util.stream.Stream;
  * [--variant=NAME]}. Each failure is printed with the command that tells it again.
  */
 public final class Hunt {
+  /** From here on stories are longer and have more going on at once. */
+  static final long FIRST_HARSH_SEED = 1_000_000;
+
   private final Variant variant;
   private final Map<Probe, Long> seedsByProbe = new EnumMap<>(Probe.class);
   private long steps;
@@ -89,7 +92,7 @@ public final class Hunt {
   Optional<Throwable> tell(long seed, Optional<Consumer<String>> trace) {
     try (SimWorld world = new SimWorld(seed)) {
       trace.ifPresent(world::traceTo);
-      new Story(world, Plot.draw(world.random().split()), variant).tell();
+      new Story(world, Plot.draw(world.random().split(), seed >= FIRST_HARSH_SEED), variant).tell();
       steps += world.steps();
       for (Probe probe : Probe.values()) {
         seedsByProbe.merge(probe, Math.min(1, world.hits(probe)), Long::sum);

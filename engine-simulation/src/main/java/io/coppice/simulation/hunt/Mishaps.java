@@ -173,7 +173,7 @@ final class Mishaps {
                 .ifPresent(
                     part -> {
                       List<Ledger.Row> rows = cast.read(replica, "_part = '" + part + "'");
-                      if (rows.isEmpty()) {
+                      if (rows.isEmpty() || !replica.up()) {
                         return;
                       }
                       boolean elsewhere =

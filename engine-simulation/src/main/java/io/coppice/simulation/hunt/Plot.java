@@ -11,9 +11,11 @@ import java.util.random.RandomGenerator;
  * What a seed's story is about. Each has a few features only: so they meet often, and the ledger
  * can be strict about the rest.
  *
+ * @param length 1 for some eight inserts, four other statements and two mishaps
  * @param pace the longest time between two statements of a client
  */
 record Plot(
+    int length,
     int replicas,
     int partitions,
     Duration pace,
@@ -56,9 +58,10 @@ record Plot(
     }
   }
 
-  static Plot draw(RandomGenerator random) {
+  /** A harsh one is three times as long, and has twice the features. */
+  static Plot draw(RandomGenerator random, boolean harsh) {
     Set<Feature> features = EnumSet.allOf(Feature.class);
-    features.removeIf(feature -> random.nextDouble() >= feature.share);
+    features.removeIf(feature -> random.nextDouble() >= (harsh ? 2 : 1) * feature.share);
     Weather weather =
         new Weather(
             pick(random, List.of(0.02, 0.05, 0.1, 0.3)),
@@ -66,6 +69,7 @@ record Plot(
             pick(random, List.of(0.0, 0.003, 0.01, 0.04)),
             pick(random, List.of(0.0, 0.5)));
     return new Plot(
+        harsh ? 3 : 1,
         pick(random, List.of(1, 2, 2, 2, 2, 2, 3, 3, 3, 3, 4, 5)),
         random.nextInt(1, 3),
         Duration.ofMillis(pick(random, List.of(2, 50, 1000, 3000))),

@@ -50,7 +50,8 @@ final class Story {
         "replicas read the same parts differently");
     for (String line : world.logged()) {
       Check.invariant(
-          !line.contains("java.lang.") && !line.contains("java.util."),
+          line.endsWith("the engine is closed") && line.startsWith("FINE")
+              || !line.contains("java.lang.") && !line.contains("java.util."),
           "a programming error was logged: %s",
           line);
     }
@@ -65,9 +66,9 @@ final class Story {
     }
     List<SimWorld.Task<?>> tasks = new ArrayList<>();
     for (int i = 0; i < 2; i++) {
-      tasks.add(repeat(4, 1, clients::insert));
-      tasks.add(repeat(2, 2, clients::other));
-      tasks.add(repeat(1, 3, mishaps::any));
+      tasks.add(repeat(4 * plot.length(), 1, clients::insert));
+      tasks.add(repeat(2 * plot.length(), 2, clients::other));
+      tasks.add(repeat(plot.length(), 3, mishaps::any));
     }
     tasks.add(repeat(plot.has(Feature.UPGRADE) ? 1 : 0, 1, mishaps::upgrade));
     tasks.add(repeat(plot.has(Feature.NEWCOMER) ? 1 : 0, 1, mishaps::newcomer));
