@@ -74,4 +74,25 @@ class BenchmarksRunTest {
         .run(Durability.FAST);
     assertThat(out.toString(StandardCharsets.UTF_8)).contains("FAST: ", "parts; median ");
   }
+
+  @Test
+  void replicasRunAndPrintARowEach() throws Exception {
+    System.setProperty("coppice.bench.dir", data.toString());
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    new Replicas(
+            Replicas.Options.of(
+                "--inserts",
+                "16",
+                "--parts",
+                "16",
+                "--warmup",
+                "0",
+                "--rounds",
+                "1",
+                "--no-server"),
+            new PrintStream(out, true, StandardCharsets.UTF_8))
+        .run();
+    assertThat(out.toString(StandardCharsets.UTF_8))
+        .contains("1 thread: inserts/s", "16 threads: p99", "catch-up");
+  }
 }

@@ -76,6 +76,18 @@ final class LocalOptions {
   boolean readOnly;
 
   @Option(
+      names = "--zookeeper",
+      paramLabel = "HOSTS",
+      description = "For replicated tables: host:port,host:port and, if wanted, /root.")
+  String zookeeper;
+
+  @Option(
+      names = "--macro",
+      paramLabel = "NAME=VALUE",
+      description = "What {NAME} stands for in the path and name of a replica; also several.")
+  List<String> macros = new ArrayList<>();
+
+  @Option(
       names = {"-n", "--multiquery"},
       description = "Allowed for the sake of scripts: there may be several statements anyway.")
   boolean multiquery;

@@ -69,6 +69,8 @@ final class LocalWords {
       case "--input-format" -> once(name) && (options.inputFormat = value) != null;
       case "--file", "-f" -> once("--file") && (options.file = value) != null;
       case "--table", "-N" -> once("--table") && (options.table = value) != null;
+      case "--zookeeper" -> once(name) && (options.zookeeper = value) != null;
+      case "--macro" -> valued() && options.macros.add(value);
       case "--help", "--version" -> false;
       default ->
           (name.length() > 2 && name.startsWith("--") || name.charAt(0) != '-')

@@ -478,6 +478,11 @@ class CommandsTest {
             "120,000 flights",
             "WHERE origin = 'SFO'",
             "Merged    6 parts to 1",
+            "to r1: 20,000 rows written, 0 dropped as duplicates",
+            "to r2: 0 rows written, 20,000 dropped as duplicates",
+            "r2 is stopped with 20,000 rows",
+            "r2 is back, and has caught up by itself: 80,000 rows",
+            "Checksums agree",
             "deleted again")
         .containsPattern("[1-9][0-9,]* of 120,000 rows skipped by keys");
     assertThat(Files.readString(picture))

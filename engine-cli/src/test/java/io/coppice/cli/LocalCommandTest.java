@@ -2,6 +2,7 @@ package io.coppice.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -150,5 +151,27 @@ class LocalCommandTest {
     assertThat(text)
         .contains("\"rows\": 1,", "\"rows_read\": 1000,", "\"bytes_read\": 8000")
         .containsPattern("\"elapsed\": [0-9.e-]+,");
+  }
+
+  @Test
+  void aReplicatedTableKnowsItsRowsAgainInTheNextRun(@TempDir Path place) throws Exception {
+    try (EmbeddedZooKeeper zookeeper = EmbeddedZooKeeper.start(place.resolve("zookeeper"))) {
+      for (int run = 0; run < 2; run++) {
+        Cli.Result result =
+            Cli.run(
+                "local",
+                "--path",
+                place.resolve("data"),
+                "--zookeeper",
+                zookeeper.settings().hosts(),
+                "--macro",
+                "shard=01",
+                "--macro=replica=r1",
+                "-q",
+                "CREATE TABLE IF NOT EXISTS t (x Int8) ENGINE = ReplicatedMergeTree('/{shard}/t', '{replica}') ORDER BY x;"
+                    + " INSERT INTO t VALUES (7); SELECT x FROM t; SELECT replica_path FROM system.replicas");
+        assertThat(result.text()).as("%s", result).isEqualTo("7\n/01/t/replicas/r1\n");
+      }
+    }
   }
 }

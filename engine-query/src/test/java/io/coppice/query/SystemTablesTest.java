@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.query.system.SystemTables;
@@ -42,13 +43,20 @@ class SystemTablesTest {
     session.execute("CREATE TABLE t (a Int8) ENGINE = MergeTree ORDER BY a").close();
     session.execute("INSERT INTO t VALUES (1)").close();
     for (SystemTables.SystemTable table : SystemTables.all()) {
+      if (table.name().equals("zookeeper")) {
+        assertThatThrownBy(() -> text("SELECT * FROM system.zookeeper WHERE path = '/'"))
+            .isInstanceOfSatisfying(
+                EngineException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.NO_ZOOKEEPER));
+        continue;
+      }
       assertThat(text("SELECT count() > 0 FROM system." + table.name()))
           .as(table.name())
           .isEqualTo(
               table
                       .name()
                       .matches(
-                          "asynchronous_inserts|merges|mutations|errors|detached_parts|data_skipping_indices")
+                          "asynchronous_inserts|merges|mutations|errors|detached_parts|data_skipping_indices"
+                              + "|macros|replica.*|zookeeper_log")
                   ? "0"
                   : "1");
       text("SELECT * FROM system." + table.name());

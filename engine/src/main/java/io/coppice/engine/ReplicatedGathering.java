@@ -104,7 +104,7 @@ final class ReplicatedGathering {
           member
               .entry
               .token()
-              .map(token -> PartHeader.tokenBlockId(partition, token, member.ids.size()))
+              .map(token -> PartHeader.tokenBlockId(partition, token, 0))
               .orElse(unified);
       member.ids.put(
           partition,

@@ -42,8 +42,9 @@ public final class TableInsert implements AutoCloseable {
    * What rows are known again by.
    *
    * @param ids of each part's block, none if blocks are not to be known again
+   * @param blocks that each part is of
    */
-  record Blocks(List<String> ids, Optional<String> token) {}
+  record Blocks(List<String> ids, List<PartBuilder.Block> blocks, Optional<String> token) {}
 
   /**
    * What became of parts.
@@ -114,7 +115,9 @@ public final class TableInsert implements AutoCloseable {
   InsertResult commit() throws IOException {
     List<WrittenPart> written = builder.written();
     Committed committed =
-        commit.run(written, new Blocks(deduplicated ? blockIds(written) : List.of(), token));
+        commit.run(
+            written,
+            new Blocks(deduplicated ? blockIds(written) : List.of(), builder.blocks(), token));
     List<PartName> parts = committed.parts();
     List<PartName> taken = new ArrayList<>();
     long rows = 0;

@@ -138,7 +138,10 @@ final class TableReplica {
                           false,
                           blocks
                               .token()
-                              .map(token -> PartHeader.tokenBlockId(partition, token, index))
+                              .map(
+                                  token ->
+                                      PartHeader.tokenBlockId(
+                                          partition, token, blocks.blocks().get(index).number()))
                               .orElseGet(() -> header.blockId(partition)),
                           blocks.ids().get(index))));
     }

@@ -150,10 +150,15 @@ public record PartHeader(
   }
 
   /**
-   * The name under {@code blocks} as the first servers with tokens made it; slices count from 0.
+   * The name under {@code blocks} or {@code async_blocks} by a token, as the servers make it that
+   * have {@code insert_deduplication_version}. Unproven: it follows their sources.
+   *
+   * @param blockNumber of the block within its insert, from 0; all its partitions have the same
    */
-  public static String tokenBlockId(String partition, String token, long sliceNumber) {
-    return id(partition, SipHash.hash128(ByteText.bytes(token + "_" + sliceNumber)));
+  public static String tokenBlockId(String partition, String token, long blockNumber) {
+    return id(
+        partition,
+        SipHash.hash128(ByteText.bytes("user-token-" + token + ":source-number-" + blockNumber)));
   }
 
   private static String id(String partition, Hash128 hash) {

@@ -96,7 +96,8 @@ enum Spelling {
   private static String oneLine(String select) {
     String text;
     try {
-      text = Parser.statement(select).text();
+      // The order of a projection has no directions.
+      text = Parser.statement(select).text().replaceAll("(?m) ASC(,?)$", "$1");
     } catch (EngineException e) {
       text = select; // a projection may say what no query here can
     }

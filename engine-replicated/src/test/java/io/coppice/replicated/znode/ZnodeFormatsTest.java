@@ -185,4 +185,13 @@ class ZnodeFormatsTest {
     assertThatThrownBy(() -> Macros.expand("{a", macros)).hasMessageContaining("without its }");
     assertThatThrownBy(() -> Macros.expand("{loop}", macros)).hasMessageContaining("do not end");
   }
+
+  @Test
+  void theTotalChecksumIsTheOneThatAServerPutIntoItsLog() throws IOException {
+    var tree = GoldenZnodes.classicSteps().get(22).znodes();
+    byte[] sums =
+        tree.get("/clickhouse/tables/ev/replicas/r1/parts/201805_4_4_0/checksums").bytes();
+    assertThat(tree.get("/clickhouse/tables/ev/log/log-0000000026").data())
+        .contains("['" + PartHeader.parse(new byte[0], sums).totalChecksumHex() + "']");
+  }
 }

@@ -1,0 +1,304 @@
+package io.coppice.bench;
+
+import io.coppice.base.check.Check;
+import io.coppice.base.time.TimeSource;
+import io.coppice.coordination.Ensemble;
+import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
+import io.coppice.coordination.zookeeper.ZooKeeperEnsemble;
+import io.coppice.coordination.zookeeper.ZooKeeperSettings;
+import io.coppice.engine.Durability;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.engine.ReplicationConfig;
+import io.coppice.fixtures.peer.ClickHousePeer;
+import io.coppice.parts.table.TableSettings.Profile;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+
+/**
+ * Replicated tables beside two servers 18.16.1, in turns on one ZooKeeper: small inserts while the
+ * second replica follows, and a replica that catches up. That server never waits for the disk, so
+ * the engines do not either.
+ *
+ * <pre>
+ * bench/run Replicas [--inserts N] [--parts N] [--warmup N] [--rounds N] [--modern] [--no-server]
+ * </pre>
+ */
+public final class Replicas {
+  private static final int ROWS = 100;
+  private static final int MANY_THREADS = 16;
+
+  /**
+   * What is run.
+   *
+   * @param warmup inserts into the engines before anything counts, for the JIT
+   * @param profile classic for the same files and znodes as the server's
+   */
+  record Options(int inserts, int parts, int warmup, int rounds, Profile profile, boolean server) {
+    static Options of(String... arguments) {
+      int inserts = 800;
+      int parts = 2000;
+      int warmup = 8000;
+      int rounds = 3;
+      Profile profile = Profile.CLASSIC;
+      boolean server = true;
+      for (Iterator<String> words = List.of(arguments).iterator(); words.hasNext(); ) {
+        String word = words.next();
+        switch (word) {
+          case "--inserts" -> inserts = Integer.parseInt(words.next());
+          case "--parts" -> parts = Integer.parseInt(words.next());
+          case "--warmup" -> warmup = Integer.parseInt(words.next());
+          case "--rounds" -> rounds = Integer.parseInt(words.next());
+          case "--modern" -> profile = Profile.MODERN;
+          case "--no-server" -> server = false;
+          default -> throw new IllegalArgumentException("unknown option " + word);
+        }
+      }
+      return new Options(inserts, parts, warmup, rounds, profile, server);
+    }
+  }
+
+  private final Options options;
+  private final PrintStream out;
+  private final Path directory = BenchData.directory().resolve("replicas");
+  private final Map<String, Map<ReplicaPair, List<Double>>> figures = new LinkedHashMap<>();
+  private int tables;
+
+  Replicas(Options options, PrintStream out) {
+    this.options = options;
+    this.out = out;
+  }
+
+  /** Runs, and prints the medians of the rounds. */
+  public static void main(String[] arguments) throws Exception {
+    System.setProperty("http.maxConnections", Integer.toString(MANY_THREADS));
+    new Replicas(Options.of(arguments), System.out).run();
+  }
+
+  void run() throws Exception {
+    BenchData.deleteRecursively(directory);
+    if (options.server()) {
+      try (ClickHousePeer peer = ClickHousePeer.up(directory, 2, "--log-level", "warning")) {
+        run(
+            ZooKeeperSettings.of("127.0.0.1:" + peer.zooKeeperPort()),
+            List.of(new ReplicaPair.Servers(peer, directory)));
+      }
+    } else {
+      try (EmbeddedZooKeeper zookeeper = EmbeddedZooKeeper.start(directory.resolve("zk"))) {
+        run(zookeeper.settings(), List.of());
+      }
+    }
+    BenchData.deleteRecursively(directory);
+  }
+
+  private void run(ZooKeeperSettings zookeeper, List<ReplicaPair> others) throws Exception {
+    try (Ensemble first = ZooKeeperEnsemble.of(zookeeper);
+        Ensemble second = ZooKeeperEnsemble.of(zookeeper);
+        Engine r1 = open("r1", first);
+        Engine r2 = open("r2", second)) {
+      List<ReplicaPair> pairs = new ArrayList<>(others);
+      pairs.add(0, new ReplicaPair.Engines(List.of(r1, r2)));
+      for (int done = 0; done < options.warmup(); done += options.inserts()) {
+        inserts(pairs.get(0), 2);
+      }
+      figures.clear();
+      for (int round = 0; round < options.rounds(); round++) {
+        for (ReplicaPair pair : pairs) {
+          inserts(pair, 1);
+          inserts(pair, MANY_THREADS);
+          catchUp(pair);
+        }
+      }
+    }
+    out.println(
+        "| median (least to most) | Coppice | 18.16.1 | times as good |\n| --- | --- | --- | --- |");
+    figures.forEach(this::print);
+  }
+
+  private Engine open(String name, Ensemble ensemble) {
+    return Engine.open(
+        EngineConfig.at(directory.resolve(name))
+            .withDurability(Durability.FAST)
+            .withProfile(options.profile())
+            .withReplication(ReplicationConfig.of(ensemble).withMacro("replica", name)));
+  }
+
+  /** A new table on both replicas, in which no insert is delayed and no replica is given up. */
+  private String create(ReplicaPair pair, String moreSettings) throws IOException {
+    String table = "t" + tables++;
+    for (int replica = 1; replica <= 2; replica++) {
+      pair.run(
+          replica,
+          """
+       CREATE TABLE %s (d Date, id UInt64, s String, v Int32)
+       ENGINE = ReplicatedMergeTree('/bench/%s', '{replica}') PARTITION BY toYYYYMM(d) ORDER BY id
+       SETTINGS parts_to_delay_insert = 100000, parts_to_throw_insert = 100000,
+         max_replicated_logs_to_keep = 100000%s"""
+              .formatted(table, table, moreSettings));
+    }
+    return table;
+  }
+
+  private void inserts(ReplicaPair pair, int threads) throws Exception {
+    String table = create(pair, "");
+    String name = threads == 1 ? "1 thread: " : threads + " threads: ";
+    List<Callable<Long>> inserts = statements(pair, table, options.inserts());
+    Span span = new Span(pair, name, inserts.size());
+    long[] nanos = send(inserts, threads);
+    span.rate("inserts/s");
+    note(pair, name + "p50, ms", nanos[nanos.length / 2] / 1e6);
+    note(pair, name + "p99, ms", nanos[(int) (nanos.length * 0.99)] / 1e6);
+    awaitRows(pair, table, inserts.size());
+    span.rate("until both have them, inserts/s");
+    span.cpu();
+    drop(pair, table, inserts.size());
+  }
+
+  /** Without merges, so that every part must be fetched. */
+  private void catchUp(ReplicaPair pair) throws Exception {
+    String table = create(pair, ", max_replicated_merges_in_queue = 0");
+    pair.run(2, "DETACH TABLE " + table);
+    send(statements(pair, table, options.parts()), MANY_THREADS);
+    Span span = new Span(pair, "catch-up: ", options.parts());
+    pair.run(2, "ATTACH TABLE " + table);
+    awaitRows(pair, table, options.parts());
+    span.rate("parts/s");
+    span.cpu();
+    long parts =
+        pair.number(2, "SELECT count() FROM system.parts WHERE active AND table = '" + table + "'");
+    Check.invariant(parts == options.parts(), "%d parts were fetched", parts);
+    drop(pair, table, options.parts());
+  }
+
+  /** Asks for rows, as SYSTEM SYNC REPLICA of the server would wait for merges too. */
+  private static void awaitRows(ReplicaPair pair, String table, int inserts) throws IOException {
+    long deadline = System.nanoTime() + Duration.ofMinutes(10).toNanos();
+    while (pair.number(
+                2, "SELECT inserts_in_queue FROM system.replicas WHERE table = '" + table + "'")
+            > 0
+        || pair.number(2, "SELECT count() FROM " + table) < (long) inserts * ROWS) {
+      Check.invariant(System.nanoTime() < deadline, "replica 2 of %s does not catch up", table);
+      TimeSource.system().pause(Duration.ofMillis(100));
+    }
+  }
+
+  private static void drop(ReplicaPair pair, String table, int inserts) throws IOException {
+    for (int replica = 2; replica >= 1; replica--) {
+      long rows = pair.number(replica, "SELECT count() FROM " + table);
+      Check.invariant(rows == (long) inserts * ROWS, "%d rows after %d inserts", rows, inserts);
+      pair.run(replica, "DROP TABLE " + table);
+    }
+  }
+
+  private static List<Callable<Long>> statements(ReplicaPair pair, String table, int count) {
+    List<Callable<Long>> inserts = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      StringBuilder text = new StringBuilder("INSERT INTO " + table + " FORMAT TabSeparated\n");
+      for (long id = (long) i * ROWS; id < (i + 1L) * ROWS; id++) {
+        text.append("2018-01-15\t" + id + "\tevent " + id % 977 + "\t" + id % 31 + "\n");
+      }
+      String sql = text.toString();
+      inserts.add(
+          () -> {
+            long start = System.nanoTime();
+            pair.run(1, sql);
+            return System.nanoTime() - start;
+          });
+    }
+    return inserts;
+  }
+
+  /** How long each took, in nanoseconds, sorted. */
+  private static long[] send(List<Callable<Long>> inserts, int threads) throws Exception {
+    ExecutorService clients = Executors.newFixedThreadPool(threads);
+    try {
+      long[] nanos = new long[inserts.size()];
+      List<Future<Long>> done = clients.invokeAll(inserts);
+      for (int i = 0; i < nanos.length; i++) {
+        nanos[i] = done.get(i).get();
+      }
+      Arrays.sort(nanos);
+      return nanos;
+    } finally {
+      clients.shutdown();
+    }
+  }
+
+  /** Clock and processors since it was made, for so many parts. */
+  private final class Span {
+    private final ReplicaPair pair;
+    private final String name;
+    private final int count;
+    private final Duration replicasCpu;
+    private final Duration keeperCpu = keeperCpu();
+    private final long startNanos = System.nanoTime();
+
+    Span(ReplicaPair pair, String name, int count) {
+      this.pair = pair;
+      this.name = name;
+      this.count = count;
+      this.replicasCpu = pair.cpu();
+    }
+
+    void rate(String what) {
+      note(pair, name + what, count * 1e9 / (System.nanoTime() - startNanos));
+    }
+
+    void cpu() {
+      note(
+          pair,
+          name + "CPU of the replicas, ms each",
+          pair.cpu().minus(replicasCpu).toNanos() / 1e6 / count);
+      note(
+          pair,
+          name + "CPU of ZooKeeper, ms each",
+          keeperCpu().minus(keeperCpu).toNanos() / 1e6 / count);
+    }
+  }
+
+  private Duration keeperCpu() {
+    return options.server() ? ReplicaPair.cpuOf(directory.resolve("zk")) : Duration.ZERO;
+  }
+
+  private void note(ReplicaPair pair, String name, double value) {
+    figures
+        .computeIfAbsent(name, any -> new LinkedHashMap<>())
+        .computeIfAbsent(pair, any -> new ArrayList<>())
+        .add(value);
+  }
+
+  private void print(String name, Map<ReplicaPair, List<Double>> rounds) {
+    List<Double> medians = new ArrayList<>();
+    out.print("| " + name + " |");
+    for (List<Double> values : rounds.values()) {
+      Collections.sort(values);
+      double median = (values.get(values.size() / 2) + values.get((values.size() - 1) / 2)) / 2;
+      medians.add(median);
+      out.printf(
+          Locale.ROOT,
+          " %.1f (%.1f to %.1f) |",
+          median,
+          values.get(0),
+          values.get(values.size() - 1));
+    }
+    if (medians.size() == 2) {
+      double ratio = medians.get(0) / medians.get(1);
+      out.printf(Locale.ROOT, " %.2f |", name.endsWith("/s") ? ratio : 1 / ratio);
+    }
+    out.println();
+  }
+}

@@ -1,0 +1,116 @@
+package io.coppice.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Ensemble;
+import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.engine.InsertResult;
+import io.coppice.engine.ReplicationConfig;
+import io.coppice.engine.Table;
+import io.coppice.fixtures.ArrowBatches;
+import io.coppice.fixtures.Flights;
+import io.coppice.query.QueryResult;
+import io.coppice.query.Session;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The end of the demo: two engines hold one table through a ZooKeeper in this process. */
+final class ReplicasDemo {
+  private static final int BATCH_ROWS = 20_000;
+  private static final int MISSED_BATCHES = 3;
+  private static final String ENGINE =
+      "ReplicatedMergeTree('/clickhouse/tables/flights', '{replica}')";
+
+  private final Shell shell;
+
+  ReplicasDemo(Shell shell) {
+    this.shell = shell;
+  }
+
+  void run() throws IOException {
+    String create = Flights.createSql("flights").replaceFirst("MergeTree(\\(\\))?", ENGINE);
+    try (Temporary temporary = new Temporary("coppice-replicas");
+        EmbeddedZooKeeper zookeeper =
+            EmbeddedZooKeeper.start(temporary.directory().resolve("zookeeper"));
+        Ensemble first = zookeeper.connect();
+        Ensemble second = zookeeper.connect();
+        Engine r1 = open(temporary, first, "r1");
+        ArrowBatches flights = Flights.open(r1.allocator(), BATCH_ROWS)) {
+      say("");
+      say("-- Two replicas, r1 and r2: ENGINE = " + ENGINE);
+      Table table = r1.createTable(create);
+      try (Engine r2 = open(temporary, second, "r2")) {
+        Table other = r2.createTable(create);
+        flights.next();
+        sent("A batch to r1", table.insert(flights.batch()));
+        sent("The same again, to r2", other.insert(flights.batch()));
+        say("r2 is stopped with " + rowsOnceInStep(r2));
+      }
+      for (int i = 0; i < MISSED_BATCHES && flights.next(); i++) {
+        sent("Another batch to r1", table.insert(flights.batch()));
+      }
+      try (Engine r2 = open(temporary, second, "r2")) {
+        say("r2 is back, and has caught up by itself: " + rowsOnceInStep(r2));
+        new Session(r1).execute("OPTIMIZE TABLE flights FINAL SETTINGS alter_sync = 2").close();
+        say("After OPTIMIZE TABLE flights FINAL:");
+        if (!checksums("r1", r1).equals(checksums("r2", r2))) {
+          throw new EngineException(
+              ErrorCode.CHECKSUM_DOESNT_MATCH,
+              "the replicas have different parts, expected the same");
+        }
+        say("Checksums agree");
+      }
+    }
+  }
+
+  private static Engine open(Temporary temporary, Ensemble ensemble, String name) {
+    return Engine.open(
+        EngineConfig.at(temporary.directory().resolve(name))
+            .withReplication(ReplicationConfig.of(ensemble).withMacro("replica", name)));
+  }
+
+  private static String rowsOnceInStep(Engine engine) throws IOException {
+    new Session(engine).execute("SYSTEM SYNC REPLICA flights").close();
+    return Amounts.count(engine.table("flights").rowCount(), "row");
+  }
+
+  private List<String> checksums(String name, Engine engine) throws IOException {
+    List<String> parts = new ArrayList<>();
+    try (QueryResult result =
+        new Session(engine)
+            .execute(
+                "SELECT concat(name, ' ', hash_of_all_files) FROM system.parts WHERE active ORDER BY name")) {
+      while (result.next()) {
+        for (int row = 0; row < result.batch().getRowCount(); row++) {
+          parts.add(
+              new String(
+                  ((org.apache.arrow.vector.VariableWidthFieldVector) result.batch().getVector(0))
+                      .get(row),
+                  UTF_8));
+        }
+      }
+    }
+    parts.forEach(part -> say("  " + name + " " + part));
+    return parts;
+  }
+
+  private void sent(String what, InsertResult result) {
+    say(
+        "%s: %s written, %s dropped as duplicates, %s"
+            .formatted(
+                what,
+                Amounts.count(result.rows(), "row"),
+                Amounts.count(result.duplicateRows()),
+                Amounts.count(result.roundTrips(), "round trip")));
+  }
+
+  private void say(String line) {
+    shell.line(line);
+    shell.flush();
+  }
+}
