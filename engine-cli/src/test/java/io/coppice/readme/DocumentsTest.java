@@ -145,7 +145,8 @@ class DocumentsTest {
         Pattern.compile("`(\\w+Test)#(\\w+)`")
             .matcher(Files.readString(ROOT.resolve("docs/reliability.md")));
     while (named.find()) {
-      Pattern method = Pattern.compile("@Test\\s[^;{}]*\\bvoid " + named.group(2) + "\\(");
+      Pattern method =
+          Pattern.compile("@(Parameterized)?Test\\s[^;]*\\bvoid " + named.group(2) + "\\(");
       if (method.matcher(sources.getOrDefault(named.group(1), "")).find()) {
         found++;
       } else {

@@ -147,6 +147,21 @@ class ReplicasOnThreadsTest {
   }
 
   @Test
+  void directAndGatheredInsertsKnowEachOtherByTokenAndByRows() throws IOException {
+    try (Engine a = open("a", keeper.connect())) {
+      sql(a, CREATE);
+      String insert =
+          "INSERT INTO t SETTINGS async_insert = %d, async_insert_deduplicate = 1, async_insert_max_query_number = 1, insert_deduplication_token = '%s' VALUES (0, %d, %d), (1, 0, %3$d)";
+      for (int way = 0; way < 8; way++) {
+        String token = way < 4 ? "" : "token" + way;
+        sql(a, insert.formatted(way % 2, token, way, 0));
+        sql(a, insert.formatted(way / 2 % 2, token, way, token.length()));
+        assertThat(a.table("t").rowCount()).as("way %d", way).isEqualTo(2L * way + 2);
+      }
+    }
+  }
+
+  @Test
   void withoutACoordinatorAReplicaIsReadAsItWasAlteredAndNotChanged() throws IOException {
     try (Engine a = open("a", keeper.connect())) {
       sql(a, CREATE);

@@ -58,6 +58,25 @@ class DedupStoriesTest extends TwoReplicas {
     endsWith(1);
   }
 
+  @Test
+  void aPlainTableHasIdAndPartTogetherAfterAPowerCutToo() {
+    a.sql(
+        "CREATE TABLE t "
+            + COLUMNS
+            + " ENGINE = MergeTree ORDER BY x SETTINGS non_replicated_deduplication_window = 10");
+    boolean acknowledged = false;
+    for (int cut = 0; !acknowledged; cut++) {
+      a.sql("TRUNCATE TABLE t");
+      a.disk().crashAt(a.disk().operations() + cut);
+      acknowledged = succeeds(() -> insert(a, 1));
+      a.crash();
+      a.start();
+      int there = rows(a).size();
+      assertThat(there).isBetween(acknowledged ? 1 : 0, 1);
+      assertThat(insert(a, 1).duplicateRows()).as("cut at %d", cut).isEqualTo(there);
+    }
+  }
+
   private static boolean succeeds(Runnable call) {
     try {
       call.run();
