@@ -26,6 +26,7 @@
     <module>engine</module>
     <module>engine-query</module>
     <module>engine-simulation</module>
+    <module>engine-server</module>
     <module>engine-cli</module>
     <module>bench</module>
   </modules>
@@ -40,6 +41,7 @@
     <curator.version>5.9.0</curator.version>
     <errorprone.version>2.42.0</errorprone.version>
     <gjf.version>1.28.0</gjf.version>
+    <jetty.version>12.1.14</jetty.version>
     <jmh.version>1.37</jmh.version>
     <!-- What Arrow needs of the JVM; profiles add what newer JVMs want. -->
     <jvm.flags.newer/>
@@ -121,6 +123,18 @@
         <groupId>io.coppice</groupId>
         <artifactId>engine-cli</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.coppice</groupId>
+        <artifactId>engine-server</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.eclipse.jetty</groupId>
+        <artifactId>jetty-bom</artifactId>
+        <version>${jetty.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
       </dependency>
       <dependency>
         <groupId>org.antlr</groupId>

@@ -384,19 +384,17 @@ final class TableReplica {
   /** A part from elsewhere, as one of this table's version. */
   private NewPart taken(String directory, PartName like, boolean attached) throws IOException {
     Disk files = table.directory().within(directory);
-    store.history().stamp(files);
-    return new NewPart(
-        directory,
-        like,
+    LoadedPart part =
         LoadedPart.open(
-                files,
-                like.text(),
-                PartSetSettings.of(table.definition()).hints(),
-                table.allocator())
-            .compact(),
-        PartHeader.of(files),
-        List.of(),
-        attached);
+            files, like.text(), PartSetSettings.of(table.definition()).hints(), table.allocator());
+    if (part.markFormat().rows() && !table.definition().settings().adaptive()) {
+      throw replica.error(
+          ErrorCode.BAD_ARGUMENTS,
+          "can't take a part of partition %s: it has adaptive granularity, the table has not, and old replicas could not read it; say INSERT SELECT",
+          like.partition());
+    }
+    store.history().stamp(files);
+    return new NewPart(directory, like, part.compact(), PartHeader.of(files), List.of(), attached);
   }
 
   /** REPLACE and ATTACH PARTITION FROM. */

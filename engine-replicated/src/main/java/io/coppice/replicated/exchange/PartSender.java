@@ -20,6 +20,7 @@ import java.nio.file.NoSuchFileException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -67,7 +68,7 @@ public final class PartSender implements PartStream {
    * @throws EngineException NO_SUCH_DATA_PART; here and from the stream CORRUPTED_DATA, of which
    *     the source is told
    */
-  public static PartStream open(PartSource source, PartName part) throws IOException {
+  public static PartSender open(PartSource source, PartName part) throws IOException {
     PartSource.Lent lent =
         source
             .lend(part)
@@ -81,6 +82,9 @@ public final class PartSender implements PartStream {
     try {
       PartSender sender = new PartSender(source, part, lent);
       sender.list("");
+      List<File> own = sender.waiting.stream().filter(file -> !file.name().contains("/")).toList();
+      sender.waiting.removeIf(file -> !file.name().contains("/"));
+      sender.waiting.addAll(own);
       listed = true;
       return sender;
     } finally {
@@ -88,6 +92,11 @@ public final class PartSender implements PartStream {
         lent.release().run();
       }
     }
+  }
+
+  /** The files that are yet to come, in their order: those of projections first. */
+  public List<File> files() {
+    return List.copyOf(waiting);
   }
 
   private void list(String directory) throws IOException {

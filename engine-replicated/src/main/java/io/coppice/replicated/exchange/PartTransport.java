@@ -7,6 +7,11 @@ import java.time.Duration;
 
 /** The way by which parts get from one replica to another. Safe for many threads. */
 public interface PartTransport {
+  /** What other replicas are told to speak: {@code http} or {@code https}. */
+  default String scheme() {
+    return "http";
+  }
+
   /**
    * Gives out the parts of a replica, in place of whoever did under this address and path.
    *

@@ -35,7 +35,7 @@ public final class Activation {
         0,
         table.database().orElse(""),
         table.table(),
-        "http");
+        replica.services().transport().scheme());
   }
 
   /**

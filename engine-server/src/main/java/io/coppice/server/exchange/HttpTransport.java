@@ -1,0 +1,249 @@
+package io.coppice.server.exchange;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.time.TimeSource;
+import io.coppice.parts.name.PartName;
+import io.coppice.replicated.exchange.PartSource;
+import io.coppice.replicated.exchange.PartStream;
+import io.coppice.replicated.exchange.PartTransport;
+import io.coppice.replicated.znode.ReplicaAddress;
+import java.io.BufferedInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.net.SocketTimeoutException;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import javax.net.ssl.HttpsURLConnection;
+import org.eclipse.jetty.server.AbstractConnectionFactory;
+import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.HttpConnectionFactory;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
+
+/**
+ * Serves and fetches parts as ClickHouse's interserver port does, so that replicas may be in other
+ * processes, and be ClickHouse servers. The protocol has no way to go on in the middle of a part: a
+ * transfer that is cut begins anew.
+ *
+ * <pre>{@code
+ * try (HttpTransport http = HttpTransport.listen(ExchangeSettings.at("0.0.0.0", 9009), TimeSource.system())) {
+ *   config.withNetwork(new ReplicationConfig.Network(http, "host1", http.port(), Duration.ofSeconds(30)))
+ * }
+ * }</pre>
+ *
+ * <p>Thread-safe. Its owner closes it after the engines that use it.
+ */
+public final class HttpTransport implements PartTransport, AutoCloseable {
+  private static final int MOST_THREADS = 64;
+  private static final int MOST_ERROR_BYTES = 2000;
+  private static final Duration IDLE = Duration.ofSeconds(60);
+  private static final Pattern VERSION =
+      Pattern.compile(PartRequests.VERSION_COOKIE + "\"?([0-9]{1,9})");
+
+  private final ExchangeSettings settings;
+  private final Throttle fetches;
+  private final PartRequests requests;
+  private final Server server;
+  private final ServerConnector connector;
+
+  private HttpTransport(ExchangeSettings settings, TimeSource time) {
+    this.settings = settings;
+    fetches = new Throttle(time, settings.fetchBytesPerSecond());
+    requests =
+        new PartRequests(
+            settings.authorization(), new Throttle(time, settings.sendBytesPerSecond()));
+    QueuedThreadPool threads = new QueuedThreadPool(MOST_THREADS, 2);
+    threads.setName("coppice-interserver");
+    threads.setDaemon(true);
+    server = new Server(threads);
+    HttpConfiguration http = new HttpConfiguration();
+    http.setSendServerVersion(false);
+    SslContextFactory.Server tls = new SslContextFactory.Server();
+    settings.tls().ifPresent(tls::setSslContext);
+    connector =
+        new ServerConnector(
+            server,
+            1,
+            1,
+            AbstractConnectionFactory.getFactories(
+                settings.tls().isPresent() ? tls : null, new HttpConnectionFactory(http)));
+    connector.setHost(settings.address().getHostString());
+    connector.setPort(settings.address().getPort());
+    connector.setIdleTimeout(IDLE.toMillis());
+    server.addConnector(connector);
+    server.setHandler(requests);
+  }
+
+  /**
+   * Opens the port.
+   *
+   * @param time by which bandwidths are kept
+   * @throws EngineException NETWORK_ERROR when it can't be
+   */
+  public static HttpTransport listen(ExchangeSettings settings, TimeSource time) {
+    HttpTransport transport = new HttpTransport(settings, time);
+    try {
+      transport.server.start();
+      return transport;
+    } catch (Exception e) {
+      transport.close();
+      throw new EngineException(
+          ErrorCode.NETWORK_ERROR, "can't open the " + settings + "; is it in use? " + e, e);
+    }
+  }
+
+  /** The port that it listens on. */
+  public int port() {
+    return connector.getLocalPort();
+  }
+
+  @Override
+  public String scheme() {
+    return settings.tls().isPresent() ? "https" : "http";
+  }
+
+  @Override
+  public Runnable serve(ReplicaAddress address, String replicaPath, PartSource source) {
+    return requests.serve(replicaPath, source);
+  }
+
+  @Override
+  public PartStream fetch(
+      ReplicaAddress address, String replicaPath, PartName part, Duration receiveTimeout) {
+    Answer answer =
+        new Answer("fetching part %s from %s:%d".formatted(part, address.host(), address.port()));
+    if (!address.scheme().equals(scheme())) {
+      throw EngineException.of(
+          ErrorCode.NETWORK_ERROR,
+          "%s: it speaks %s, expected %s as here",
+          answer.what,
+          address.scheme(),
+          scheme());
+    }
+    String query =
+        "?endpoint="
+            + URLEncoder.encode(PartRequests.ENDPOINT + replicaPath, StandardCharsets.UTF_8)
+                .replace("+", "%20")
+            + "&part="
+            + part
+            + "&client_protocol_version="
+            + PartWire.VERSION
+            + "&compress=false";
+    try {
+      int version =
+          answer.open(
+              URI.create(
+                  new URI(scheme(), null, address.host(), address.port(), "/", null, null) + query),
+              receiveTimeout);
+      return new PartWire.Reading(answer, version);
+    } catch (IOException | URISyntaxException | RuntimeException e) {
+      answer.close();
+      throw answer.failed(e);
+    }
+  }
+
+  /** The answer to one request. Its faults are never IOExceptions, which are those of the disk. */
+  private final class Answer implements PartWire.Bytes {
+    private final String what;
+    private HttpURLConnection connection;
+    private InputStream body;
+
+    Answer(String what) {
+      this.what = what;
+    }
+
+    /** Asks, and tells the version of the body. */
+    int open(URI uri, Duration timeout) throws IOException {
+      connection = (HttpURLConnection) uri.toURL().openConnection(java.net.Proxy.NO_PROXY);
+      if (connection instanceof HttpsURLConnection secure) {
+        secure.setSSLSocketFactory(settings.tls().orElseThrow().getSocketFactory());
+      }
+      int millis = (int) Math.max(1, Math.min(timeout.toMillis(), Integer.MAX_VALUE));
+      connection.setConnectTimeout(millis);
+      connection.setReadTimeout(millis);
+      connection.setInstanceFollowRedirects(false);
+      settings
+          .authorization()
+          .ifPresent(value -> connection.setRequestProperty("Authorization", value));
+      if (connection.getResponseCode() != HttpURLConnection.HTTP_OK) {
+        throw refusal();
+      }
+      body = new BufferedInputStream(connection.getInputStream());
+      body.mark(1);
+      if (body.read() < 0) {
+        throw EngineException.of(
+            ErrorCode.NO_SUCH_DATA_PART,
+            "the answer is empty, which is how 18.16 says that it has no such part");
+      }
+      body.reset();
+      Matcher version = VERSION.matcher(String.valueOf(connection.getHeaderFields()));
+      return version.find() ? Integer.parseInt(version.group(1)) : 0;
+    }
+
+    private EngineException refusal() throws IOException {
+      InputStream error = connection.getErrorStream();
+      String text =
+          error == null
+              ? ""
+              : new String(error.readNBytes(MOST_ERROR_BYTES), StandardCharsets.UTF_8).strip();
+      ErrorCode code =
+          Stream.of(ErrorCode.NO_SUCH_DATA_PART, ErrorCode.ABORTED, ErrorCode.CORRUPTED_DATA)
+              .filter(known -> text.startsWith("Code: " + known.number()))
+              .findFirst()
+              .orElse(ErrorCode.NETWORK_ERROR);
+      return EngineException.of(code, "status %d: %s", connection.getResponseCode(), text);
+    }
+
+    EngineException failed(Exception why) {
+      return why instanceof EngineException known
+          ? known.within(what)
+          : new EngineException(
+              why instanceof SocketTimeoutException
+                  ? ErrorCode.SOCKET_TIMEOUT
+                  : ErrorCode.NETWORK_ERROR,
+              what + ": " + why,
+              why);
+    }
+
+    @Override
+    public void read(byte[] target, int sizeBytes) {
+      fetches.pass(sizeBytes);
+      try {
+        if (body.readNBytes(target, 0, sizeBytes) < sizeBytes) {
+          throw new EOFException("the answer ends in the middle of the part");
+        }
+      } catch (IOException e) {
+        throw failed(e);
+      }
+    }
+
+    @Override
+    public void close() {
+      if (connection != null) {
+        connection.disconnect();
+      }
+    }
+  }
+
+  /** Closes the port, and cuts transfers that are under way. */
+  @Override
+  public void close() {
+    try {
+      server.stop();
+    } catch (Exception e) {
+      throw new EngineException(
+          ErrorCode.NETWORK_ERROR, "can't close the " + settings + ": " + e, e);
+    }
+  }
+}
