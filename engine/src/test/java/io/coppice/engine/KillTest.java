@@ -39,6 +39,9 @@ class KillTest {
   /** The remainder of the delete that was not acknowledged, done whole or not at all; or -1. */
   private long deleting = -1;
 
+  /** All else that the process has said: what it logged. */
+  private final List<String> complaints = new ArrayList<>();
+
   private long next;
 
   @Test
@@ -48,6 +51,7 @@ class KillTest {
     int acknowledged = 0;
     for (int kill = 0; kill < KILLS; kill++) {
       acknowledged += runAndKill(random.nextLong(), 5 + random.nextInt(150));
+      assertThat(complaints).as("kill %d", kill).isEmpty();
       check("kill " + kill);
     }
     System.out.printf(
@@ -116,7 +120,10 @@ class KillTest {
       case "open", "" -> {
         return false;
       }
-      default -> throw new AssertionError(line);
+      default -> {
+        complaints.add(line);
+        return false;
+      }
     }
   }
 
@@ -124,6 +131,7 @@ class KillTest {
     try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       Table table = engine.table("t");
       engine.runBackgroundWork(); // deletes that were acknowledged and not carried out
+      table.clean();
       List<Long> found = new ArrayList<>();
       try (BatchStream batches = table.scan().columns("a").open(engine.allocator())) {
         while (batches.next()) {

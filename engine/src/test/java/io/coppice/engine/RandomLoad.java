@@ -14,7 +14,7 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 final class RandomLoad {
   static final String CREATE =
       "CREATE TABLE IF NOT EXISTS t (a Int64, p Int64) ENGINE = MergeTree PARTITION BY p ORDER BY a"
-          + " SETTINGS min_bytes_for_wide_part = 2000";
+          + " SETTINGS min_bytes_for_wide_part = 2000, old_parts_lifetime = 0";
 
   private RandomLoad() {}
 

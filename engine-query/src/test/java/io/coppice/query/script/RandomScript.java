@@ -65,7 +65,8 @@ final class RandomScript {
     boolean masked;
 
     /**
-     * An ALTER DELETE may have met marked rows only: whether 26.7 sees them depends on its plan.
+     * An ALTER DELETE or a TTL may have met marked rows only: whether 26.7 sees them depends on its
+     * plan.
      */
     boolean unmasked;
 
@@ -79,7 +80,7 @@ final class RandomScript {
 
     /** Parts of another table may come to this one. */
     void takeFrom(Model other) {
-      emptied |= other.emptied;
+      emptied |= other.emptied || other.covered;
       masked |= other.masked;
       unmasked |= other.unmasked;
     }
@@ -340,6 +341,7 @@ final class RandomScript {
           // Long ago or far ahead: which rows expire does not depend on the day of the test.
           String old = "toYear(" + date + ") < " + (2027 - random.nextInt(40));
           add(alter + "MODIFY TTL toDateTime(if(" + old + ", 1000000000, 4000000000))");
+          table.unmasked |= table.masked;
           table.emptied = true;
           add(alter + "REMOVE TTL"); // else 26.7 deletes by it whenever it finds the time
         }
