@@ -398,9 +398,11 @@ final class ReplicaStore implements LocalTable {
   @Override
   public Optional<String> damage(String directory, PartName part) {
     return PartInspector.of(directory().within(directory), part.text())
+        .granularityOf(table.definition())
         .inspect(table.backgroundAllocator())
         .faults()
         .stream()
+        .filter(fault -> fault.code().kind() != ErrorCode.Kind.WEATHER)
         .findFirst()
         .map(Object::toString);
   }

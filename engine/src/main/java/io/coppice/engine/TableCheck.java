@@ -59,7 +59,8 @@ public final class TableCheck {
     // Patches have columns of their own; parts that an ALTER has yet to reach have the old ones.
     boolean asTable = !part.patch() && table.changes(held).isEmpty();
     InspectionReport report =
-        (asTable ? inspector.table(definition) : inspector).inspect(table.allocator());
+        (asTable ? inspector.table(definition) : inspector.granularityOf(definition))
+            .inspect(table.allocator());
     if (!report.faults().isEmpty()) {
       table.replica().ifPresent(replica -> replica.check(part));
     }

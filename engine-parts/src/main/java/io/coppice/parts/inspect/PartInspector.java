@@ -88,8 +88,15 @@ public final class PartInspector {
   private final String name;
   private final Optional<TableDefinition> table;
   private final ZoneId zone;
+  private final OptionalLong granularity;
 
-  private PartInspector(Disk disk, String name, Optional<TableDefinition> table, ZoneId zone) {
+  private PartInspector(
+      Disk disk,
+      String name,
+      Optional<TableDefinition> table,
+      ZoneId zone,
+      OptionalLong granularity) {
+    this.granularity = granularity;
     this.disk = disk;
     this.name = name;
     this.table = table;
@@ -104,17 +111,27 @@ public final class PartInspector {
    */
   public static PartInspector of(Disk disk, String name) {
     ArrowFlags.require();
-    return new PartInspector(disk, name, Optional.empty(), ZoneOffset.UTC);
+    return new PartInspector(disk, name, Optional.empty(), ZoneOffset.UTC, OptionalLong.empty());
   }
 
   /** The table that the part belongs to, which tells its keys. */
   public PartInspector table(TableDefinition definition) {
-    return new PartInspector(disk, name, Optional.of(definition), zone);
+    return new PartInspector(disk, name, Optional.of(definition), zone, granularity)
+        .granularityOf(definition);
+  }
+
+  /**
+   * Takes of a table only the rows in a granule, which old marks do not tell: its columns may
+   * differ.
+   */
+  public PartInspector granularityOf(TableDefinition definition) {
+    return new PartInspector(
+        disk, name, table, zone, OptionalLong.of(definition.settings().indexGranularity()));
   }
 
   /** The zone of times that name none, in which key expressions are evaluated; UTC if not said. */
   public PartInspector zone(ZoneId ofTimes) {
-    return new PartInspector(disk, name, table, ofTimes);
+    return new PartInspector(disk, name, table, ofTimes, granularity);
   }
 
   /** Looks through the part. Takes memory of {@code allocator} and gives it back. */
@@ -415,10 +432,7 @@ public final class PartInspector {
     }
 
     private Optional<LoadedPart> load() {
-      OptionalLong granularity =
-          table.isPresent()
-              ? OptionalLong.of(table.get().settings().indexGranularity())
-              : OptionalLong.empty();
+
       List<LoadedPart> loaded = new ArrayList<>();
       // Opening reads the small files and compares the sizes of all.
       boolean excused =

@@ -27,6 +27,7 @@ import io.coppice.replicated.znode.PartHeader;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,8 +71,8 @@ final class Making {
       directory = write(entry, result);
     } catch (EngineException | IOException e) {
       fetching.requireWanted(entry);
-      if (!(e instanceof EngineException known)
-          || known.code().kind() == ErrorCode.Kind.CORRUPTION) {
+      if (e instanceof NoSuchFileException
+          || replica.typed(e).code().kind() == ErrorCode.Kind.CORRUPTION) {
         entry.sources().forEach(suspect);
       }
       if (!replica.stopped().contains(Activity.FETCHES) && fetch(entry)) {

@@ -6,6 +6,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.MultiResult.Committed;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.sim.SimEnsemble;
+import io.coppice.parts.name.PartName;
 import io.coppice.replicated.exchange.SimPartTransport;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.simulation.SimReplica;
@@ -238,6 +239,15 @@ class QueueStoriesTest extends TwoReplicas {
     endsWith(1, 2);
     assertThat(a.parts("t")).containsExactly("0_0_1_1");
     assertThat(world.hits(Probe.PART_LOST)).isZero();
+  }
+
+  @Test
+  void aSoundPartWithOldMarksSurvivesASuspicion() {
+    create("index_granularity_bytes = 0", "index_granularity = 1");
+    a.sql("INSERT INTO t VALUES (0, 1, 1), (0, 2, 2)");
+    replica(a).check(PartName.parse("0_0_0_0"));
+    endsWith(1, 2);
+    assertThat(world.hits(Probe.BROKEN_PART)).isZero();
   }
 
   @Test

@@ -1,0 +1,234 @@
+package io.coppice.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.server.Shard.Node;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** One table on a ClickHouse 18.16.1 and two Coppice replicas, against a model of its rows. */
+@Tag("peer")
+class MixedShardPeerTest {
+  private static final long SEED = Long.getLong("coppice.seed", 20261224L);
+  private static final int ROUNDS = Integer.getInteger("coppice.rounds", 6);
+  private static final String CREATE =
+      "CREATE TABLE t (p UInt8, x Int32, v Int32, s String, a Array(Nullable(Int16))) ENGINE = ReplicatedMergeTree('/t', '{replica}') PARTITION BY p ORDER BY x SETTINGS index_granularity = 16";
+  private static final String PARTS =
+      "SELECT name, rows FROM system.parts WHERE table = 't' AND active ORDER BY name";
+
+  /**
+   * What ClickHouse logs as errors when a replica is killed, or a part is dropped under a fetch.
+   */
+  private static final Pattern EXPLAINED =
+      Pattern.compile(
+          "Connection refused|Connection reset|No message received|No active replica has part|Cannot read all data|has no part|there is no endpoint|No part \\S+ in table|Broken pipe");
+
+  @TempDir Path directory;
+  private final Random random = new Random(SEED);
+
+  /** The value v of each x, whose partition is x % 3. */
+  private final Map<Integer, Integer> model = new TreeMap<>();
+
+  private final List<Node> nodes = new ArrayList<>();
+  private int next;
+  private Shard shard;
+
+  @BeforeEach
+  void start() {
+    shard = new Shard(directory);
+  }
+
+  @AfterEach
+  void stop() {
+    shard.close();
+  }
+
+  private Node any() {
+    return nodes.get(random.nextInt(nodes.size()));
+  }
+
+  /** Sent twice, to any replicas. */
+  private void insert() {
+    List<String> rows = new ArrayList<>();
+    for (int i = random.nextInt(100); i >= 0; i--) {
+      int x = next++;
+      model.put(x, x % 50);
+      rows.add("(%d, %d, %d, 'row %2$d', [%3$d, NULL])".formatted(x % 3, x, x % 50));
+    }
+    for (Node node : List.of(any(), any())) {
+      Shard.eventually(
+          () -> node.sql("INSERT INTO t (p, x, v, s, a) VALUES " + String.join(", ", rows)));
+    }
+  }
+
+  /** ClickHouse passes such a statement on to the leader's native port, which only it has. */
+  private void onLeader(String statement) {
+    List<Node> leaders = new ArrayList<>();
+    Shard.eventually(
+        () -> {
+          leaders.clear();
+          nodes.stream()
+              .filter(
+                  node -> node.sql("SELECT is_leader FROM system.replicas").equals(List.of("1")))
+              .forEach(leaders::add);
+          assertThat(leaders).hasSize(1);
+        });
+    on(leaders.get(0), statement);
+  }
+
+  private static void on(Node node, String statement) {
+    System.out.println(node + "> " + statement);
+    node.sql(statement);
+  }
+
+  private void agree() {
+    List<String> expected =
+        model.entrySet().stream().map(row -> row.getKey() + "\t" + row.getValue()).toList();
+    Shard.eventually(
+        () -> {
+          List<String> parts = nodes.get(0).sql(PARTS);
+          for (Node node : nodes) {
+            assertThat(
+                    node.sql(
+                        "SELECT type, new_part_name, last_exception, postpone_reason FROM system.replication_queue"))
+                .as("queue of %s", node)
+                .isEmpty();
+            assertThat(node.sql("SELECT mutation_id FROM system.mutations WHERE parts_to_do > 0"))
+                .as("mutations of %s", node)
+                .isEmpty();
+            assertThat(node.sql(PARTS)).as("parts of %s", node).isEqualTo(parts);
+            assertThat(node.sql("SELECT x, v FROM t ORDER BY x"))
+                .as("rows of %s", node)
+                .isEqualTo(expected);
+            for (String part : parts) {
+              String name = part.split("\t")[0];
+              assertThat(shard.header(node, name).sameData(shard.header(nodes.get(0), name)))
+                  .as("checksums of %s on %s", name, node)
+                  .isTrue();
+            }
+          }
+        });
+  }
+
+  private void mutate(int round) {
+    int rest = random.nextInt(7);
+    if (round % 2 == 0) {
+      on(any(), "ALTER TABLE t UPDATE v = v + 1 WHERE x % 7 = " + rest);
+      model.replaceAll((x, v) -> x % 7 == rest ? v + 1 : v);
+    } else {
+      on(any(), "ALTER TABLE t DELETE WHERE x % 7 = " + rest);
+      model.keySet().removeIf(x -> x % 7 == rest);
+    }
+  }
+
+  private void changePartition(int round) {
+    int partition = random.nextInt(3);
+    if (round % 2 == 0) {
+      onLeader("ALTER TABLE t DROP PARTITION " + partition);
+      model.keySet().removeIf(x -> x % 3 == partition);
+    } else {
+      onLeader("ALTER TABLE t DETACH PARTITION " + partition);
+      Node node = any();
+      Shard.eventually(
+          () -> assertThat(node.sql("SELECT x FROM t WHERE p = " + partition)).isEmpty());
+      on(node, "ALTER TABLE t ATTACH PARTITION " + partition);
+      agree();
+      shard.clearDetached();
+    }
+  }
+
+  @Test
+  void rowsNamesAndChecksumsAgreeWhoeverLeadsWritesAndDies() throws IOException {
+    System.out.println("seed: -Dcoppice.seed=" + SEED + ", rounds: " + ROUNDS);
+
+    nodes.addAll(List.of(shard.server, shard.add("a"), shard.add("b")));
+    nodes.forEach(node -> node.sql(CREATE));
+    for (int round = 0; round < ROUNDS; round++) {
+      IntStream.range(0, 6).forEach(i -> insert());
+      mutate(round);
+      Node killed = nodes.remove(0); // the leader
+      killed.kill();
+      IntStream.range(0, 3).forEach(i -> insert());
+      killed.start();
+      nodes.add(killed);
+      agree();
+      on(
+          any(),
+          List.of(
+                  "ALTER TABLE t ADD COLUMN n UInt8",
+                  "ALTER TABLE t MODIFY COLUMN n UInt32",
+                  "ALTER TABLE t DROP COLUMN n")
+              .get(round % 3));
+      Shard.eventually(
+          () ->
+              assertThat(
+                      nodes.stream()
+                          .map(
+                              node ->
+                                  node.sql(
+                                      "SELECT name, type FROM system.columns WHERE table = 't'"))
+                          .distinct())
+                  .hasSize(1));
+      agree();
+      onLeader("OPTIMIZE TABLE t FINAL");
+      agree();
+      changePartition(round);
+      agree();
+    }
+    List<String> log = shard.log();
+    assertThat(
+            log.stream()
+                .filter(line -> line.contains("<Error>") && !EXPLAINED.matcher(line).find())
+                .toList())
+        .isEmpty();
+    System.out.printf(
+        "18.16.1: %d rounds, %d rows; it merged %d times and fetched %d parts%n",
+        ROUNDS,
+        model.size(),
+        log.stream().filter(line -> line.contains("Merging ")).count(),
+        log.stream().filter(line -> line.contains("Fetched part")).count());
+  }
+
+  @Test
+  void quorumsSpanBothKindsAndEachClonesTheOther() {
+
+    nodes.add(shard.server);
+    shard.server.sql(CREATE);
+    IntStream.range(0, 10).forEach(i -> insert());
+    Node ours = shard.add("a");
+    ours.sql(CREATE);
+    nodes.add(ours);
+    agree();
+    for (Node node : nodes) {
+      int x = next++;
+      model.put(x, 0);
+      node.sql("INSERT INTO t (p, x) VALUES (%d, %d)".formatted(x % 3, x), "insert_quorum=2");
+      nodes.forEach(
+          each ->
+              Shard.eventually(
+                  () ->
+                      assertThat(
+                              each.sql(
+                                  "SELECT x FROM t WHERE x = " + x,
+                                  "select_sequential_consistency=1"))
+                          .hasSize(1)));
+    }
+    nodes.remove(0).sql("DROP TABLE t");
+    IntStream.range(0, 10).forEach(i -> insert());
+    shard.server.sql(CREATE);
+    nodes.add(shard.server);
+    agree();
+  }
+}
