@@ -126,7 +126,9 @@ final class SimProcess {
       }
     } catch (Exception e) {
       if (powered()) {
-        throw e instanceof RuntimeException unchecked ? unchecked : new IllegalStateException(e);
+        throw e instanceof RuntimeException unchecked
+            ? unchecked
+            : new EngineException(ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR, name + ": " + e, e);
       }
     } finally {
       clients.remove(me);

@@ -23,6 +23,7 @@ final class Timeline implements TimeSource {
    * thread that `running` names, and pass to the next through it.
    */
   private static final long START_MILLIS = 1_800_000_000_000L;
+  private static final long SECOND_NANOS = 1_000_000_000;
   private static final Duration FOR_EVER = Duration.ofDays(3650);
   private static final long MOST_STEPS_AT_ONE_TIME = 1_000_000;
 
@@ -204,6 +205,7 @@ final class Timeline implements TimeSource {
 
   private void awaitTurn(Strand me) {
     TimeSource real = TimeSource.system();
+    long stillNanos = 0;
     while (running != me) {
       if (me != first) {
         LockSupport.park();
@@ -211,11 +213,14 @@ final class Timeline implements TimeSource {
       }
       long seen = steps.get();
       long sinceNanos = real.monotonicNanos();
-      LockSupport.parkNanos(BLOCKED.toNanos());
+      // In many short waits: a process that was suspended is not blocked.
+      LockSupport.parkNanos(SECOND_NANOS);
       Strand other = running;
-      if (other != me
-          && steps.get() == seen
-          && real.monotonicNanos() - sinceNanos >= BLOCKED.toNanos()) {
+      stillNanos =
+          steps.get() == seen
+              ? stillNanos + Math.min(SECOND_NANOS, real.monotonicNanos() - sinceNanos)
+              : 0;
+      if (other != me && stillNanos >= BLOCKED.toNanos()) {
         AssertionError blocked =
             new AssertionError(
                 "a task neither ends nor waits; does another wait while it holds a lock?");

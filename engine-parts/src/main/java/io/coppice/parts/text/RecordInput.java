@@ -2,6 +2,7 @@ package io.coppice.parts.text;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
@@ -13,6 +14,8 @@ import java.util.Arrays;
 final class RecordInput {
   /** The longest record that is read. */
   static final int MOST_RECORD_BYTES = 1 << 30;
+
+  private static final int ROOM_BYTES = 64;
 
   private static final int MOST_DEPTH = 1000;
 
@@ -26,7 +29,12 @@ final class RecordInput {
 
   RecordInput(InputStream in, int bufferBytes) {
     this.in = in;
-    this.buffer = new byte[bufferBytes];
+    // The few rows of a statement's own text need no megabyte.
+    this.buffer =
+        new byte
+            [in instanceof ByteArrayInputStream known
+                ? Math.min(bufferBytes - ROOM_BYTES, known.available()) + ROOM_BYTES
+                : bufferBytes];
   }
 
   /** Bytes with the record in them; valid until the next call of {@link #available}. */

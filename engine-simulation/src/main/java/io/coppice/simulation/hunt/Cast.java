@@ -114,7 +114,8 @@ final class Cast {
     } catch (EngineException e) {
       boolean damage =
           plot.theme() == Plot.Theme.DAMAGE && e.code().kind() == ErrorCode.Kind.CORRUPTION;
-      if (damage || BEARABLE.contains(e.code()) || List.of(refusals).contains(e.code())) {
+      boolean full = plot.has(Feature.FULL_DISK) && e.getMessage().contains("No space left");
+      if (damage || full || BEARABLE.contains(e.code()) || List.of(refusals).contains(e.code())) {
         return Optional.empty();
       }
       throw new AssertionError(

@@ -155,7 +155,8 @@ final class Clients {
       cast.attempt(
               replica,
               "SELECT * FROM t SETTINGS select_sequential_consistency = " + (sequential ? 1 : 0),
-              ErrorCode.REPLICA_IS_NOT_IN_QUORUM)
+              ErrorCode.REPLICA_IS_NOT_IN_QUORUM, /* renamed while it asked the coordinator */
+              ErrorCode.THERE_IS_NO_COLUMN)
           .map(ledger::checkRead)
           .ifPresent(
               read ->

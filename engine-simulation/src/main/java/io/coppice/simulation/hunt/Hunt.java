@@ -9,6 +9,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -19,6 +20,8 @@ import java.util.stream.Stream;
 public final class Hunt {
   /** From here on stories are longer and have more going on at once. */
   static final long FIRST_HARSH_SEED = 1_000_000;
+
+  private static final int SEEDS_PER_LINE = 1000;
 
   private final Variant variant;
   private final Map<Probe, Long> seedsByProbe = new EnumMap<>(Probe.class);
@@ -76,6 +79,9 @@ public final class Hunt {
                 + failure.get().getMessage());
         trace.ifPresent(wanted -> failure.get().printStackTrace(System.out));
       }
+      if ((seed - first + 1) % SEEDS_PER_LINE == 0) {
+        System.out.println("through with seed " + seed);
+      }
     }
     System.out.printf(
         "%d seeds from %d, %d failed, %d events, %d ms%nseeds by probe: %s%n",
@@ -92,7 +98,7 @@ public final class Hunt {
   Optional<Throwable> tell(long seed, Optional<Consumer<String>> trace) {
     try (SimWorld world = new SimWorld(seed)) {
       trace.ifPresent(world::traceTo);
-      new Story(world, Plot.draw(world.random().split(), seed >= FIRST_HARSH_SEED), variant).tell();
+      new Story(world, plot(seed, world.random()), variant).tell();
       steps += world.steps();
       for (Probe probe : Probe.values()) {
         seedsByProbe.merge(probe, Math.min(1, world.hits(probe)), Long::sum);
@@ -101,6 +107,11 @@ public final class Hunt {
     } catch (RuntimeException | AssertionError e) {
       return Optional.of(e);
     }
+  }
+
+  /** What the story of a seed is about, by the first use of its chance. */
+  static Plot plot(long seed, SplittableRandom random) {
+    return Plot.draw(random.split(), seed >= FIRST_HARSH_SEED);
   }
 
   /** The rare paths that no story has taken so far. */

@@ -1,7 +1,10 @@
 package io.coppice.simulation.hunt;
 
 import io.coppice.base.check.Check;
+import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
 import io.coppice.simulation.hunt.Plot.Feature;
@@ -13,6 +16,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** What befalls the machines of a story, and what operators do to them. Each mishap passes. */
 final class Mishaps {
@@ -46,9 +50,42 @@ final class Mishaps {
     if (plot.has(Feature.STOPS)) {
       choices.addAll(List.of(this::stopActivity, this::stopActivity));
     }
+    if (plot.has(Feature.FULL_DISK)) {
+      choices.addAll(List.of(this::fillDisk, this::fillDisk));
+    }
     if (!choices.isEmpty()) {
       attend(cast.any(), Plot.pick(random, choices));
     }
+  }
+
+  /** Holds up some transaction, or its answer, for so long that other statements come between. */
+  void holdUp() {
+    atSomeTransaction(cast.any(), () -> cast.pause(3));
+  }
+
+  private void atSomeTransaction(SimReplica replica, Runnable action) {
+    Predicate<List<Op>> which =
+        SimEnsemble.touching(cast.pick("/log/log-", "/log/log-", "/parts/", "/queue/", "/block-"));
+    if (random.nextInt(3) > 0) {
+      replica.ensemble().beforeNext(which, action);
+    } else {
+      replica.ensemble().afterNext(which, action);
+    }
+  }
+
+  /** All lose power at once: no copy makes up for another that was not synced. */
+  void blackout() {
+    cast.replicas.forEach(SimReplica::crash);
+    cast.replicas.forEach(SimReplica::start);
+  }
+
+  private void fillDisk(SimReplica replica) {
+    world.trace(() -> replica + " runs out of space");
+    SimDisk disk = replica.disk().withCapacity(Long.MAX_VALUE);
+    long usedBytes = Long.MAX_VALUE - replica.call(Duration.ZERO, engine -> disk.freeBytes());
+    disk.withCapacity(usedBytes + random.nextInt(cast.pick(1, 2000)));
+    away();
+    disk.withCapacity(1L << 40);
   }
 
   private void attend(SimReplica replica, Consumer<SimReplica> mishap) {
@@ -66,7 +103,12 @@ final class Mishaps {
   /** In the middle of its next work on the disk; sometimes once more as it recovers. */
   private void crash(SimReplica replica) {
     do {
-      replica.disk().crashAt(replica.disk().operations() + random.nextInt(cast.pick(10, 50, 150)));
+      SimDisk disk = replica.disk();
+      if (random.nextInt(3) == 0) {
+        atSomeTransaction(replica, () -> disk.crashAt(disk.operations() + random.nextInt(5)));
+      } else {
+        disk.crashAt(disk.operations() + random.nextInt(cast.pick(10, 50, 150)));
+      }
       cast.pause(3);
       replica.crash();
       away();

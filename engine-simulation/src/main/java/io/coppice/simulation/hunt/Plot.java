@@ -40,6 +40,7 @@ record Plot(
     CRASHES(0.6),
     CUTS(0.5),
     BAD_TRANSFERS(0.4),
+    FULL_DISK(0.15),
     /** Who is away for a few entries is lost. */
     SHORT_LOG(0.35),
     /** A replica joins, and may be dropped again. */

@@ -50,6 +50,11 @@ final class Story {
         "replicas read the same parts differently");
     for (String line : world.logged()) {
       Check.invariant(
+          plot.theme() == Plot.Theme.DAMAGE
+              || !line.contains(" is broken") && !line.contains(" is lost:"),
+          "a part was broken or lost though none was damaged: %s",
+          line);
+      Check.invariant(
           line.endsWith("the engine is closed") && line.startsWith("FINE")
               || !line.contains("java.lang.") && !line.contains("java.util."),
           "a programming error was logged: %s",
@@ -70,10 +75,14 @@ final class Story {
       tasks.add(repeat(2 * plot.length(), 2, clients::other));
       tasks.add(repeat(plot.length(), 3, mishaps::any));
     }
+    tasks.add(repeat(cast.pick(0, 2, 4) * plot.length(), 1, mishaps::holdUp));
     tasks.add(repeat(plot.has(Feature.UPGRADE) ? 1 : 0, 1, mishaps::upgrade));
     tasks.add(repeat(plot.has(Feature.NEWCOMER) ? 1 : 0, 1, mishaps::newcomer));
     tasks.add(repeat(plot.theme() == Plot.Theme.DAMAGE ? 1 : 0, 1, mishaps::damage));
     tasks.forEach(SimWorld.Task::join);
+    if (plot.has(Feature.CRASHES) && cast.random.nextInt(4) == 0) {
+      mishaps.blackout();
+    }
   }
 
   private SimWorld.Task<?> repeat(int times, int paces, Runnable action) {

@@ -2,6 +2,7 @@ package io.coppice.simulation.hunt;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.simulation.SimWorld;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashSet;
@@ -34,6 +35,21 @@ class HuntTest {
     assertThat(stories).hasSize(15);
   }
 
+  /** Spares the stories in which a flaw can hardly matter. */
+  private static boolean touches(Variant variant, long seed) {
+    Plot plot;
+    try (SimWorld world = new SimWorld(seed)) {
+      plot = Hunt.plot(seed, world.random());
+    }
+    return switch (variant) {
+      case SOUND -> true;
+      case DECIDES_BY_CACHE -> plot.theme() == Plot.Theme.DROPS;
+      case UNKNOWN_IS_FAILED, NO_FENCE -> plot.weather().faults() > 0.01;
+      case UNLINKS_BEFORE_COMMIT -> plot.partitions() == 1 && plot.has(Plot.Feature.MUTATIONS);
+      case COMMITS_BEFORE_SYNC -> plot.has(Plot.Feature.CRASHES);
+    };
+  }
+
   private static List<String> trace(long seed) {
     List<String> lines = new ArrayList<>();
     assertThat(new Hunt(Variant.SOUND).tell(seed, Optional.of(lines::add))).isEmpty();
@@ -45,14 +61,17 @@ class HuntTest {
     for (Variant variant : EnumSet.complementOf(EnumSet.of(Variant.SOUND))) {
       Hunt hunt = new Hunt(variant);
       long seed =
-          LongStream.range(0, 3000)
+          LongStream.range(0, 100_000)
+              .filter(each -> touches(variant, each))
+              .limit(400)
               .filter(each -> hunt.tell(each, Optional.empty()).isPresent())
               .findFirst()
               .orElseThrow(() -> new AssertionError(variant + " is never caught"));
       Throwable finding = hunt.tell(seed, Optional.empty()).orElseThrow();
       System.out.println(variant + " is caught by seed " + seed + ": " + finding.getMessage());
       assertThat(finding)
-          .hasMessageFindingMatch("lost|stale read|no rest|differ|back from the dead|doubled");
+          .hasMessageFindingMatch(
+              "lost|stale read|no rest|differ|back from the dead|doubled|not updated|overlaps");
       assertThat(new Hunt(Variant.SOUND).tell(seed, Optional.empty())).isEmpty();
     }
   }

@@ -19,11 +19,11 @@ import java.nio.file.NotDirectoryException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.IdentityHashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * A disk in memory that loses at a crash what no sync has made durable, as a real one may.
@@ -169,11 +169,7 @@ public final class SimDisk implements Disk {
   public SimDisk reboot() {
     synchronized (lock) {
       powerless = true;
-      for (Change change : pending) {
-        if (coins.nextBoolean()) {
-          change.makeDurable();
-        }
-      }
+      makeDurable(change -> coins.nextBoolean());
       pending.clear();
       Map<Node, Node> copies = new IdentityHashMap<>();
       SimDisk found =
@@ -190,6 +186,30 @@ public final class SimDisk implements Disk {
       }
       return found;
     }
+  }
+
+  /**
+   * Makes some pending changes durable, in order. The rename of a directory takes along how it came
+   * by its old name: else it could be found under two, which no file system allows.
+   */
+  @GuardedBy("lock")
+  private void makeDurable(Predicate<Change> which) {
+    List<Change> left = new ArrayList<>();
+    for (Change change : pending) {
+      if (!which.test(change)) {
+        left.add(change);
+        continue;
+      }
+      if (change.node() instanceof DirectoryNode && change.from() != null && change.to() != null) {
+        left.stream()
+            .filter(earlier -> earlier.node() == change.node())
+            .forEach(Change::makeDurable);
+        left.removeIf(earlier -> earlier.node() == change.node());
+      }
+      change.makeDurable();
+    }
+    pending.clear();
+    pending.addAll(left);
   }
 
   /** What is found of a node and all below it; names of one file stay names of one file. */
@@ -548,13 +568,7 @@ public final class SimDisk implements Disk {
       checkPower(operation);
       DirectoryNode node = requireDirectory(directory);
       if (goesThrough(operation)) {
-        for (Iterator<Change> changes = pending.iterator(); changes.hasNext(); ) {
-          Change change = changes.next();
-          if (change.durableWith() == node || nameIsTakenAgain(change, node)) {
-            change.makeDurable();
-            changes.remove();
-          }
-        }
+        makeDurable(change -> change.durableWith() == node || nameIsTakenAgain(change, node));
       }
       answer(operation);
     }

@@ -36,6 +36,18 @@ class SimDiskTest extends DiskContract {
   }
 
   @Test
+  void aDirectoryThatWasMovedIsNeverFoundUnderTwoNames() throws IOException {
+    SimDisk moved = new SimDisk(0);
+    moved.createDirectories("tmp/part");
+    moved.rename("tmp/part", "part");
+    moved.syncDirectory("");
+    moved.syncDirectory("tmp");
+    SimDisk found = moved.reboot();
+    assertThat(found.exists("part")).isTrue();
+    assertThat(found.list("tmp")).isEmpty();
+  }
+
+  @Test
   void whatWasSyncedIsThereAfterEveryCrash() throws IOException {
     for (int seed = 0; seed < 200; seed++) {
       SimDisk before = new SimDisk(seed);
