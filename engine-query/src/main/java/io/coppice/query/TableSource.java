@@ -17,7 +17,6 @@ import io.coppice.parts.scan.Runs;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.scan.ScanReport;
 import io.coppice.parts.set.Part;
-import io.coppice.parts.set.PartState;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
@@ -82,15 +81,12 @@ final class TableSource implements Source {
       return OptionalLong.empty();
     }
     long rows = 0;
-    for (Part part : table.allParts()) {
-      if (part.state() != PartState.ACTIVE) {
-        continue;
-      }
+    for (Part part : table.activeParts()) {
       LoadedPart loaded = part.loaded().orElse(null);
       if (loaded == null || loaded.holds("_row_exists")) {
         return OptionalLong.empty();
       }
-      rows += loaded.rowCount();
+      rows += part.name().patch() ? 0 : loaded.rowCount();
     }
     return OptionalLong.of(rows);
   }
@@ -208,9 +204,9 @@ final class TableSource implements Source {
   /** Compressed bytes of each column in all parts; those of Compact parts are not told apart. */
   Map<String, Long> columnBytes() throws IOException {
     Map<String, Long> bytes = new HashMap<>();
-    for (Part part : table.allParts()) {
+    for (Part part : table.activeParts()) {
       LoadedPart loaded = part.loaded().orElse(null);
-      if (part.state() != PartState.ACTIVE || loaded == null || loaded.compact()) {
+      if (loaded == null || loaded.compact()) {
         continue;
       }
       PartSizes.columns(loaded, context.allocator())

@@ -171,6 +171,10 @@ class PatchPeerTest {
       for (String statement : statements) {
         peer.run(statement);
         session.execute(statement).close();
+        if (statement.startsWith("UPDATE")) {
+          String count = "SELECT count() FROM t";
+          assertThat(Texts.tsv(session, engine.allocator(), count)).isEqualTo(peer.text(count));
+        }
       }
       rows = peer.text(ASKED.get(0));
       String patches = "SELECT DISTINCT partition_id FROM system.parts WHERE name LIKE 'patch%'";

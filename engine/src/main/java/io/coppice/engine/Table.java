@@ -1,6 +1,7 @@
 package io.coppice.engine;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.check.Check;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.SecondNames;
 import io.coppice.base.error.EngineException;
@@ -85,6 +86,7 @@ public final class Table {
   private final BufferAllocator backgroundAllocator;
   private final ExecutorService executor;
   private final int threads;
+  private final ArrivingParts arriving = new ArrivingParts();
   private final MarkCache marks;
   private final boolean readOnly;
   private final Durability durability;
@@ -644,12 +646,12 @@ public final class Table {
       boolean recorded)
       throws IOException {
     List<Part> prepared = new ArrayList<>();
+    List<PartName> names = new ArrayList<>();
     commits.readLock().lock();
     try {
-      List<PartName> names = new ArrayList<>();
       List<DeduplicationLog.Entry> entries = new ArrayList<>();
       for (WrittenPart part : written) {
-        names.add(numbered(part.name()));
+        names.add(arriving.add(() -> numbered(part.name())));
         if (recorded) {
           entries.add(new DeduplicationLog.Entry(blocks.get(entries.size()), last(names)));
         }
@@ -668,7 +670,9 @@ public final class Table {
       }
     } finally {
       prepared.forEach(parts::rollback);
+      arriving.remove(names);
       commits.readLock().unlock();
+      background.look(this);
     }
   }
 
@@ -696,7 +700,6 @@ public final class Table {
     List<Part> all = List.copyOf(prepared);
     prepared.clear();
     parts.replace(all, List.of());
-    background.look(this);
     return true;
   }
 
@@ -908,6 +911,19 @@ public final class Table {
   }
 
   /**
+   * The parts that are active at this moment, each row in one of them: the states of {@link
+   * #allParts} change while they are looked at. They are not held.
+   */
+  public List<Part> activeParts() {
+    begin();
+    try {
+      return parts.active();
+    } finally {
+      end();
+    }
+  }
+
+  /**
    * All parts of this moment, in the order of their names, those too that wait to be deleted. They
    * are not held: their files may go at any time.
    */
@@ -923,7 +939,10 @@ public final class Table {
   /** Rows in all active parts. */
   public long rowCount() {
     try (PartSnapshot snapshot = snapshot()) {
-      return snapshot.loadedParts().stream().mapToLong(LoadedPart::rowCount).sum();
+      return snapshot.parts().stream()
+          .filter(part -> !part.name().patch())
+          .mapToLong(part -> part.loaded().orElseThrow().rowCount())
+          .sum();
     }
   }
 
@@ -1048,6 +1067,9 @@ public final class Table {
     PartName name = run.result();
     try {
       requireThere(run.sources());
+      long covered = parts.active().stream().filter(part -> name.covers(part.name())).count();
+      Check.invariant(
+          covered <= run.sources().size(), "%s covers parts that it was not made of", name);
       committing.put(name, run);
       parts.add(written, name);
     } finally {
@@ -1110,6 +1132,11 @@ public final class Table {
 
   ReentrantReadWriteLock commits() {
     return commits;
+  }
+
+  /** The active parts of one moment that no insert can come between any more. */
+  List<Part> settledParts() {
+    return arriving.settled(parts);
   }
 
   PartSet partSet() {

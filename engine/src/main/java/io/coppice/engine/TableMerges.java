@@ -278,13 +278,14 @@ final class TableMerges {
     List<CandidatePart> candidates = new ArrayList<>();
     List<PartName> others = new ArrayList<>();
     long now = time.wallMillis();
-    for (Part part : table.partSet().parts()) {
-      if (!partition.map(part.name().partition()::equals).orElse(!part.name().patch())) {
-        continue;
-      }
-      if (part.state() == PartState.ACTIVE) {
+    for (Part part : table.settledParts()) {
+      if (partition.map(part.name().partition()::equals).orElse(!part.name().patch())) {
         candidates.add(candidate(part, present.definition(), now));
-      } else {
+      }
+    }
+    for (Part part : table.partSet().parts()) {
+      // One of level 0 keeps no merge from closing its gap, and most are.
+      if (part.state() != PartState.ACTIVE && part.name().level() > 0) {
         others.add(part.name());
       }
     }
@@ -571,6 +572,9 @@ final class TableMerges {
    */
   Optional<String> optimize(OptimizeOptions options) throws IOException {
     requireAllowed(options);
+    // Waits for inserts that were overtaken: all that was acknowledged can be merged then.
+    table.commits().writeLock().lock();
+    table.commits().writeLock().unlock();
     if (options.partition().isPresent()) {
       return optimizePartition(options.partition().get(), options);
     }

@@ -3,12 +3,17 @@ package io.coppice.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.SimTime;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.scan.BatchStream;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -287,5 +292,44 @@ class MergesTest {
     table.stopTtlMerges(false);
     assertThat(table.optimize(OptimizeOptions.FINAL)).isEmpty();
     assertThat(rows(engine, table)).containsExactly(now + 100_000);
+  }
+
+  /** A merge once reached across the number of a slow insert, and covered its part. */
+  @Test
+  void anInsertThatIsOvertakenIsNotMergedOver() throws IOException {
+    engine.close();
+    Table.Work overtaking =
+        () -> {
+          for (int i = 3; i <= 20; i++) {
+            insert(engine, engine.table("t"), i * 10L);
+          }
+          engine.runBackgroundWork();
+        };
+    Disk disk = beforeRenaming(new SimDisk(1), "0_2_2_0", overtaking);
+    engine = Engine.open(EngineConfig.on(disk).withTime(time).withBackgroundThreads(0));
+    Table table = table("");
+    insert(engine, table, 10);
+    insert(engine, table, 20);
+    assertThat(table.parts()).hasSize(20);
+    engine.runBackgroundWork();
+    assertThat(table.parts()).extracting(PartInfo::rows).containsExactly(20L);
+  }
+
+  /** A disk on which something happens just before a part gets its name. */
+  private static Disk beforeRenaming(Disk disk, String part, Table.Work work) {
+    InvocationHandler calls =
+        (self, method, arguments) -> {
+          if (method.getName().equals("rename") && arguments[1].equals(part)) {
+            work.run();
+          }
+          try {
+            Object result = method.invoke(disk, arguments);
+            return result instanceof Disk inner ? beforeRenaming(inner, part, work) : result;
+          } catch (InvocationTargetException e) {
+            throw e.getCause();
+          }
+        };
+    return (Disk)
+        Proxy.newProxyInstance(Disk.class.getClassLoader(), new Class<?>[] {Disk.class}, calls);
   }
 }

@@ -91,6 +91,7 @@ class UpdatesTest {
           .filteredOn(part -> part.name().patch())
           .extracting(PartInfo::rows)
           .containsExactly(1L, 2L);
+      assertThat(table.rowCount()).isEqualTo(2);
       assertThat(values(engine, "b")).containsExactly(2L * ROUNDS, (long) ROUNDS);
     }
   }

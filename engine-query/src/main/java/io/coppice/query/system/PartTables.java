@@ -23,7 +23,6 @@ import io.coppice.parts.name.DetachedName;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
-import io.coppice.parts.set.PartState;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
@@ -40,6 +39,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
@@ -62,7 +62,7 @@ final class PartTables {
   }
 
   /** A part's place. */
-  private record At(Engine engine, Table table, Part part) {
+  private record At(Engine engine, Table table, Part part, boolean active) {
     TableDefinition definition() {
       return table.definition();
     }
@@ -73,6 +73,7 @@ final class PartTables {
     return ServedTables.rows(
         asked.tables(),
         (table, rows) -> {
+          Set<Part> active = Set.copyOf(table.activeParts());
           for (Part part : table.allParts()) {
             Optional<LoadedPart> loaded = part.loaded();
             if (loaded.isEmpty()) {
@@ -80,7 +81,7 @@ final class PartTables {
             }
             int before = rows.size();
             try {
-              of.add(new At(engine, table, part), loaded.get(), rows);
+              of.add(new At(engine, table, part, active.contains(part)), loaded.get(), rows);
             } catch (NoSuchFileException e) {
               // It was deleted while it was looked at.
               rows.subList(before, rows.size()).clear();
@@ -98,7 +99,7 @@ final class PartTables {
     row.set("secondary_indices_uncompressed_bytes", sizes.indexes().uncompressed());
     row.set("secondary_indices_marks_bytes", sizes.indexMarks());
     row.set("default_compression_codec", codec(part));
-    row.set("visible", at.part().state() == PartState.ACTIVE);
+    row.set("visible", at.active());
     if (part.checksums().isPresent()) {
       ChecksumsFile sums = part.checksums().get();
       row.set("hash_of_all_files", sums.hashOfAllFiles().numberHex());
@@ -154,7 +155,7 @@ final class PartTables {
     row.set("partition", partition(at, part));
     row.set("name", name.text());
     row.set("part_type", part.compact() ? "Compact" : "Wide");
-    row.set("active", at.part().state() == PartState.ACTIVE);
+    row.set("active", at.active());
     row.set("marks", marks(part));
     row.set("rows", part.rowCount());
     row.set("bytes_on_disk", sizes.onDisk());

@@ -17,7 +17,6 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.inspect.PartSizes;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
-import io.coppice.parts.set.PartState;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
@@ -106,8 +105,8 @@ final class SchemaTables {
     long marks = 0;
     int active = 0;
     List<Part> parts = table.allParts();
-    for (Part part : parts) {
-      if (part.state() != PartState.ACTIVE || part.loaded().isEmpty()) {
+    for (Part part : table.activeParts()) {
+      if (part.loaded().isEmpty()) {
         continue;
       }
       LoadedPart loaded = part.loaded().get();
@@ -216,8 +215,8 @@ final class SchemaTables {
 
   private static Map<String, long[]> sizes(Engine engine, Table table) throws IOException {
     Map<String, long[]> sizes = new HashMap<>();
-    for (Part part : table.allParts()) {
-      if (part.state() != PartState.ACTIVE || part.loaded().isEmpty()) {
+    for (Part part : table.activeParts()) {
+      if (part.loaded().isEmpty()) {
         continue;
       }
       try {
