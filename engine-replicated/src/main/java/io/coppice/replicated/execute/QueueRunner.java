@@ -130,7 +130,7 @@ public final class QueueRunner {
     try {
       run(entry);
       return Optional.empty();
-    } catch (IOException | RuntimeException | OutOfMemoryError e) {
+    } catch (IOException | RuntimeException | VirtualMachineError | LinkageError e) {
       return Optional.of(replica.typed(e));
     }
   }

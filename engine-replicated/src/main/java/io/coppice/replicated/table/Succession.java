@@ -39,6 +39,10 @@ final class Succession implements Tenures {
   private final PartChecks checks;
   private final Duty activating;
   private final AtomicLong begun = new AtomicLong();
+
+  /** How often somebody has asked for a new tenure. */
+  private final AtomicLong renewals = new AtomicLong();
+
   private volatile long concluded;
   private volatile boolean closed;
   private volatile Optional<Tenure> last = Optional.empty();
@@ -119,6 +123,7 @@ final class Succession implements Tenures {
   }
 
   private void begin(Coordinator session) throws IOException {
+    long renewal = renewals.get();
     ReplicaAddress address = Activation.address(replica);
     AtomicBoolean served = new AtomicBoolean();
     Tenure tenure =
@@ -143,6 +148,9 @@ final class Succession implements Tenures {
       next.cleanup().start();
       tenure.log().start();
       wired = Optional.of(next);
+      if (renewal != renewals.get()) {
+        tenure.end("it began with what has changed since");
+      }
       checks.wake();
       tenure.changed();
     } catch (IOException | RuntimeException e) {
@@ -217,8 +225,9 @@ final class Succession implements Tenures {
     }
   }
 
-  /** Ends the tenure; the next begins by itself. */
+  /** Ends the tenure, one that is just beginning too; the next begins by itself. */
   void end(String why) {
+    renewals.incrementAndGet();
     now().ifPresent(one -> one.tenure().end(why));
   }
 
