@@ -8,7 +8,7 @@
   </parent>
 
   <artifactId>engine-server</artifactId>
-  <description>An engine on the network: ClickHouse's interserver port.</description>
+  <description>An engine on the network: ClickHouse's HTTP interface and interserver port.</description>
 
   <dependencies>
     <dependency>
@@ -17,11 +17,39 @@
     </dependency>
     <dependency>
       <groupId>io.coppice</groupId>
+      <artifactId>engine-language</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.coppice</groupId>
       <artifactId>engine-parts</artifactId>
     </dependency>
     <dependency>
       <groupId>io.coppice</groupId>
+      <artifactId>engine-coordination</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.coppice</groupId>
       <artifactId>engine-replicated</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.coppice</groupId>
+      <artifactId>engine</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.coppice</groupId>
+      <artifactId>engine-query</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.arrow</groupId>
+      <artifactId>arrow-vector</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.arrow</groupId>
+      <artifactId>arrow-memory-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.google.errorprone</groupId>
+      <artifactId>error_prone_annotations</artifactId>
     </dependency>
     <dependency>
       <groupId>org.eclipse.jetty</groupId>
@@ -40,18 +68,17 @@
       <artifactId>jetty-util</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.coppice</groupId>
-      <artifactId>engine</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.coppice</groupId>
-      <artifactId>engine-query</artifactId>
-      <scope>test</scope>
+      <groupId>org.snakeyaml</groupId>
+      <artifactId>snakeyaml-engine</artifactId>
     </dependency>
     <dependency>
       <groupId>io.coppice</groupId>
       <artifactId>data-fixtures</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.clickhouse</groupId>
+      <artifactId>clickhouse-jdbc</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

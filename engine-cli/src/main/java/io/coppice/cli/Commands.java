@@ -55,6 +55,8 @@ final class Commands {
             new Named("part", () -> partCommands(shell)),
             new Named("table", () -> tableCommands(shell)),
             new Named("local", () -> new CommandLine(new LocalCommand(shell))),
+            new Named("server", () -> new CommandLine(new ServerCommand(shell))),
+            new Named("load", () -> new CommandLine(new LoadCommand(shell))),
             new Named("demo", () -> new CommandLine(new DemoCommand(shell))),
             new Named("completion", () -> new CommandLine(new AutoComplete.GenerateCompletion())));
     boolean one = !asked.equals("completion") && all.stream().anyMatch(c -> c.name().equals(asked));

@@ -75,17 +75,7 @@ final class LocalOptions {
   @Option(names = "--readonly", description = "Changes nothing; a writer may have it open as well.")
   boolean readOnly;
 
-  @Option(
-      names = "--zookeeper",
-      paramLabel = "HOSTS",
-      description = "For replicated tables: host:port,host:port and, if wanted, /root.")
-  String zookeeper;
-
-  @Option(
-      names = "--macro",
-      paramLabel = "NAME=VALUE",
-      description = "What {NAME} stands for in the path and name of a replica; also several.")
-  List<String> macros = new ArrayList<>();
+  @picocli.CommandLine.Mixin ReplicaOptions replica = new ReplicaOptions();
 
   @Option(
       names = {"-n", "--multiquery"},

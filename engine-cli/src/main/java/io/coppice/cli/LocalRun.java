@@ -2,17 +2,14 @@ package io.coppice.cli;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.coordination.Ensemble;
-import io.coppice.coordination.zookeeper.ZooKeeperEnsemble;
-import io.coppice.coordination.zookeeper.ZooKeeperSettings;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
-import io.coppice.engine.ReplicationConfig;
 import io.coppice.language.text.ByteText;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.text.FileCompression;
 import io.coppice.query.InputTable;
 import io.coppice.query.Session;
+import io.coppice.server.ReplicaLinks;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -45,11 +42,14 @@ final class LocalRun {
    */
   int run() throws IOException {
     try (Temporary temporary = options.path == null ? new Temporary("coppice-local") : null;
-        Ensemble ensemble = options.zookeeper == null ? null : connect()) {
+        ReplicaLinks links =
+            options.replica.zookeeper == null && options.replica.config == null
+                ? null
+                : new ReplicaLinks(options.replica.read(), 0)) {
       Path directory = options.path == null ? temporary.directory() : options.path;
       EngineConfig config = EngineConfig.at(directory).withReadOnly(options.readOnly);
       try (Engine engine =
-          Engine.open(ensemble == null ? config : config.withReplication(replication(ensemble)))) {
+          Engine.open(links == null ? config : config.withReplication(links.replication()))) {
         Session session = new Session(engine);
         Statements statements =
             new Statements(
@@ -125,25 +125,5 @@ final class LocalRun {
           return FileCompression.of("auto", options.file)
               .open(new BufferedInputStream(Files.newInputStream(named), BUFFER_BYTES));
         });
-  }
-
-  private Ensemble connect() {
-    try {
-      return ZooKeeperEnsemble.of(ZooKeeperSettings.of(options.zookeeper));
-    } catch (IllegalArgumentException e) {
-      throw new EngineException(ErrorCode.BAD_ARGUMENTS, "--zookeeper: " + e.getMessage(), e);
-    }
-  }
-
-  private ReplicationConfig replication(Ensemble ensemble) {
-    ReplicationConfig config = ReplicationConfig.of(ensemble);
-    for (String macro : options.macros) {
-      int equals = macro.indexOf('=');
-      if (equals < 1) {
-        throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "--macro %s, expected NAME=VALUE", macro);
-      }
-      config = config.withMacro(macro.substring(0, equals), macro.substring(equals + 1));
-    }
-    return config;
   }
 }

@@ -69,9 +69,14 @@ final class LocalWords {
       case "--input-format" -> once(name) && (options.inputFormat = value) != null;
       case "--file", "-f" -> once("--file") && (options.file = value) != null;
       case "--table", "-N" -> once("--table") && (options.table = value) != null;
-      case "--zookeeper" -> once(name) && (options.zookeeper = value) != null;
-      case "--macro" -> valued() && options.macros.add(value);
-      case "--help", "--version" -> false;
+      case "--zookeeper",
+          "--macro",
+          "--config",
+          "--interserver-host",
+          "--interserver-port",
+          "--help",
+          "--version" ->
+          false;
       default ->
           (name.length() > 2 && name.startsWith("--") || name.charAt(0) != '-')
               && options.rest.add(word);

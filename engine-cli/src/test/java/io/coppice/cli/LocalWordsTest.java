@@ -42,8 +42,8 @@ class LocalWordsTest {
             o.progress,
             o.time,
             o.readOnly,
-            o.zookeeper,
-            o.macros,
+            o.replica.zookeeper,
+            o.replica.macros,
             o.multiquery,
             o.rest)
         .map(v -> (Object) Optional.ofNullable(v))

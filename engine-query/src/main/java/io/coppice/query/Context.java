@@ -1,5 +1,7 @@
 package io.coppice.query;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
@@ -23,6 +25,7 @@ import org.apache.arrow.memory.BufferAllocator;
  * @param formats how rows are read and written
  * @param read what the statement has read
  * @param allocator of the statement
+ * @param client the user of a server whose statement it is
  */
 record Context(
     Engine engine,
@@ -32,7 +35,17 @@ record Context(
     Surroundings surroundings,
     FormatSettings formats,
     ReadCounter read,
-    BufferAllocator allocator) {
+    BufferAllocator allocator,
+    Optional<String> client) {
+
+  /** Refuses files of this machine to who is not on it. */
+  void requireFiles() {
+    if (client.isPresent()) {
+      throw EngineException.of(
+          ErrorCode.DATABASE_ACCESS_DENIED,
+          "the files of the server are not for its clients; send and take rows by the request");
+    }
+  }
 
   /** Rows of a block of those that queries read and give: {@code max_block_size}. */
   int blockRows() {

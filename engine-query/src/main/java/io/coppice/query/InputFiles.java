@@ -47,6 +47,7 @@ final class InputFiles {
   }
 
   static InputFiles of(Context context, FunctionCall call) {
+    context.requireFiles();
     TableFunctions functions = new TableFunctions(context);
     int count = call.arguments().size();
     if (count > 4) {

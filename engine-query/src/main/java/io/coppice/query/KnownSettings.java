@@ -8,6 +8,7 @@ import io.coppice.query.system.KnownSetting;
 import java.math.BigInteger;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -82,6 +83,17 @@ final class KnownSettings {
           name,
           known.otherwise().isEmpty() ? "''" : known.otherwise());
     }
+  }
+
+  /** The value that a text is for a setting: a number, unless the setting takes texts. */
+  static Literal value(String name, String text) {
+    String type =
+        Optional.ofNullable(Loaded.ALL.get(name)).map(KnownSetting::type).orElse("String");
+    String number =
+        type.equals("Bool") ? text.replaceFirst("^true$", "1").replaceFirst("^false$", "0") : text;
+    return !type.equals("String") && !type.equals("Char") && number.matches("-?[0-9]{1,18}")
+        ? Literal.IntegerLiteral.of(Long.parseLong(number))
+        : new Literal.StringLiteral(text);
   }
 
   private static boolean neutral(String name) {

@@ -169,7 +169,7 @@ final class Names {
       return identifier(identifier);
     }
     if (expression instanceof FunctionCall call) {
-      return call(call);
+      return subqueries.ofSession(call).orElseGet(() -> call(call));
     }
     if (expression instanceof Subquery subquery) {
       return subquery.exists() ? subqueries.exists(subquery) : subqueries.scalar(subquery);

@@ -2,6 +2,8 @@ package io.coppice.query;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.time.TimeSource;
+import java.time.Duration;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -12,6 +14,23 @@ public final class ReadCounter {
   private final LongAdder rows = new LongAdder();
   private final LongAdder bytes = new LongAdder();
   private volatile boolean cancelled;
+  private volatile Runnable timeCheck = () -> {};
+
+  /**
+   * Lets the statement end by TIMEOUT_EXCEEDED where it would if cancelled, once a time has passed.
+   */
+  void limit(TimeSource time, Duration limit) {
+    long begun = time.monotonicNanos();
+    timeCheck =
+        () -> {
+          if (time.monotonicNanos() - begun > limit.toNanos()) {
+            throw EngineException.of(
+                ErrorCode.TIMEOUT_EXCEEDED,
+                "the statement has taken more than max_execution_time, %d ms",
+                limit.toMillis());
+          }
+        };
+  }
 
   /**
    * Counts what was read.
@@ -35,6 +54,7 @@ public final class ReadCounter {
    * @throws EngineException QUERY_WAS_CANCELLED
    */
   void refuseIfCancelled() {
+    timeCheck.run();
     if (cancelled || Thread.currentThread().isInterrupted()) {
       throw new EngineException(
           ErrorCode.QUERY_WAS_CANCELLED, "the query was cancelled before its end");

@@ -66,12 +66,37 @@ public final class Session {
   private final Map<String, Literal> settings = new LinkedHashMap<>();
   private final Map<String, InputTable> inputs = new LinkedHashMap<>();
   private volatile ReadCounter read = new ReadCounter();
-  private final SecureRandom random = new SecureRandom();
+  private final SecureRandom random;
+  private final Optional<String> client;
   private String database = "default";
 
   /** A session in the database {@code default} of an engine, which is borrowed. */
   public Session(Engine engine) {
+    this(engine, Optional.empty(), new SecureRandom());
+  }
+
+  private Session(Engine engine, Optional<String> client, SecureRandom random) {
     this.engine = engine;
+    this.client = client;
+    this.random = random;
+  }
+
+  /** A session of a server's user, to whom {@code file()}, INFILE and OUTFILE are refused. */
+  public static Session ofClient(Engine engine, String user) {
+    return new Session(engine, Optional.of(user), new SecureRandom());
+  }
+
+  /** Another session, which begins with the database and the settings that this one has now. */
+  public Session copy() {
+    Session copy = new Session(engine, client, random);
+    copy.database = database;
+    copy.settings.putAll(settings);
+    return copy;
+  }
+
+  /** The value that a text without quotes, as of a URL, is for a setting. */
+  public static Literal settingValue(String name, String text) {
+    return KnownSettings.value(name, text);
   }
 
   /** The current database. */
@@ -180,6 +205,7 @@ public final class Session {
     Settings.check(own);
     Map<String, Literal> all = new LinkedHashMap<>(settings);
     all.putAll(own);
+    Settings.timeLimit(all).ifPresent(limit -> read.limit(engine.config().time(), limit));
     BufferAllocator allocator =
         engine.allocator().newChildAllocator("statement", 0, Settings.memoryBytes(all));
     boolean handedOver = false;
@@ -194,7 +220,12 @@ public final class Session {
               surroundings(all),
               formats,
               read,
-              allocator);
+              allocator,
+              client);
+      if (statement instanceof Query query && query.outfile().isPresent()
+          || statement instanceof Insert insert && insert.infile().isPresent()) {
+        context.requireFiles();
+      }
       Optional<Rows> rows = rows(statement, context);
       if (rows.isPresent()) {
         if (statement instanceof Query query && query.outfile().isPresent()) {

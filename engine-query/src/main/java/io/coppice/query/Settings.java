@@ -3,11 +3,13 @@ package io.coppice.query;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
+import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.text.FormatSetting;
 import io.coppice.parts.text.FormatSettings;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.DateTimeException;
+import java.time.Duration;
 import java.time.ZoneId;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -21,6 +23,9 @@ final class Settings {
 
   /** The most memory of one statement, bytes; 0 for as much as the engine has. */
   static final String MAX_MEMORY_USAGE = "max_memory_usage";
+
+  /** Seconds after which a statement ends when it next reads or gives rows; 0 for never. */
+  static final String MAX_EXECUTION_TIME = "max_execution_time";
 
   /** Those that change no result: how much is done at once is the engine's matter. */
   private static final Set<String> WITHOUT_EFFECT =
@@ -99,6 +104,7 @@ final class Settings {
   private static boolean served(String name) {
     return name.equals(TIMEZONE)
         || name.equals(MAX_MEMORY_USAGE)
+        || name.equals(MAX_EXECUTION_TIME)
         || WITHOUT_EFFECT.contains(name)
         || ALLOWING.contains(name)
         || ReplicationSettings.NAMES.contains(name)
@@ -127,6 +133,14 @@ final class Settings {
     BigInteger bytes = new BigDecimal(text(value)).toBigInteger();
     boolean limited = bytes.signum() > 0 && bytes.bitLength() < 64;
     return limited ? bytes.longValue() : Long.MAX_VALUE;
+  }
+
+  /** How long a statement may take. */
+  static Optional<Duration> timeLimit(Map<String, Literal> settings) {
+    return Optional.ofNullable(settings.get(MAX_EXECUTION_TIME))
+        .map(value -> new SettingValue(MAX_EXECUTION_TIME, value).decimal())
+        .filter(seconds -> seconds > 0)
+        .map(seconds -> Duration.ofNanos((long) (seconds * 1e9)));
   }
 
   /** The text of a value, without the quotes of a string. */

@@ -17,6 +17,8 @@ import io.coppice.language.type.DataType.TupleType;
 import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.column.InMemorySize;
 import java.io.IOException;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -34,6 +36,11 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 final class Subqueries implements AutoCloseable {
   /** A value of a set, in an expression and as it is asked for. */
   private static final int VALUE_BYTES = 256;
+
+  /**
+   * The ClickHouse whose dialect and formats are spoken; system.build_options has the own version.
+   */
+  private static final String DIALECT = "26.7.2.1";
 
   private final Context context;
   private final QueryPlanner planner;
@@ -91,6 +98,20 @@ final class Subqueries implements AutoCloseable {
             || type instanceof TupleType
             || type instanceof MapType;
     return cannot ? type : new NullableType(type);
+  }
+
+  /** The value of a function that tells of the session, if it is one. Clients ask these first. */
+  Optional<Expression> ofSession(FunctionCall call) {
+    ZoneId zone = context.surroundings().zone();
+    String value =
+        switch (call.arguments().isEmpty() ? call.name() : "") {
+          case "currentDatabase" -> context.database();
+          case "currentUser" -> context.client().orElse("default");
+          case "timezone", "timeZone" -> zone.equals(ZoneOffset.UTC) ? "UTC" : zone.getId();
+          case "version" -> DIALECT;
+          default -> null;
+        };
+    return Optional.ofNullable(value).map(Literal.StringLiteral::new);
   }
 
   /** Whether a query has a row: 1 or 0. */

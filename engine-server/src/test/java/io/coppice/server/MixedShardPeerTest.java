@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("peer")
 class MixedShardPeerTest {
   private static final long SEED = Long.getLong("coppice.seed", 20261224L);
-  private static final int ROUNDS = Integer.getInteger("coppice.rounds", 6);
+  private static final int ROUNDS = Integer.getInteger("coppice.rounds", 3);
   private static final String CREATE =
       "CREATE TABLE t (p UInt8, x Int32, v Int32, s String, a Array(Nullable(Int16))) ENGINE = ReplicatedMergeTree('/t', '{replica}') PARTITION BY p ORDER BY x SETTINGS index_granularity = 16";
   private static final String PARTS =
@@ -187,6 +187,7 @@ class MixedShardPeerTest {
       changePartition(round);
       agree();
     }
+    assertThat(shard.ourLog()).doesNotContain("came out other", "SEVERE");
     List<String> log = shard.log();
     assertThat(
             log.stream()

@@ -6,30 +6,20 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.Ensemble;
 import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
-import io.coppice.engine.Durability;
-import io.coppice.engine.Engine;
-import io.coppice.engine.EngineConfig;
-import io.coppice.engine.ReplicationConfig;
 import io.coppice.fixtures.peer.ClickHousePeer;
 import io.coppice.fixtures.peer.PeerException;
 import io.coppice.parts.name.PartName;
-import io.coppice.parts.text.BatchWriter;
-import io.coppice.parts.text.DataFormat;
-import io.coppice.query.QueryResult;
-import io.coppice.query.Session;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.znode.PartHeader;
-import io.coppice.server.exchange.ExchangeSettings;
-import io.coppice.server.exchange.HttpTransport;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -75,7 +65,7 @@ final class Shard implements AutoCloseable {
 
   /** Starts a Coppice replica. */
   Node add(String name) {
-    Node node = new Embedded(name);
+    Node node = new Ours(name);
     ours.add(node);
     node.start();
     return node;
@@ -143,11 +133,7 @@ final class Shard implements AutoCloseable {
     @Override
     public void kill() {
       peer.kill(1);
-      // Instead of waiting for its timeout.
-      looking
-          .session()
-          .get("/t/replicas/r1/is_active")
-          .ifPresent(node -> zookeeper.expire(node.ephemeralOwner()));
+      expire("r1");
     }
 
     @Override
@@ -161,71 +147,88 @@ final class Shard implements AutoCloseable {
     }
   }
 
-  /** An engine in this JVM, which loses its port and its session before it is closed. */
-  private final class Embedded implements Node {
+  /** A server in a JVM of its own. */
+  private final class Ours implements Node {
     private final String name;
-    private HttpTransport http;
-    private Ensemble ensemble;
-    private Engine engine;
+    private Process process;
+    private Client client;
 
-    Embedded(String name) {
+    Ours(String name) {
       this.name = name;
-    }
-
-    private Session session(String... settings) throws IOException {
-      Session session = new Session(engine);
-      for (String setting : settings) {
-        session.execute("SET " + setting).close();
-      }
-      return session;
     }
 
     @Override
     public List<String> sql(String statement, String... settings) {
-      ByteArrayOutputStream out = new ByteArrayOutputStream();
-      try (QueryResult result = session(settings).execute(statement)) {
-        if (result.givesRows()) {
-          try (BatchWriter writer =
-              BatchWriter.open(
-                  DataFormat.TSV, out, result.schema(), ZoneOffset.UTC, engine.allocator())) {
-            while (result.next()) {
-              writer.write(result.batch());
-            }
-          }
-        }
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-      return out.toString(StandardCharsets.UTF_8).lines().toList();
+      return client.sql(statement, settings).lines().toList();
     }
 
     @Override
     public void kill() {
-      http.close();
-      ensemble.close();
-      engine.close();
+      process.destroyForcibly().onExit().join();
+      expire(name);
     }
 
     @Override
     public void start() {
-      http = HttpTransport.listen(ExchangeSettings.at("127.0.0.1", 0), TimeSource.system());
-      ensemble = zookeeper.connect();
-      engine =
-          Engine.open(
-              EngineConfig.at(directory.resolve(name))
-                  .withDurability(Durability.FAST)
-                  .withReplication(
-                      ReplicationConfig.of(ensemble)
-                          .withMacro("replica", name)
-                          .withNetwork(
-                              new ReplicationConfig.Network(
-                                  http, "127.0.0.1", http.port(), Duration.ofSeconds(30)))));
+      try {
+        process =
+            new ProcessBuilder(
+                    Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                    "--add-opens=java.base/java.nio=ALL-UNNAMED",
+                    "-XX:TieredStopAtLevel=1",
+                    "-XX:+UseSerialGC",
+                    "-cp",
+                    System.getProperty("java.class.path"),
+                    Shard.class.getName(),
+                    directory.resolve(name).toString(),
+                    hosts(),
+                    name)
+                .redirectError(
+                    ProcessBuilder.Redirect.appendTo(directory.resolve("ours.log").toFile()))
+                .start();
+        client = new Client(URI.create(process.inputReader().readLine()));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
     }
 
     @Override
     public String toString() {
       return name;
     }
+  }
+
+  /** Serves a directory with a ZooKeeper under a name, as long as the test lives. */
+  public static void main(String[] arguments) throws IOException {
+    try (CoppiceServer server =
+        new CoppiceServer(
+            ServerConfig.NONE
+                .with("path", arguments[0])
+                .with("zookeeper/hosts", arguments[1])
+                .with("macros/replica", arguments[2])
+                .with("http_port", 0)
+                .with("interserver_http_port", 0)
+                .with("durability", "fast"))) {
+      System.out.println(server.addresses().get(0));
+      System.in.transferTo(OutputStream.nullOutputStream());
+    }
+  }
+
+  String hosts() {
+    return "127.0.0.1:" + zookeeper.port();
+  }
+
+  /** What the Coppice replicas have logged. */
+  String ourLog() throws IOException {
+    return Files.readString(directory.resolve("ours.log"));
+  }
+
+  /** Ends the session of a replica of /t, instead of waiting for its timeout. */
+  void expire(String replica) {
+    looking
+        .session()
+        .get("/t/replicas/" + replica + "/is_active")
+        .ifPresent(node -> zookeeper.expire(node.ephemeralOwner()));
   }
 
   @Override

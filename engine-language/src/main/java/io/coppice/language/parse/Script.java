@@ -25,6 +25,7 @@ public final class Script {
   private int at;
   private int line = 1;
   private int lineStart;
+  private int dataStart;
 
   /** A script of at most {@link Parser#MAX_TEXT_CHARS} characters. */
   public Script(String text) {
@@ -94,6 +95,7 @@ public final class Script {
       boolean values = data.name().get().equals("Values");
       return Optional.of(new Item(insert, written, Optional.of(data(stop + 1, values))));
     }
+    dataStart = chars.size();
     Token next = tokens.LT(1);
     if (next.getType() != Token.EOF && !next.getText().equals(";")) {
       throw SyntaxErrors.error(next, "';' or the end of the text");
@@ -106,6 +108,14 @@ public final class Script {
             insert.source() instanceof Insert.Source.Data && insert.infile().isEmpty()
                 ? Optional.of("")
                 : Optional.empty()));
+  }
+
+  /**
+   * All of the text from where the data of the last INSERT begins, for who knows that no statement
+   * follows.
+   */
+  public String behindInsert() {
+    return between(dataStart, chars.size() - 1);
   }
 
   private CommonTokenStream tokens() {
@@ -145,6 +155,7 @@ public final class Script {
     if (ownLine) {
       start++;
     }
+    dataStart = start;
     int end = values ? endOfValues(start) : endOfData(start, ownLine);
     String data = between(start, end - 1);
     boolean semicolon = values && end < chars.size();

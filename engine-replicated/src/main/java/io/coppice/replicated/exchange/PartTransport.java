@@ -13,6 +13,13 @@ public interface PartTransport {
   }
 
   /**
+   * Whether parts come this way too. If not, a quorum does not wait for this replica to get any.
+   */
+  default boolean fetches() {
+    return true;
+  }
+
+  /**
    * Gives out the parts of a replica, in place of whoever did under this address and path.
    *
    * @return what ends it, and breaks the streams that are under way

@@ -152,7 +152,9 @@ final class QuorumWait {
     if (holders == 0) {
       throw unknown(part, "was dropped meanwhile");
     }
-    return holders >= count;
+    boolean excused =
+        !replica.services().transport().fetches() && replica.parts().covering(part).isEmpty();
+    return holders + (excused ? 1 : 0) >= count;
   }
 
   private EngineException unknown(PartName part, String what) {

@@ -1,5 +1,7 @@
 package io.coppice.replicated.znode;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.CreateTable;
@@ -13,6 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The znode {@code metadata}: lines {@code name: value} in the order of {@link Line}. Those up to
@@ -102,26 +105,72 @@ final class MetadataText {
     putKind(table, classic);
   }
 
+  private static String mode(MergingKind kind) {
+    return switch (kind) {
+      case PLAIN -> "0";
+      case COLLAPSING -> "1";
+      case SUMMING -> "2";
+      case AGGREGATING -> "3";
+      case REPLACING -> "5";
+      case GRAPHITE -> "6";
+      case VERSIONED_COLLAPSING -> "7";
+      case COALESCING -> "8";
+    };
+  }
+
+  private static List<Line> parameters(MergingKind kind) {
+    return switch (kind) {
+      case PLAIN, AGGREGATING, GRAPHITE -> List.of();
+      case COLLAPSING, VERSIONED_COLLAPSING -> List.of(Line.SIGN_COLUMN, Line.VERSION_COLUMN);
+      case REPLACING -> List.of(Line.VERSION_COLUMN, Line.IS_DELETED_COLUMN);
+      case SUMMING, COALESCING -> List.of(Line.COLUMNS_TO_SUM);
+    };
+  }
+
+  /** A plain table with all of this text that no ALTER changes. */
+  CreateTable skeleton() {
+    MergingKind kind =
+        Stream.of(MergingKind.values())
+            .filter(known -> mode(known).equals(value(Line.MODE)))
+            .filter(
+                known ->
+                    known != MergingKind.GRAPHITE
+                        && (known != MergingKind.VERSIONED_COLLAPSING || has(Line.VERSION_COLUMN)))
+            .findFirst()
+            .orElseThrow(
+                () ->
+                    EngineException.of(
+                        ErrorCode.BAD_ARGUMENTS,
+                        "ZooKeeper does not tell all of a table of mode %s; give its CREATE TABLE",
+                        value(Line.MODE)));
+    String arguments =
+        parameters(kind).stream()
+            .filter(this::has)
+            .map(
+                line ->
+                    Stream.of(value(line).split(","))
+                        .map(name -> Expression.Identifier.of(name).text())
+                        .collect(Collectors.joining(", ", "(", ")")))
+            .collect(Collectors.joining(", "));
+    return Parser.createTable(
+        "CREATE TABLE t (c Int8) ENGINE = %s(%s)%s ORDER BY %s SETTINGS index_granularity = %s, index_granularity_bytes = %s"
+            .formatted(
+                kind.engine(),
+                arguments,
+                has(Line.PARTITION_KEY) ? " PARTITION BY " + keyText(Line.PARTITION_KEY) : "",
+                keyText(Line.PRIMARY_KEY),
+                value(Line.INDEX_GRANULARITY),
+                has(Line.GRANULARITY_BYTES) ? value(Line.GRANULARITY_BYTES) : "0"));
+  }
+
+  private String keyText(Line line) {
+    String list = value(line);
+    return list.isEmpty() ? "tuple()" : items(list).size() == 1 ? list : "(" + list + ")";
+  }
+
   private void putKind(TableDefinition table, boolean classic) {
-    lines.put(
-        Line.MODE,
-        switch (table.kind()) {
-          case PLAIN -> "0";
-          case COLLAPSING -> "1";
-          case SUMMING -> "2";
-          case AGGREGATING -> "3";
-          case REPLACING -> "5";
-          case GRAPHITE -> "6";
-          case VERSIONED_COLLAPSING -> "7";
-          case COALESCING -> "8";
-        });
-    List<Line> parameters =
-        switch (table.kind()) {
-          case PLAIN, AGGREGATING, GRAPHITE -> List.of();
-          case COLLAPSING, VERSIONED_COLLAPSING -> List.of(Line.SIGN_COLUMN, Line.VERSION_COLUMN);
-          case REPLACING -> List.of(Line.VERSION_COLUMN, Line.IS_DELETED_COLUMN);
-          case SUMMING, COALESCING -> List.of(Line.COLUMNS_TO_SUM);
-        };
+    lines.put(Line.MODE, mode(table.kind()));
+    List<Line> parameters = parameters(table.kind());
     lines.put(Line.SIGN_COLUMN, "");
     // Of Graphite, version 2 has a hash of a server's configuration; without it none is compared.
     boolean all = !classic && table.kind() != MergingKind.GRAPHITE;
@@ -182,8 +231,7 @@ final class MetadataText {
 
   /** A line that is a list of expressions. */
   CreateTable.SortingKey key(Line line) {
-    String list = value(line);
-    String key = list.isEmpty() ? "tuple()" : items(list).size() == 1 ? list : "(" + list + ")";
+    String key = keyText(line);
     return Parser.createTable("CREATE TABLE t (c Int8) ENGINE = MergeTree ORDER BY " + key)
         .orderBy()
         .orElseThrow();

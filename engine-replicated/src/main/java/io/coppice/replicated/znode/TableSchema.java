@@ -166,6 +166,16 @@ public record TableSchema(String metadata, String columns) {
         local.source());
   }
 
+  /**
+   * A table that is not replicated and writes such parts. 18.16 does not tell by which columns rows
+   * are folded.
+   *
+   * @throws EngineException BAD_ARGUMENTS for kinds that cannot do without what is not told
+   */
+  public CreateTable definition() {
+    return appliedTo(new MetadataText(metadata).skeleton());
+  }
+
   /** A column that has not changed keeps its spelling, and its comment if the text has none. */
   private List<Column> columnsFor(CreateTable local) {
     Map<String, Column> known = new HashMap<>();

@@ -8,6 +8,8 @@ import io.coppice.replicated.exchange.PartSource;
 import io.coppice.replicated.exchange.PartStream;
 import io.coppice.replicated.exchange.PartTransport;
 import io.coppice.replicated.znode.ReplicaAddress;
+import io.coppice.server.listen.Listener;
+import io.coppice.server.listen.Port;
 import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -19,17 +21,11 @@ import java.net.URISyntaxException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.net.ssl.HttpsURLConnection;
-import org.eclipse.jetty.server.AbstractConnectionFactory;
-import org.eclipse.jetty.server.HttpConfiguration;
-import org.eclipse.jetty.server.HttpConnectionFactory;
-import org.eclipse.jetty.server.Server;
-import org.eclipse.jetty.server.ServerConnector;
-import org.eclipse.jetty.util.ssl.SslContextFactory;
-import org.eclipse.jetty.util.thread.QueuedThreadPool;
 
 /**
  * Serves and fetches parts as ClickHouse's interserver port does, so that replicas may be in other
@@ -46,6 +42,7 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
  */
 public final class HttpTransport implements PartTransport, AutoCloseable {
   private static final int MOST_THREADS = 64;
+  private static final int MOST_CONNECTIONS = 1024;
   private static final int MOST_ERROR_BYTES = 2000;
   private static final Duration IDLE = Duration.ofSeconds(60);
   private static final Pattern VERSION =
@@ -54,8 +51,7 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
   private final ExchangeSettings settings;
   private final Throttle fetches;
   private final PartRequests requests;
-  private final Server server;
-  private final ServerConnector connector;
+  private final Listener listener;
 
   private HttpTransport(ExchangeSettings settings, TimeSource time) {
     this.settings = settings;
@@ -63,26 +59,18 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
     requests =
         new PartRequests(
             settings.authorization(), new Throttle(time, settings.sendBytesPerSecond()));
-    QueuedThreadPool threads = new QueuedThreadPool(MOST_THREADS, 2);
-    threads.setName("coppice-interserver");
-    threads.setDaemon(true);
-    server = new Server(threads);
-    HttpConfiguration http = new HttpConfiguration();
-    http.setSendServerVersion(false);
-    SslContextFactory.Server tls = new SslContextFactory.Server();
-    settings.tls().ifPresent(tls::setSslContext);
-    connector =
-        new ServerConnector(
-            server,
-            1,
-            1,
-            AbstractConnectionFactory.getFactories(
-                settings.tls().isPresent() ? tls : null, new HttpConnectionFactory(http)));
-    connector.setHost(settings.address().getHostString());
-    connector.setPort(settings.address().getPort());
-    connector.setIdleTimeout(IDLE.toMillis());
-    server.addConnector(connector);
-    server.setHandler(requests);
+    listener =
+        new Listener(
+            "coppice-interserver",
+            List.of(
+                new Port(
+                    settings.address().getHostString(),
+                    settings.address().getPort(),
+                    settings.tls())),
+            MOST_THREADS,
+            MOST_CONNECTIONS,
+            IDLE,
+            requests);
   }
 
   /**
@@ -92,20 +80,12 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
    * @throws EngineException NETWORK_ERROR when it can't be
    */
   public static HttpTransport listen(ExchangeSettings settings, TimeSource time) {
-    HttpTransport transport = new HttpTransport(settings, time);
-    try {
-      transport.server.start();
-      return transport;
-    } catch (Exception e) {
-      transport.close();
-      throw new EngineException(
-          ErrorCode.NETWORK_ERROR, "can't open the " + settings + "; is it in use? " + e, e);
-    }
+    return new HttpTransport(settings, time);
   }
 
   /** The port that it listens on. */
   public int port() {
-    return connector.getLocalPort();
+    return listener.port(0);
   }
 
   @Override
@@ -239,11 +219,6 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
   /** Closes the port, and cuts transfers that are under way. */
   @Override
   public void close() {
-    try {
-      server.stop();
-    } catch (Exception e) {
-      throw new EngineException(
-          ErrorCode.NETWORK_ERROR, "can't close the " + settings + ": " + e, e);
-    }
+    listener.close();
   }
 }

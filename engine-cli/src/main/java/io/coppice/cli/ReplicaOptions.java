@@ -1,0 +1,64 @@
+package io.coppice.cli;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.server.ServerConfig;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Option;
+
+/** How a process is one replica among others; options stand above the file. */
+final class ReplicaOptions {
+  @Option(
+      names = "--config",
+      paramLabel = "FILE",
+      description = "YAML with ClickHouse's keys; see docs/operations.md.")
+  Path config;
+
+  @Option(
+      names = "--zookeeper",
+      paramLabel = "HOSTS",
+      description = "For replicated tables: host:port,host:port and, if wanted, /root.")
+  String zookeeper;
+
+  @Option(
+      names = "--macro",
+      paramLabel = "NAME=VALUE",
+      description = "What {NAME} stands for in the path and name of a replica; also several.")
+  List<String> macros = new ArrayList<>();
+
+  @Option(
+      names = "--interserver-host",
+      paramLabel = "HOST",
+      description = "By which other replicas reach this one; 127.0.0.1 unless said.")
+  String host;
+
+  @Option(
+      names = "--interserver-port",
+      paramLabel = "PORT",
+      description = "Where they fetch parts; 9009 for a server, else any that is free.")
+  Integer port;
+
+  /** What file and options say. */
+  ServerConfig read() throws IOException {
+    ServerConfig all = config == null ? ServerConfig.NONE : ServerConfig.read(config);
+    for (String macro : macros) {
+      int equals = macro.indexOf('=');
+      if (equals < 1) {
+        throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "--macro %s, expected NAME=VALUE", macro);
+      }
+      all = all.with("macros/" + macro.substring(0, equals), macro.substring(equals + 1));
+    }
+    return with(
+        with(with(all, "zookeeper/hosts", zookeeper), "interserver_http_host", host),
+        "interserver_http_port",
+        port);
+  }
+
+  /** With the value of an option, if it was given. */
+  static ServerConfig with(ServerConfig config, String key, Object option) {
+    return option == null ? config : config.with(key, option);
+  }
+}

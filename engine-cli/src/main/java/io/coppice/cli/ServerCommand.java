@@ -1,0 +1,58 @@
+package io.coppice.cli;
+
+import io.coppice.server.CoppiceServer;
+import io.coppice.server.ServerConfig;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+@Command(
+    name = "server",
+    description =
+        "Serves a data directory by ClickHouse's HTTP interface and, with a ZooKeeper, as a replica among others, until it is told to stop (SIGTERM, Ctrl-C).",
+    mixinStandardHelpOptions = true)
+final class ServerCommand implements Callable<Integer> {
+  private final Shell shell;
+
+  @Mixin private ReplicaOptions replica = new ReplicaOptions();
+
+  @Option(
+      names = "--path",
+      paramLabel = "DIR",
+      description = "The data directory; made if it is not there.")
+  private Path path;
+
+  @Option(
+      names = "--listen-host",
+      paramLabel = "HOST",
+      description = "Where ports are opened; 127.0.0.1 unless said.")
+  private String host;
+
+  @Option(
+      names = "--http-port",
+      paramLabel = "PORT",
+      description = "8123 unless said; 0 for any that is free.")
+  private Integer port;
+
+  ServerCommand(Shell shell) {
+    this.shell = shell;
+  }
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    ServerConfig config = ReplicaOptions.with(replica.read(), "path", path);
+    config =
+        ReplicaOptions.with(ReplicaOptions.with(config, "listen_host", host), "http_port", port);
+    try (CoppiceServer server = new CoppiceServer(config)) {
+      Runtime.getRuntime().addShutdownHook(new Thread(server::close, "coppice-stop"));
+      server.addresses().forEach(address -> shell.line("ready for statements at " + address));
+      shell.flush();
+      new CountDownLatch(1).await();
+    }
+    return 0;
+  }
+}

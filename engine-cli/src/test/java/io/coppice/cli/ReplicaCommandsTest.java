@@ -1,0 +1,63 @@
+package io.coppice.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
+import io.coppice.server.CoppiceServer;
+import io.coppice.server.ServerConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The commands that are replicas, beside a server that they reach by its ports. */
+class ReplicaCommandsTest {
+  @TempDir Path place;
+
+  @Test
+  void aLoadReachesTheServerOnceAndALocalReplicaClonesIt() throws IOException {
+    String create =
+        "CREATE TABLE t (x Int8, v UInt8 DEFAULT 3, INDEX i v TYPE minmax) ENGINE = ReplicatedReplacingMergeTree('/t', '{replica}', v) PARTITION BY x % 2 ORDER BY x";
+    Path rows = Files.writeString(place.resolve("rows.jsonl"), "{\"x\":1}\n{\"x\":2}\n");
+    try (EmbeddedZooKeeper zookeeper = EmbeddedZooKeeper.start(place.resolve("zookeeper"));
+        CoppiceServer server =
+            new CoppiceServer(
+                ServerConfig.NONE
+                    .with("path", place.resolve("a"))
+                    .with("zookeeper/hosts", zookeeper.settings().hosts())
+                    .with("macros/replica", "a")
+                    .with("http_port", 0)
+                    .with("interserver_http_port", 0))) {
+      String hosts = "--zookeeper=" + zookeeper.settings().hosts();
+      assertThat(Cli.run("load", hosts, "--table-path=/t", rows).err()).contains("UNKNOWN_TABLE");
+      server.engine().createTable(create);
+      assertThat(Cli.run("load", hosts, "--table-path=/t", "--replica=a", rows).err())
+          .contains("REPLICA_ALREADY_EXISTS");
+      assertThat(Cli.run("load", hosts, "--table-path=/t", rows).text())
+          .contains("2 rows in 2 parts, 0 rows there already");
+      assertThat(Cli.run("load", hosts, "--table-path=/t", rows).text())
+          .contains("0 rows in 0 parts, 2 rows there already");
+      assertThat(
+              Cli.run(
+                      "local",
+                      hosts,
+                      "--macro=replica=b",
+                      "--path",
+                      place.resolve("b"),
+                      "-q",
+                      create + "; SYSTEM SYNC REPLICA t; SELECT sum(v) FROM t")
+                  .lines())
+          .containsExactly("6");
+      assertThat(
+              Cli.run(
+                      "server",
+                      "--path",
+                      place.resolve("c"),
+                      "--http-port",
+                      server.addresses().get(0).getPort())
+                  .err())
+          .contains("is it in use");
+    }
+  }
+}

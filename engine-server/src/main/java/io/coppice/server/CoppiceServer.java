@@ -1,0 +1,141 @@
+package io.coppice.server;
+
+import io.coppice.engine.Durability;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.server.http.HttpInterface;
+import io.coppice.server.http.HttpSettings;
+import io.coppice.server.http.User;
+import io.coppice.server.listen.Port;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * An engine behind ClickHouse's HTTP interface and, with a ZooKeeper, its interserver port.
+ * Thread-safe; its owner closes it.
+ */
+public final class CoppiceServer implements AutoCloseable {
+  private static final String DEFAULT = "default";
+
+  /** What is open, the last first. */
+  private final Deque<Runnable> closers = new ArrayDeque<>();
+
+  private final Engine engine;
+  private final HttpInterface http;
+
+  /**
+   * Opens the directory and the ports.
+   *
+   * @throws EngineException INVALID_CONFIG_PARAMETER; NETWORK_ERROR when a port is in use; what
+   *     {@link Engine#open} throws
+   */
+  public CoppiceServer(ServerConfig config) {
+    HttpSettings settings = http(config);
+    EngineConfig local =
+        EngineConfig.at(
+            Path.of(
+                config.text("path").orElseThrow(() -> config.wrong("path", "the data directory"))));
+    local =
+        local
+            .withMemoryBytes(
+                config.number("max_server_memory_usage", local.memoryBytes(), 1, Long.MAX_VALUE))
+            .withDurability(
+                switch (config.text("durability").orElse("durable")) {
+                  case "durable" -> Durability.DURABLE;
+                  case "fast" -> Durability.FAST;
+                  default -> throw config.wrong("durability", "durable or fast");
+                });
+    try {
+      if (!config.below("zookeeper").isEmpty()) {
+        ReplicaLinks links = new ReplicaLinks(config, 9009);
+        closers.push(links::close);
+        local = local.withReplication(links.replication());
+      }
+      engine = Engine.open(local);
+      closers.push(engine::close);
+      http = new HttpInterface(engine, settings);
+      closers.push(http::close);
+    } catch (RuntimeException e) {
+      close();
+      throw e;
+    }
+  }
+
+  private static HttpSettings http(ServerConfig config) {
+    List<Port> ports = new ArrayList<>();
+    boolean secure = config.text("https_port").isPresent();
+    if (!secure || config.text("http_port").isPresent()) {
+      ports.add(new Port(config.listenHost(), config.port("http_port", 8123), Optional.empty()));
+    }
+    if (secure) {
+      ports.add(
+          new Port(config.listenHost(), config.port("https_port", 0), Optional.of(config.tls())));
+    }
+    return new HttpSettings(
+        ports,
+        users(config),
+        config.count("max_connections", 4096),
+        config.count("max_concurrent_queries", 200),
+        config.number("max_request_size", 64L << 30, 1, Long.MAX_VALUE),
+        Duration.ofSeconds(config.count("keep_alive_timeout", 30)),
+        Duration.ofSeconds(config.count("shutdown_wait_unfinished", 5)));
+  }
+
+  private static Map<String, User> users(ServerConfig config) {
+    Map<String, User> users = new TreeMap<>();
+    for (String name : config.names("users")) {
+      String key = "users/" + name + "/";
+      String hash =
+          config
+              .text(key + "password_sha256_hex")
+              .or(() -> config.text(key + "password").map(User::hash))
+              .filter(hex -> hex.matches("\\p{XDigit}{64}"))
+              .orElseThrow(
+                  () ->
+                      config.wrong(
+                          key + "password_sha256_hex",
+                          "64 hexadecimal digits, or a password instead"));
+      String profile = config.text(key + "profile").orElse(DEFAULT);
+      if (!profile.equals(DEFAULT) && !config.names("profiles").contains(profile)) {
+        throw config.wrong(key + "profile", "one of " + config.names("profiles"));
+      }
+      Map<String, String> settings = config.below("profiles/" + DEFAULT);
+      settings.putAll(config.below("profiles/" + profile));
+      users.put(name, new User(name, hash, false, settings));
+    }
+    return users.isEmpty()
+        ? Map.of(
+            DEFAULT, new User(DEFAULT, User.hash(""), true, config.below("profiles/" + DEFAULT)))
+        : users;
+  }
+
+  /** Its engine, which it closes. */
+  public Engine engine() {
+    return engine;
+  }
+
+  /** Where statements are taken: the plain port first. */
+  public List<URI> addresses() {
+    return http.addresses();
+  }
+
+  /** Takes no more requests, gives those that run their time, and closes all. Twice is harmless. */
+  @Override
+  public synchronized void close() {
+    if (!closers.isEmpty()) {
+      try {
+        closers.pop().run();
+      } finally {
+        close();
+      }
+    }
+  }
+}

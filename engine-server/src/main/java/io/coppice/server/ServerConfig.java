@@ -1,0 +1,205 @@
+package io.coppice.server;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.api.lowlevel.Compose;
+import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
+import org.snakeyaml.engine.v2.nodes.MappingNode;
+import org.snakeyaml.engine.v2.nodes.Node;
+import org.snakeyaml.engine.v2.nodes.ScalarNode;
+import org.snakeyaml.engine.v2.nodes.SequenceNode;
+
+/**
+ * What a server is told, by the keys of ClickHouse's configuration; docs/operations.md has them. A
+ * key is its path with slashes, as {@code zookeeper/node/0/host}. Values are text, so that a shard
+ * {@code 01} stays that. Immutable.
+ */
+public record ServerConfig(SortedMap<String, String> values) {
+  private static final String ENSEMBLE = "(zookeeper|auxiliary_zookeepers/[^/]+)/";
+  private static final Pattern KEYS =
+      Pattern.compile(
+          String.join(
+              "|",
+              "path",
+              "listen_host",
+              "(interserver_)?https?_port",
+              "interserver_http_host",
+              "interserver_http_credentials/(user|password)",
+              ENSEMBLE
+                  + "(hosts|root|identity|(session|operation)_timeout_ms|node/([0-9]+/)?(host|port))",
+              "macros/[^/]+",
+              "users/[^/]+/(password|password_sha256_hex|profile)",
+              "profiles/[^/]+/\\w+",
+              "tls/(key_store|password)",
+              "max_(connections|concurrent_queries|request_size|server_memory_usage)",
+              "keep_alive_timeout",
+              "shutdown_wait_unfinished",
+              "durability",
+              "max_replicated_(sends|fetches)_network_bandwidth_for_server",
+              "replicated_fetches_http_receive_timeout"));
+  private static final int MOST_KEY_CHARS = 500;
+
+  /** Nothing is said: defaults hold. */
+  public static final ServerConfig NONE = new ServerConfig(new TreeMap<>());
+
+  /**
+   * Refuses a key that means nothing here, by UNKNOWN_ELEMENT_IN_CONFIG: it may be a limit or a
+   * rule of access.
+   */
+  public ServerConfig {
+    values = Collections.unmodifiableSortedMap(new TreeMap<>(values));
+    for (String key : values.keySet()) {
+      if (!KEYS.matcher(key).matches()) {
+        throw EngineException.of(
+            ErrorCode.UNKNOWN_ELEMENT_IN_CONFIG,
+            "the configuration has %s, which is not served; docs/operations.md has the keys",
+            key);
+      }
+    }
+  }
+
+  /**
+   * Reads a file of YAML.
+   *
+   * @throws EngineException INVALID_CONFIG_PARAMETER when it is none
+   */
+  public static ServerConfig read(Path file) throws IOException {
+    SortedMap<String, String> values = new TreeMap<>();
+    try {
+      new Compose(LoadSettings.builder().setLabel(file.toString()).build())
+          .composeString(Files.readString(file))
+          .ifPresent(root -> flatten("", root, values));
+    } catch (YamlEngineException e) {
+      throw new EngineException(
+          ErrorCode.INVALID_CONFIG_PARAMETER, file + " is no YAML: " + e.getMessage(), e);
+    }
+    return new ServerConfig(values);
+  }
+
+  private static void flatten(String path, Node node, Map<String, String> into) {
+    String prefix = path.isEmpty() ? "" : path + "/";
+    if (path.length() > MOST_KEY_CHARS) {
+      throw new YamlEngineException("it is nested too deeply");
+    }
+    if (node instanceof MappingNode map) {
+      map.getValue()
+          .forEach(
+              pair ->
+                  flatten(
+                      prefix + (pair.getKeyNode() instanceof ScalarNode key ? key.getValue() : "?"),
+                      pair.getValueNode(),
+                      into));
+    } else if (node instanceof SequenceNode sequence) {
+      List<Node> list = sequence.getValue();
+      for (int i = 0; i < list.size(); i++) {
+        flatten(prefix + i, list.get(i), into);
+      }
+    } else if (node instanceof ScalarNode value) {
+      into.put(path, value.getValue());
+    }
+  }
+
+  /** The same with one more value, or another. */
+  public ServerConfig with(String key, Object value) {
+    SortedMap<String, String> more = new TreeMap<>(values);
+    more.put(key, value.toString());
+    return new ServerConfig(more);
+  }
+
+  Optional<String> text(String key) {
+    return Optional.ofNullable(values.get(key));
+  }
+
+  long number(String key, long otherwise, long least, long most) {
+    String text = text(key).orElse(Long.toString(otherwise));
+    if (!text.matches("[0-9]{1,18}")
+        || Long.parseLong(text) < least
+        || Long.parseLong(text) > most) {
+      throw wrong(key, "a number from " + least + " to " + most);
+    }
+    return Long.parseLong(text);
+  }
+
+  int count(String key, int otherwise) {
+    return (int) number(key, otherwise, 1, Integer.MAX_VALUE / 2);
+  }
+
+  int port(String key, int otherwise) {
+    return (int) number(key, otherwise, 0, 65_535);
+  }
+
+  /** Where ports are opened: for this machine alone, unless said. */
+  String listenHost() {
+    return text("listen_host").orElse("127.0.0.1");
+  }
+
+  EngineException wrong(String key, String expected) {
+    return EngineException.of(
+        ErrorCode.INVALID_CONFIG_PARAMETER,
+        "the configuration's %s is '%s', expected %s",
+        key,
+        text(key).orElse(""),
+        expected);
+  }
+
+  /** What is below a key, by the rest of the keys. */
+  SortedMap<String, String> below(String key) {
+    SortedMap<String, String> found = new TreeMap<>();
+    values.forEach(
+        (full, value) -> {
+          if (full.startsWith(key + "/")) {
+            found.put(full.substring(key.length() + 1), value);
+          }
+        });
+    return found;
+  }
+
+  /** The names directly below a key. */
+  List<String> names(String key) {
+    return below(key).keySet().stream().map(rest -> rest.split("/")[0]).distinct().toList();
+  }
+
+  /** The own key, and the certificates that are trusted, of one store. */
+  SSLContext tls() {
+    String file =
+        text("tls/key_store")
+            .orElseThrow(() -> wrong("tls/key_store", "a PKCS12 file, for a port with HTTPS"));
+    char[] password = text("tls/password").orElse("").toCharArray();
+    try {
+      KeyStore store = KeyStore.getInstance(Path.of(file).toFile(), password);
+      KeyManagerFactory keys =
+          KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+      keys.init(store, password);
+      TrustManagerFactory trusted =
+          TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+      trusted.init(store);
+      SSLContext context = SSLContext.getInstance("TLS");
+      context.init(keys.getKeyManagers(), trusted.getTrustManagers(), null);
+      return context;
+    } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
+      throw wrong("tls/key_store", "a PKCS12 file that tls/password opens: " + e.getMessage());
+    }
+  }
+
+  /** Without values, among which are passwords. */
+  @Override
+  public String toString() {
+    return "configuration of " + values.keySet();
+  }
+}

@@ -1,0 +1,166 @@
+package io.coppice.server.http;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.SetSettings;
+import io.coppice.language.text.ByteText;
+import io.coppice.query.Session;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import org.eclipse.jetty.server.Request;
+
+/** What a request says in its URL and headers. For the request's thread. */
+final class Asked {
+  private static final String VALUE_PREFIX = "param_";
+
+  /** Parameters that are no settings of statements. */
+  private static final Set<String> OWN =
+      Set.of(
+          "query",
+          "database",
+          "default_format",
+          "user",
+          "password",
+          "query_id",
+          "quota_key",
+          "session_id",
+          "session_timeout",
+          "session_check",
+          "compress",
+          "decompress",
+          "enable_http_compression",
+          "wait_end_of_query",
+          "buffer_size",
+          "send_progress_in_http_headers",
+          "readonly");
+
+  private final Request request;
+  private final Map<String, String> parameters = new LinkedHashMap<>();
+  private final User user;
+
+  /**
+   * Reads a request.
+   *
+   * @throws EngineException AUTHENTICATION_FAILED; BAD_ARGUMENTS
+   */
+  Asked(Request request, Map<String, User> users) {
+    this.request = request;
+    String[] basic;
+    try {
+      for (String pair : Objects.toString(request.getHttpURI().getQuery(), "").split("&")) {
+        String[] halves = pair.split("=", 2);
+        if (!pair.isEmpty()) {
+          parameters.put(decoded(halves[0]), halves.length > 1 ? decoded(halves[1]) : "");
+        }
+      }
+      basic =
+          header("Authorization")
+              .map(
+                  value ->
+                      new String(
+                          Base64.getDecoder().decode(value.replaceFirst("(?i)^Basic +", "")),
+                          StandardCharsets.UTF_8))
+              .orElse("default")
+              .split(":", 2);
+    } catch (IllegalArgumentException e) {
+      throw new EngineException(
+          ErrorCode.BAD_ARGUMENTS,
+          "the URL or the header Authorization can't be decoded: " + e.getMessage(),
+          e);
+    }
+    String name = either("user", "X-ClickHouse-User").orElse(basic[0]);
+    String password =
+        either("password", "X-ClickHouse-Key").orElse(basic.length > 1 ? basic[1] : "");
+    InetAddress from =
+        ((InetSocketAddress) request.getConnectionMetaData().getRemoteSocketAddress()).getAddress();
+    user =
+        Optional.ofNullable(users.get(name))
+            .filter(known -> known.admits(password, from))
+            .orElseThrow(
+                () ->
+                    EngineException.of(
+                        ErrorCode.AUTHENTICATION_FAILED,
+                        "%s: no such user, a wrong password, or not allowed from this address",
+                        name));
+  }
+
+  /** Bytes that are not UTF-8 stay what they are. */
+  private static String decoded(String text) {
+    String raw = new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
+    return ByteText.of(
+        java.net.URLDecoder.decode(raw, StandardCharsets.ISO_8859_1)
+            .getBytes(StandardCharsets.ISO_8859_1));
+  }
+
+  User user() {
+    return user;
+  }
+
+  Optional<String> header(String name) {
+    return Optional.ofNullable(request.getHeaders().get(name));
+  }
+
+  Optional<String> parameter(String name) {
+    return Optional.ofNullable(parameters.get(name)).filter(value -> !value.isEmpty());
+  }
+
+  Optional<String> either(String parameter, String header) {
+    return parameter(parameter).or(() -> header(header));
+  }
+
+  boolean flag(String name) {
+    return on(parameter(name).orElse(user.settings().get(name)));
+  }
+
+  private static boolean on(String value) {
+    return value != null && !value.equals("0") && !value.equals("false");
+  }
+
+  /** Whether nothing may be changed; no request undoes what its user's profile says. */
+  boolean readOnly() {
+    return !request.getMethod().equals("POST")
+        || flag("readonly")
+        || on(user.settings().get("readonly"));
+  }
+
+  /** The values of {@code {name:Type}}, by name. */
+  Map<String, String> values() {
+    Map<String, String> values = new HashMap<>();
+    parameters.forEach(
+        (name, value) -> {
+          if (name.startsWith(VALUE_PREFIX)) {
+            values.put(name.substring(VALUE_PREFIX.length()), value);
+          }
+        });
+    return values;
+  }
+
+  /** Gives a session the settings of the URL. */
+  void configure(Session session) throws IOException {
+    configure(session, parameters);
+  }
+
+  /** Gives a session those of some texts that are settings. */
+  static void configure(Session session, Map<String, String> texts) throws IOException {
+    Map<String, Literal> settings = new LinkedHashMap<>();
+    texts.forEach(
+        (name, value) -> {
+          if (!OWN.contains(name) && !name.startsWith(VALUE_PREFIX)) {
+            settings.put(name, Session.settingValue(name, value));
+          }
+        });
+    if (!settings.isEmpty()) {
+      session.execute(new SetSettings(settings)).close();
+    }
+  }
+}

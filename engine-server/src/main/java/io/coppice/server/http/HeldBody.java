@@ -1,0 +1,93 @@
+package io.coppice.server.http;
+
+import io.coppice.base.bytes.ByteWriter;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.StandardOpenOption;
+import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.server.Response;
+
+/**
+ * The body of an answer, whose beginning is held back: until it is sent, an error can still have
+ * its status, and headers can tell what was done. Flushing and closing send nothing. For one
+ * thread.
+ */
+final class HeldBody extends OutputStream {
+  private static final int HELD_BYTES = 1 << 20;
+
+  private final Response response;
+  private final boolean whole;
+  private final Runnable beforeSending;
+  private final ByteWriter held = new ByteWriter();
+  private FileChannel spool;
+
+  /** With {@code whole}, all is held back, beyond a megabyte in a file. */
+  HeldBody(Response response, boolean whole, Runnable beforeSending) {
+    this.response = response;
+    this.whole = whole;
+    this.beforeSending = beforeSending;
+  }
+
+  @Override
+  public void write(int one) throws IOException {
+    write(new byte[] {(byte) one}, 0, 1);
+  }
+
+  @Override
+  public void write(byte[] bytes, int from, int count) throws IOException {
+    held.bytes(bytes, from, count);
+    if (held.size() < HELD_BYTES) {
+      return;
+    }
+    if (whole) {
+      if (spool == null) {
+        spool =
+            FileChannel.open(
+                Files.createTempFile("coppice-answer", null),
+                StandardOpenOption.READ,
+                StandardOpenOption.WRITE,
+                StandardOpenOption.DELETE_ON_CLOSE);
+      }
+      held.writeTo(Channels.newOutputStream(spool));
+    } else {
+      send(held.toByteBuffer());
+    }
+    held.clear();
+  }
+
+  private void send(ByteBuffer bytes) throws IOException {
+    if (!response.isCommitted()) {
+      beforeSending.run();
+    }
+    Content.Sink.write(response, false, bytes);
+  }
+
+  /**
+   * Sends what is left but for the last bytes, with which the caller says that the answer is whole.
+   */
+  ByteBuffer finish() throws IOException {
+    if (spool != null) {
+      spool.position(0);
+      for (ByteBuffer piece = ByteBuffer.allocate(HELD_BYTES);
+          spool.read(piece) > 0;
+          piece.clear()) {
+        send(piece.flip());
+      }
+    }
+    if (!response.isCommitted()) {
+      beforeSending.run();
+    }
+    return held.toByteBuffer();
+  }
+
+  /** Deletes the file, if there is one. */
+  void release() throws IOException {
+    if (spool != null) {
+      spool.close();
+    }
+  }
+}

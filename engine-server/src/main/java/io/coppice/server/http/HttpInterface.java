@@ -1,0 +1,222 @@
+package io.coppice.server.http;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.Engine;
+import io.coppice.server.listen.Listener;
+import io.coppice.server.listen.Port;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+
+/**
+ * ClickHouse's HTTP interface over an engine, which is borrowed. Thread-safe; its owner closes it.
+ *
+ * <p>An error is answered with its status and {@code X-ClickHouse-Exception-Code}. If rows have
+ * been sent already, its text follows them and the connection is cut, so that no client takes the
+ * answer for whole.
+ */
+public final class HttpInterface implements AutoCloseable {
+  private static final System.Logger LOG = System.getLogger(HttpInterface.class.getName());
+  private static final String OK = "Ok.\n";
+
+  private final Engine engine;
+  private final HttpSettings settings;
+  private final Sessions sessions;
+  private final Semaphore places;
+  private final Set<QueryCall> running = ConcurrentHashMap.newKeySet();
+  private final Listener listener;
+
+  /**
+   * Opens the ports.
+   *
+   * @throws EngineException NETWORK_ERROR when one is in use
+   */
+  public HttpInterface(Engine engine, HttpSettings settings) {
+    this.engine = engine;
+    this.settings = settings;
+    sessions = new Sessions(engine, settings.users().values());
+    places = new Semaphore(settings.mostQueries());
+    listener =
+        new Listener(
+            "coppice-http",
+            settings.ports(),
+            settings.mostQueries(),
+            settings.mostConnections(),
+            settings.idle(),
+            new Handler.Abstract() {
+              @Override
+              public boolean handle(Request request, Response response, Callback callback) {
+                answer(request, response, callback);
+                return true;
+              }
+            });
+  }
+
+  /** Where it listens, in the order of the settings' ports. */
+  public List<URI> addresses() {
+    List<URI> all = new ArrayList<>();
+    for (Port port : settings.ports()) {
+      all.add(
+          URI.create(
+              (port.tls().isPresent() ? "https://" : "http://")
+                  + (port.host().contains(":") ? "[" + port.host() + "]" : port.host())
+                  + ":"
+                  + listener.port(all.size())
+                  + "/"));
+    }
+    return all;
+  }
+
+  private void answer(Request request, Response response, Callback callback) {
+    boolean bare = request.getHttpURI().getQuery() == null && !request.getMethod().equals("POST");
+    String path = Objects.toString(request.getHttpURI().getPath(), "");
+    try {
+      switch (path.equals("/") && bare ? "/ping" : path) {
+        case "/" -> query(request, response, callback);
+        case "/ping" -> say(response, HttpStatus.OK_200, OK, callback);
+        case "/metrics" -> say(response, HttpStatus.OK_200, Health.metrics(engine), callback);
+        case "/replicas_status" -> {
+          String complaints = Health.complaints(engine);
+          say(
+              response,
+              complaints.isEmpty() ? HttpStatus.OK_200 : HttpStatus.SERVICE_UNAVAILABLE_503,
+              complaints.isEmpty() ? OK : complaints,
+              callback);
+        }
+        default ->
+            say(
+                response,
+                HttpStatus.NOT_FOUND_404,
+                "There are /?query=..., /ping, /replicas_status and /metrics.\n",
+                callback);
+      }
+    } catch (IOException | RuntimeException | StackOverflowError | OutOfMemoryError e) {
+      fail(response, typed(e), callback);
+    }
+  }
+
+  private void query(Request request, Response response, Callback callback) throws IOException {
+    Asked asked = new Asked(request, settings.users());
+    response
+        .getHeaders()
+        .put(
+            "X-ClickHouse-Query-Id",
+            asked
+                .either("query_id", "X-ClickHouse-Query-Id")
+                .orElseGet(() -> UUID.randomUUID().toString()));
+    request.addIdleTimeoutListener(timeout -> false); // a statement that works is not idle
+    if (!places.tryAcquire()) {
+      throw EngineException.of(
+          ErrorCode.TOO_MANY_SIMULTANEOUS_QUERIES,
+          "%d statements are running; try again, or another replica",
+          settings.mostQueries());
+    }
+    ByteBuffer last;
+    try (Sessions.Lease lease = sessions.take(asked)) {
+      QueryCall call = new QueryCall(engine, asked, response, lease.session());
+      running.add(call);
+      try {
+        last = call.run(Content.Source.asInputStream(request), settings.mostRequestBytes());
+      } finally {
+        running.remove(call);
+      }
+    } finally {
+      places.release();
+    }
+    response.write(
+        true, last, callback); // only now: the client's next request may want the session
+  }
+
+  private static EngineException typed(Throwable failure) {
+    if (failure instanceof EngineException known) {
+      return known;
+    }
+    ErrorCode code =
+        failure instanceof IOException
+            ? ErrorCode.NETWORK_ERROR
+            : failure instanceof StackOverflowError
+                ? ErrorCode.TOO_DEEP_RECURSION
+                : failure instanceof OutOfMemoryError
+                    ? ErrorCode.MEMORY_LIMIT_EXCEEDED
+                    : ErrorCode.LOGICAL_ERROR;
+    LOG.log(
+        code == ErrorCode.LOGICAL_ERROR ? Level.ERROR : Level.DEBUG,
+        "a request failed: " + failure,
+        failure);
+    return new EngineException(code, failure.toString(), failure);
+  }
+
+  private static void fail(Response response, EngineException error, Callback callback) {
+    String text =
+        "Code: %s. DB::Exception: %s. (%s)\n"
+            .formatted(error.code().number(), error.getMessage(), error.code());
+    if (response.isCommitted()) {
+      Content.Sink.write(response, false, text, Callback.from(() -> callback.failed(error)));
+      return;
+    }
+    response
+        .getHeaders()
+        .put("X-ClickHouse-Exception-Code", error.code().number())
+        .remove("Content-Encoding");
+    say(response, status(error.code()), text, callback);
+  }
+
+  private static int status(ErrorCode code) {
+    return switch (code) {
+      case AUTHENTICATION_FAILED, DATABASE_ACCESS_DENIED -> HttpStatus.FORBIDDEN_403;
+      case UNKNOWN_TABLE,
+          UNKNOWN_DATABASE,
+          UNKNOWN_FUNCTION,
+          UNKNOWN_IDENTIFIER,
+          UNKNOWN_TYPE,
+          UNKNOWN_FORMAT,
+          UNKNOWN_SETTING,
+          UNKNOWN_STORAGE ->
+          HttpStatus.NOT_FOUND_404;
+      case TIMEOUT_EXCEEDED -> HttpStatus.REQUEST_TIMEOUT_408;
+      case TOO_MANY_BYTES -> HttpStatus.PAYLOAD_TOO_LARGE_413;
+      case NOT_IMPLEMENTED -> HttpStatus.NOT_IMPLEMENTED_501;
+      case TOO_MANY_SIMULTANEOUS_QUERIES -> HttpStatus.SERVICE_UNAVAILABLE_503;
+      case SYNTAX_ERROR, BAD_ARGUMENTS, INCORRECT_DATA, TYPE_MISMATCH -> HttpStatus.BAD_REQUEST_400;
+      default ->
+          code.name().startsWith("CANNOT_PARSE")
+              ? HttpStatus.BAD_REQUEST_400
+              : HttpStatus.INTERNAL_SERVER_ERROR_500;
+    };
+  }
+
+  private static void say(Response response, int status, String text, Callback callback) {
+    response.setStatus(status);
+    response.getHeaders().put("Content-Type", "text/plain; charset=UTF-8");
+    Content.Sink.write(response, true, text, callback);
+  }
+
+  /**
+   * Refuses new statements, waits for those that run as long as the settings say, and cuts the
+   * rest.
+   */
+  @Override
+  public void close() {
+
+    try (listener) {
+      if (!listener.awaitAnswers(settings.grace())) {
+        running.forEach(QueryCall::cancel);
+      }
+    }
+  }
+}

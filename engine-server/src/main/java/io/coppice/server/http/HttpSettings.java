@@ -1,0 +1,28 @@
+package io.coppice.server.http;
+
+import io.coppice.server.listen.Port;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Who may ask, where, and how much.
+ *
+ * @param users by name
+ * @param mostRequestBytes of a body, once it is decompressed
+ * @param idle how long a client may be silent while it is waited for
+ * @param grace how long statements may go on when the server is closed
+ */
+public record HttpSettings(
+    List<Port> ports,
+    Map<String, User> users,
+    int mostConnections,
+    int mostQueries,
+    long mostRequestBytes,
+    Duration idle,
+    Duration grace) {
+  public HttpSettings {
+    ports = List.copyOf(ports);
+    users = Map.copyOf(users);
+  }
+}

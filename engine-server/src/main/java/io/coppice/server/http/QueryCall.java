@@ -1,0 +1,198 @@
+package io.coppice.server.http;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.Engine;
+import io.coppice.engine.InsertResult;
+import io.coppice.language.statement.DescribeTable;
+import io.coppice.language.statement.Exists;
+import io.coppice.language.statement.Explain;
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.SetSettings;
+import io.coppice.language.statement.Show;
+import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.UseDatabase;
+import io.coppice.parts.text.BatchWriter;
+import io.coppice.parts.text.DataFormat;
+import io.coppice.parts.text.FileCompression;
+import io.coppice.query.QueryResult;
+import io.coppice.query.Session;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
+import org.eclipse.jetty.server.Response;
+
+/**
+ * One statement of a client, from its text to the last byte of its answer. For one thread, once.
+ */
+final class QueryCall {
+  private static final List<Class<? extends Statement>> READING =
+      List.of(
+          Query.class,
+          Show.class,
+          Explain.class,
+          DescribeTable.class,
+          Exists.class,
+          SetSettings.class,
+          UseDatabase.class);
+
+  private final Engine engine;
+  private final Asked asked;
+  private final Response response;
+  private final Session lasting;
+  private final Session session;
+  private final long begunNanos;
+  private long resultRows;
+
+  /** A call in a session, of which only SET and USE change anything. */
+  QueryCall(Engine engine, Asked asked, Response response, Session lasting) {
+    this.engine = engine;
+    this.asked = asked;
+    this.response = response;
+    this.lasting = lasting;
+    this.session = lasting.copy();
+    this.begunNanos = engine.config().time().monotonicNanos();
+  }
+
+  /** Ends it soon; from any thread. */
+  void cancel() {
+    session.cancel();
+  }
+
+  /** Carries it out and sends the answer, but for its last bytes. */
+  ByteBuffer run(InputStream body, long mostBytes) throws IOException {
+    asked.configure(session);
+    Optional<String> database = asked.either("database", "X-ClickHouse-Database");
+    if (database.isPresent()) {
+      session.execute(new UseDatabase(database.get())).close();
+    }
+    FileCompression encoding =
+        FileCompression.of(
+            asked
+                .header("Content-Encoding")
+                .filter(name -> !name.equals("identity"))
+                .orElse("none"),
+            "");
+    try (InputStream plain = encoding.open(Bodies.bounded(body, mostBytes))) {
+      InputStream bounded = Bodies.bounded(plain, mostBytes);
+      StatementText text =
+          StatementText.read(
+              asked.parameter("query"),
+              asked.flag("decompress")
+                  ? Bodies.bounded(Bodies.unframed(bounded, engine.allocator()), mostBytes)
+                  : bounded,
+              asked.values());
+      Statement statement = text.item().statement();
+      if (asked.readOnly() && !READING.contains(statement.getClass())) {
+        throw EngineException.of(
+            ErrorCode.READONLY,
+            "only queries are allowed by GET, and with the setting readonly; send changes by POST, as a user who may");
+      }
+      Session in =
+          statement instanceof SetSettings || statement instanceof UseDatabase ? lasting : session;
+      try (QueryResult result =
+          text.item().data().isPresent()
+              ? in.execute(text.item(), text.data())
+              : in.execute(statement)) {
+        return answer(result);
+      }
+    }
+  }
+
+  private ByteBuffer answer(QueryResult result) throws IOException {
+    HeldBody body =
+        new HeldBody(response, asked.flag("wait_end_of_query"), () -> summarize(result));
+    try {
+      if (result.givesRows()) {
+        write(result, body);
+      }
+      return body.finish();
+    } finally {
+      body.release();
+    }
+  }
+
+  private void write(QueryResult result, OutputStream body) throws IOException {
+    String name =
+        result
+            .format()
+            .or(() -> asked.either("default_format", "X-ClickHouse-Format"))
+            .orElse("TabSeparated");
+    DataFormat format = DataFormat.named(name);
+    List<String> accepted = List.of(asked.header("Accept-Encoding").orElse("").split("\\s*,\\s*"));
+    Optional<FileCompression> encoding =
+        Stream.of(FileCompression.ZSTD, FileCompression.GZIP, FileCompression.DEFLATE)
+            .filter(one -> asked.flag("enable_http_compression") && accepted.contains(one.text()))
+            .findFirst();
+    encoding.ifPresent(one -> response.getHeaders().put("Content-Encoding", one.text()));
+    response.getHeaders().put("X-ClickHouse-Format", name).put("Content-Type", contentType(format));
+    try (OutputStream encoded = encoding.orElse(FileCompression.NONE).open(body, 0);
+        OutputStream out =
+            asked.flag("compress") ? Bodies.framed(encoded, engine.allocator()) : encoded;
+        BatchWriter writer =
+            BatchWriter.open(
+                format,
+                out,
+                result.schema(),
+                new BatchWriter.Options(result.zone(), result.formats(), false),
+                engine.allocator())) {
+      while (result.next()) {
+        resultRows += result.batch().getRowCount();
+        writer.write(result.batch());
+      }
+      writer.finish(
+          new BatchWriter.Statistics(
+              elapsedNanos() / 1e9,
+              session.read().rows(),
+              session.read().bytes(),
+              OptionalLong.empty()));
+    }
+  }
+
+  private static String contentType(DataFormat format) {
+    String name = format.text();
+    if (name.matches("(Native|RowBinary|Arrow|Parquet).*")) {
+      return "application/octet-stream";
+    }
+    String type =
+        name.startsWith("JSON")
+            ? name.contains("EachRow") ? "application/x-ndjson" : "application/json"
+            : name.startsWith("CSV")
+                ? "text/csv"
+                : name.matches("(TSV|TabSeparated).*") ? "text/tab-separated-values" : "text/plain";
+    return type + "; charset=UTF-8";
+  }
+
+  private long elapsedNanos() {
+    return engine.config().time().monotonicNanos() - begunNanos;
+  }
+
+  /** What is known when the first byte is sent, which for all but long results is all. */
+  private void summarize(QueryResult result) {
+    String summary =
+        "{'read_rows':'%s','read_bytes':'%s','written_rows':'%s','written_bytes':'%s','total_rows_to_read':'0','result_rows':'%s','result_bytes':'0','elapsed_ns':'%s'}"
+            .formatted(
+                session.read().rows(),
+                session.read().bytes(),
+                result.writtenRows(),
+                result.inserted().map(InsertResult::sizeBytes).orElse(0L),
+                resultRows + result.writtenRows(),
+                elapsedNanos())
+            .replace('\'', '"');
+    response
+        .getHeaders()
+        .put("X-ClickHouse-Summary", summary)
+        .put(
+            "X-ClickHouse-Timezone",
+            result.zone().equals(ZoneOffset.UTC) ? "UTC" : result.zone().getId());
+    if (asked.flag("send_progress_in_http_headers")) {
+      response.getHeaders().put("X-ClickHouse-Progress", summary);
+    }
+  }
+}

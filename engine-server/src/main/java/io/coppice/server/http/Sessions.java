@@ -1,0 +1,99 @@
+package io.coppice.server.http;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.time.TimeSource;
+import io.coppice.engine.Engine;
+import io.coppice.query.Session;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** The sessions that clients name by {@code session_id}, each user's apart. Thread-safe. */
+final class Sessions {
+  private static final int MOST = 10_000;
+  private static final int LONGEST_SECONDS = 3600;
+
+  private final TimeSource time;
+
+  /** What the sessions of each user begin as; only copied. */
+  private final Map<String, Session> fresh = new HashMap<>();
+
+  @GuardedBy("this")
+  private final Map<List<String>, Kept> kept = new HashMap<>();
+
+  private record Kept(Session session, boolean used, long untilNanos) {}
+
+  /** A session that one request has, until it is closed. */
+  record Lease(Session session, Runnable release) implements AutoCloseable {
+    @Override
+    public void close() {
+      release.run();
+    }
+  }
+
+  /** Refuses users' settings that there are not. */
+  Sessions(Engine engine, Collection<User> users) {
+    time = engine.config().time();
+    for (User user : users) {
+      Session session = Session.ofClient(engine, user.name());
+      try {
+        Asked.configure(session, user.settings());
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+      fresh.put(user.name(), session);
+    }
+  }
+
+  /**
+   * The session of a request.
+   *
+   * @throws EngineException SESSION_IS_LOCKED while another has it; SESSION_NOT_FOUND
+   */
+  synchronized Lease take(Asked asked) {
+    Session first = fresh.get(asked.user().name()).copy();
+    Optional<String> id = asked.parameter("session_id");
+    if (id.isEmpty()) {
+      return new Lease(first, () -> {});
+    }
+    String seconds = asked.parameter("session_timeout").orElse("60");
+    if (!seconds.matches("[0-9]{1,4}") || Integer.parseInt(seconds) > LONGEST_SECONDS) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "session_timeout = %s, expected at most %d seconds",
+          seconds,
+          LONGEST_SECONDS);
+    }
+    long now = time.monotonicNanos();
+    kept.values().removeIf(one -> !one.used() && now - one.untilNanos() >= 0);
+    List<String> key = List.of(asked.user().name(), User.hash(id.get()));
+    Kept known = kept.get(key);
+    if (known == null && (asked.flag("session_check") || kept.size() == MOST)) {
+      throw EngineException.of(
+          ErrorCode.SESSION_NOT_FOUND,
+          "there is no session %s; %d of at most %d are open",
+          id.get(),
+          kept.size(),
+          MOST);
+    }
+    if (known != null && known.used()) {
+      throw EngineException.of(
+          ErrorCode.SESSION_IS_LOCKED, "another request is using session %s", id.get());
+    }
+    Session session = known == null ? first : known.session();
+    kept.put(key, new Kept(session, true, 0));
+    return new Lease(
+        session, () -> release(key, session, Duration.ofSeconds(Integer.parseInt(seconds))));
+  }
+
+  private synchronized void release(List<String> key, Session session, Duration timeout) {
+    kept.put(key, new Kept(session, false, time.monotonicNanos() + timeout.toNanos()));
+  }
+}

@@ -1,0 +1,113 @@
+package io.coppice.server.listen;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.eclipse.jetty.server.AbstractConnectionFactory;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.HttpConnectionFactory;
+import org.eclipse.jetty.server.NetworkConnectionLimit;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.server.handler.GracefulHandler;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
+
+/** Open ports whose requests are answered by daemon threads, which may wait. Thread-safe. */
+public final class Listener implements AutoCloseable {
+  /** A statement may be in the URL. */
+  private static final int HEADER_BYTES = 1 << 20;
+
+  /** Those that accept, select, and answer what is refused or quick. */
+  private static final int SPARE_THREADS = 16;
+
+  private final Server server;
+  private final GracefulHandler requests;
+  private final List<ServerConnector> connectors = new ArrayList<>();
+
+  /**
+   * Opens ports.
+   *
+   * @param name of its threads
+   * @param idle how long a peer may neither send nor take a byte that is waited for
+   * @throws EngineException NETWORK_ERROR when one can't be opened
+   */
+  public Listener(
+      String name,
+      List<Port> ports,
+      int mostRequests,
+      int mostConnections,
+      Duration idle,
+      Handler answering) {
+    QueuedThreadPool threads = new QueuedThreadPool(mostRequests + SPARE_THREADS, 2);
+    threads.setName(name);
+    threads.setDaemon(true);
+    server = new Server(threads);
+    for (Port port : ports) {
+      HttpConfiguration http = new HttpConfiguration();
+      http.setSendServerVersion(false);
+      http.setRequestHeaderSize(HEADER_BYTES);
+      SslContextFactory.Server tls = new SslContextFactory.Server();
+      port.tls().ifPresent(tls::setSslContext);
+      ServerConnector connector =
+          new ServerConnector(
+              server,
+              1,
+              1,
+              AbstractConnectionFactory.getFactories(
+                  port.tls().isPresent() ? tls : null, new HttpConnectionFactory(http)));
+      connector.setHost(port.host());
+      connector.setPort(port.number());
+      connector.setIdleTimeout(idle.toMillis());
+      connector.setAcceptQueueSize(mostConnections);
+      server.addConnector(connector);
+      connectors.add(connector);
+    }
+    server.addBean(new NetworkConnectionLimit(mostConnections, server));
+    requests = new GracefulHandler(answering);
+    server.setHandler(requests);
+    try {
+      server.start();
+    } catch (Exception e) {
+      close();
+      throw new EngineException(
+          ErrorCode.NETWORK_ERROR,
+          "can't listen on " + ports + "; is it in use, and of this machine? " + e.getMessage(),
+          e);
+    }
+  }
+
+  /** The number that one of the ports has got. */
+  public int port(int index) {
+    return connectors.get(index).getLocalPort();
+  }
+
+  /** Refuses new requests by status 503, and waits for those that run; false if some still do. */
+  public boolean awaitAnswers(Duration limit) {
+    try {
+      requests.shutdown().get(limit.toMillis(), TimeUnit.MILLISECONDS);
+      return true;
+    } catch (ExecutionException | TimeoutException e) {
+      return false;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+
+  /** Cuts all connections; threads that still answer after some seconds are interrupted. */
+  @Override
+  public void close() {
+    try {
+      server.stop();
+    } catch (Exception e) {
+      throw new EngineException(ErrorCode.NETWORK_ERROR, "can't close " + connectors + ": " + e, e);
+    }
+  }
+}

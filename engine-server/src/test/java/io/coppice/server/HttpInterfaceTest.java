@@ -1,0 +1,274 @@
+package io.coppice.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
+import io.coppice.engine.Event;
+import io.coppice.server.http.User;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A server as clients meet it, good ones and bad ones. */
+@Timeout(180)
+class HttpInterfaceTest {
+  private static final long SEED = Long.getLong("coppice.seed", 20261224L);
+  private static final String INSERT = "?query=INSERT INTO t FORMAT TSV";
+
+  @TempDir Path directory;
+  private CoppiceServer server;
+  private Client client;
+
+  private void start(String yaml) throws IOException {
+    server =
+        new CoppiceServer(
+            ServerConfig.read(Files.writeString(directory.resolve("config.yaml"), yaml))
+                .with("path", directory.resolve("data"))
+                .with("http_port", 0));
+    client = new Client(server.addresses().get(0));
+    server
+        .engine()
+        .createTable("CREATE TABLE IF NOT EXISTS t (s String) ENGINE = MergeTree ORDER BY s");
+  }
+
+  /** Fails too if memory of the engine was not given back. */
+  @AfterEach
+  void stop() {
+    server.close();
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(StandardCharsets.UTF_8);
+  }
+
+  private static void refused(ErrorCode code, org.junit.jupiter.api.function.Executable call) {
+    assertThatThrownBy(call::execute)
+        .isInstanceOfSatisfying(
+            EngineException.class, e -> assertThat(e.code()).as(e.getMessage()).isEqualTo(code));
+  }
+
+  /** An insert of four bytes of which two are sent. */
+  private Socket halfAnInsert(String parameters) throws IOException {
+    long before = server.engine().statistics().count(Event.INSERT_QUERY);
+    Socket socket = new Socket(client.address().getHost(), client.address().getPort());
+    socket
+        .getOutputStream()
+        .write(
+            bytes(
+                "POST /?query=INSERT+INTO+t+FORMAT+TSV"
+                    + parameters
+                    + " HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: 4\r\n\r\na\n"));
+    Shard.eventually(
+        () ->
+            assertThat(server.engine().statistics().count(Event.INSERT_QUERY))
+                .isGreaterThan(before));
+    return socket;
+  }
+
+  @Test
+  void statementsAndRowsAreInTheUrlTheBodyOrBoth() throws IOException {
+    start("");
+    assertThat(
+            client
+                .ask(INSERT, bytes("\n a\n\nb\n"))
+                .headers()
+                .firstValue("X-ClickHouse-Summary")
+                .orElseThrow())
+        .contains("\"written_rows\":\"4\"");
+    client.sql("INSERT INTO t FORMAT TSV\n\n" + "€€\n".repeat(100_000)); // cut inside a character
+    client.sql("('c;'), ('d')", "query=INSERT INTO t VALUES");
+    assertThat(
+            client.sql(
+                "FROM t GROUP BY s ORDER BY s", "query=SELECT s, count()", "default_format=CSV"))
+        .isEqualTo("\"\",3\n\" a\",1\n\"b\",1\n\"c;\",1\n\"d\",1\n\"€€\",100000\n");
+    assertThat(
+            Client.text(client.ask("?query=SELECT 1, 2 FORMAT CSV&format_csv_delimiter=;", null)))
+        .isEqualTo("1;2\n");
+    refused(ErrorCode.READONLY, () -> Client.text(client.ask("?query=DROP TABLE t", null)));
+    refused(ErrorCode.SYNTAX_ERROR, () -> client.sql("DROP TABLE t; SELECT 1"));
+    refused(ErrorCode.UNKNOWN_SETTING, () -> client.sql("SELECT 1", "nonsense=1"));
+    refused(ErrorCode.UNKNOWN_DATABASE, () -> client.sql("SELECT 1", "database=nowhere"));
+    assertThat(Client.text(client.ask("ping", null))).isEqualTo("Ok.\n");
+    assertThat(Client.text(client.ask("metrics", null)))
+        .contains("\nClickHouseProfileEvents_InsertedRows 100007\n");
+  }
+
+  @Test
+  void parametersAreValuesAndNeverText() throws IOException {
+    start("");
+    assertThat(
+            client.sql(
+                "SELECT {s:String}, '{s:String}', {a: Array(String)}[1], {n:Nullable(Int8)}, count() FROM {t:Identifier} FORMAT CSV",
+                "param_s=') --\\t\\",
+                "param_a=['x\\'']",
+                "param_n=\\N",
+                "param_t=t"))
+        .isEqualTo("\"') --\t\\\",\"{s:String}\",\"x'\",\\N,0\n");
+    client.sql("INSERT INTO {t:Identifier} FORMAT TSV\n{t:String}", "param_t=t");
+    client.sql("INSERT INTO t VALUES ({t:String})", "param_t=t");
+    assertThat(client.sql("SELECT s FROM t ORDER BY s")).isEqualTo("t\n{t:String}\n");
+  }
+
+  @Test
+  void bodiesAreCompressedBothWaysAndBombsAreRefused() throws IOException {
+    start("max_request_size: 3000000");
+    for (String way : List.of("gzip", "zstd", "deflate", "identity")) {
+      int framed = way.equals("identity") ? 1 : 0;
+      IntFunction<String> copy =
+          rows -> {
+            byte[] body =
+                client
+                    .ask(
+                        "?enable_http_compression=1&compress=" + framed,
+                        bytes("SELECT '123456789' FROM numbers(" + rows + ")"),
+                        "Accept-Encoding",
+                        "br, " + way)
+                    .body();
+            assertThat(body.length).isLessThan(rows);
+            return Client.text(
+                client.ask(INSERT + "&decompress=" + framed, body, "Content-Encoding", way));
+          };
+      assertThat(copy.apply(200_000)).isEmpty();
+      refused(ErrorCode.TOO_MANY_BYTES, () -> assertThat(copy.apply(310_000)).isEmpty());
+    }
+    assertThat(client.sql("SELECT count(), uniqExact(s) FROM t")).isEqualTo("800000\t1\n");
+  }
+
+  @Test
+  void anAnswerThatFailsLateIsNotTakenForWhole() throws IOException {
+    start("");
+    String late = "SELECT number, intDiv(1, 900000 - number) FROM numbers(1000000)";
+    assertThatThrownBy(() -> client.sql(late)).hasCauseInstanceOf(IOException.class);
+    refused(ErrorCode.ILLEGAL_DIVISION, () -> client.sql(late, "wait_end_of_query=1"));
+    assertThat(client.sql("SELECT * FROM numbers(500000)", "wait_end_of_query=1"))
+        .isEqualTo(client.sql("SELECT * FROM numbers(500000)"))
+        .endsWith("\n499999\n");
+    refused(
+        ErrorCode.TIMEOUT_EXCEEDED,
+        () ->
+            client.sql(
+                "SELECT max(number % 7) FROM numbers(9000000000000000)",
+                "max_execution_time=0.01"));
+  }
+
+  @Test
+  void usersHavePasswordsProfilesAndSessionsOfTheirOwnAndNoFiles() throws IOException {
+    start(
+        """
+        users:
+          writer: {password: 0123}
+          reader: {password_sha256_hex: %s, profile: reading}
+        profiles:
+          reading: {readonly: 1}
+        """
+            .formatted(User.hash("look")));
+    String writer = "user=writer&password=0123";
+    String reader = "user=reader&password=look";
+    refused(ErrorCode.AUTHENTICATION_FAILED, () -> client.sql("SELECT 1"));
+    refused(
+        ErrorCode.AUTHENTICATION_FAILED, () -> client.sql("SELECT 1", "user=writer&password=123"));
+    assertThat(
+            Client.text(
+                client.ask(
+                    "",
+                    bytes("SELECT currentUser()"),
+                    "Authorization",
+                    "Basic " + Base64.getEncoder().encodeToString(bytes("reader:look")))))
+        .isEqualTo("reader\n");
+    refused(ErrorCode.READONLY, () -> client.sql("TRUNCATE TABLE t", reader, "readonly=0"));
+    client.sql("USE system", writer, "session_id=1");
+    assertThat(client.sql("SELECT currentDatabase()", writer, "session_id=1"))
+        .isEqualTo("system\n");
+    refused(
+        ErrorCode.SESSION_NOT_FOUND,
+        () -> client.sql("SELECT 1", reader, "session_id=1", "session_check=1"));
+    String file = "'" + directory.resolve("config.yaml") + "'";
+    for (String statement :
+        List.of(
+            "SELECT * FROM file(%s, TSV)",
+            "DESCRIBE file(%s, TSV)",
+            "SELECT 1 INTO OUTFILE %s",
+            "INSERT INTO t FROM INFILE %s FORMAT TSV",
+            "INSERT INTO FUNCTION file(%s, TSV) SELECT 1")) {
+      refused(
+          ErrorCode.DATABASE_ACCESS_DENIED, () -> client.sql(statement.formatted(file), writer));
+    }
+    refused(
+        ErrorCode.UNKNOWN_ELEMENT_IN_CONFIG,
+        () -> start("users: {a: {password: b, networks: {ip: '::1'}}}"));
+    refused(ErrorCode.INVALID_CONFIG_PARAMETER, () -> start("users: {a: {profile: default}}"));
+  }
+
+  @Test
+  void anInsertThatIsCutLeavesNothingAndOneThatIsSlowOutlivesTheOrderToStop() throws IOException {
+    start("max_concurrent_queries: 2\nshutdown_wait_unfinished: 170");
+    try (Socket slow = halfAnInsert("&session_id=1")) {
+      refused(ErrorCode.SESSION_IS_LOCKED, () -> client.sql("SELECT 1", "session_id=1"));
+      try (Socket cut = halfAnInsert("")) {
+        refused(ErrorCode.TOO_MANY_SIMULTANEOUS_QUERIES, () -> client.sql("SELECT 1"));
+      }
+      CompletableFuture<Void> stopped =
+          CompletableFuture.runAsync(server::close, task -> new Thread(task).start());
+      Shard.eventually(() -> assertThat(client.ask("ping", null).statusCode()).isEqualTo(503));
+      slow.getOutputStream().write(bytes("b\n"));
+      assertThat(slow.getInputStream().readAllBytes()).startsWith(bytes("HTTP/1.1 200"));
+      stopped.join();
+    }
+    start("");
+    assertThat(client.sql("SELECT s FROM t")).isEqualTo("a\nb\n");
+  }
+
+  @Test
+  void aReplicaWithoutItsZooKeeperIsToldOf() throws IOException {
+    try (EmbeddedZooKeeper zookeeper = EmbeddedZooKeeper.start(directory.resolve("zookeeper"))) {
+      start(
+          "zookeeper:\n  node:\n    - {host: 127.0.0.1, port: %d}\nmacros: {shard: 01, replica: a}\ninterserver_http_port: 0"
+              .formatted(zookeeper.port()));
+      client.sql(
+          "CREATE TABLE r (x Int8) ENGINE = ReplicatedMergeTree('/{shard}', '{replica}') ORDER BY x");
+      assertThat(client.sql("SELECT replica_path FROM system.replicas"))
+          .isEqualTo("/01/replicas/a\n");
+      assertThat(client.ask("replicas_status", null).statusCode()).isEqualTo(200);
+    }
+    Shard.eventually(
+        () ->
+            assertThat(client.ask("replicas_status", null).body())
+                .isEqualTo(bytes("default.r:\tis readonly.\n")));
+  }
+
+  @Test
+  void damagedRequestsAreAnsweredOrHungUpOn() throws IOException {
+    System.out.println("seed: -Dcoppice.seed=" + SEED);
+    start("");
+    Random random = new Random(SEED);
+    for (int i = 0; i < 1000; i++) {
+      byte[] request =
+          bytes(
+              "POST /?param_a=1&max_memory_usage=99999999&session_id=1&decompress=%d&query=SELECT+%%7Ba:Int8%%7D HTTP/1.1\r\nHost: x\r\nAuthorization: Basic ZGVmYXVsdDo=\r\nContent-Encoding: %s\r\nTransfer-Encoding: chunked\r\n\r\n6\r\nFROM t\r\n0\r\n\r\n"
+                  .formatted(i % 7 / 6, i % 5 == 0 ? "gzip" : "identity"));
+      request[random.nextInt(request.length)] = (byte) random.nextInt(i % 2 == 0 ? 128 : 256);
+      try (Socket socket = new Socket(client.address().getHost(), client.address().getPort())) {
+        socket.getOutputStream().write(request);
+        socket.shutdownOutput();
+        assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1))
+            .as("request %d", i)
+            .doesNotContain("LOGICAL_ERROR");
+      }
+    }
+    assertThat(client.sql("SELECT 1")).isEqualTo("1\n");
+  }
+}
