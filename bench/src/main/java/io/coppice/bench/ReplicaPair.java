@@ -45,7 +45,7 @@ interface ReplicaPair {
     }
   }
 
-  /** Two engines in this process, each with its own session. */
+  /** Two engines in this process, each with its own session; parts go between them over HTTP. */
   record Engines(List<Engine> engines) implements ReplicaPair {
     @Override
     public void run(int replica, String sql) throws IOException {

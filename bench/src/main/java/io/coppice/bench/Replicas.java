@@ -12,6 +12,8 @@ import io.coppice.engine.EngineConfig;
 import io.coppice.engine.ReplicationConfig;
 import io.coppice.fixtures.peer.ClickHousePeer;
 import io.coppice.parts.table.TableSettings.Profile;
+import io.coppice.server.exchange.ExchangeSettings;
+import io.coppice.server.exchange.HttpTransport;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -108,12 +110,20 @@ public final class Replicas {
   private void run(ZooKeeperSettings zookeeper, List<ReplicaPair> others) throws Exception {
     try (Ensemble first = ZooKeeperEnsemble.of(zookeeper);
         Ensemble second = ZooKeeperEnsemble.of(zookeeper);
-        Engine r1 = open("r1", first);
-        Engine r2 = open("r2", second)) {
+        HttpTransport firstPort = listen();
+        HttpTransport secondPort = listen();
+        Engine r1 = open("r1", first, firstPort);
+        Engine r2 = open("r2", second, secondPort)) {
       List<ReplicaPair> pairs = new ArrayList<>(others);
       pairs.add(0, new ReplicaPair.Engines(List.of(r1, r2)));
       for (int done = 0; done < options.warmup(); done += options.inserts()) {
+        long start = System.nanoTime();
         inserts(pairs.get(0), 2);
+        out.printf(
+            Locale.ROOT,
+            "warming up, after %d inserts: %.0f/s%n",
+            done,
+            options.inserts() * 1e9 / (System.nanoTime() - start));
       }
       figures.clear();
       for (int round = 0; round < options.rounds(); round++) {
@@ -129,12 +139,21 @@ public final class Replicas {
     figures.forEach(this::print);
   }
 
-  private Engine open(String name, Ensemble ensemble) {
+  private static HttpTransport listen() {
+    return HttpTransport.listen(ExchangeSettings.at("127.0.0.1", 0), TimeSource.system());
+  }
+
+  private Engine open(String name, Ensemble ensemble, HttpTransport transport) {
     return Engine.open(
         EngineConfig.at(directory.resolve(name))
             .withDurability(Durability.FAST)
             .withProfile(options.profile())
-            .withReplication(ReplicationConfig.of(ensemble).withMacro("replica", name)));
+            .withReplication(
+                ReplicationConfig.of(ensemble)
+                    .withMacro("replica", name)
+                    .withNetwork(
+                        new ReplicationConfig.Network(
+                            transport, "127.0.0.1", transport.port(), Duration.ofSeconds(30)))));
   }
 
   /** A new table on both replicas, in which no insert is delayed and no replica is given up. */

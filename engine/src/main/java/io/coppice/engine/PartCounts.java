@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartSet;
 import io.coppice.parts.set.PartState;
 import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.TableSettings.Profile;
@@ -32,7 +33,7 @@ final class PartCounts {
   private final Map<String, Literal> settings;
   private final InsertSettings insert;
   private final boolean classic;
-  private final List<Part> parts;
+  private final PartSet parts;
   private final Supplier<String> merges;
 
   /**
@@ -45,7 +46,7 @@ final class PartCounts {
       Map<String, Literal> settings,
       Profile profile,
       InsertSettings insert,
-      List<Part> parts,
+      PartSet parts,
       Supplier<String> merges) {
     this.table = table;
     this.settings = settings;
@@ -70,7 +71,7 @@ final class PartCounts {
    * @throws EngineException TOO_MANY_PARTS when it is refused
    */
   Duration delay() {
-    List<Part> active = parts.stream().filter(part -> part.state() == PartState.ACTIVE).toList();
+    List<Part> active = parts.active();
     long total = setting("max_parts_in_total", 100_000);
     if (total > 0 && active.size() >= total) {
       throw EngineException.of(
@@ -83,8 +84,14 @@ final class PartCounts {
           total,
           merges.get() + "; " + ADVICE);
     }
-    long inactive = parts.stream().filter(part -> part.state() == PartState.OUTDATED).count();
+
     long inactiveToThrow = setting("inactive_parts_to_throw_insert", 0);
+    long inactiveToDelay = setting("inactive_parts_to_delay_insert", 0);
+    // Parts are counted only where a limit may be reached: every insert comes by here.
+    long inactive =
+        inactiveToThrow == 0 && inactiveToDelay == 0
+            ? 0
+            : parts.parts().stream().filter(part -> part.state() == PartState.OUTDATED).count();
     if (inactiveToThrow > 0 && inactive >= inactiveToThrow) {
       throw EngineException.of(
           ErrorCode.TOO_MANY_PARTS,
@@ -95,16 +102,15 @@ final class PartCounts {
           inactive,
           inactiveToThrow);
     }
-    List<Part> most = most(active);
+
     long toThrow =
         chosen(insert.partsToThrow(), setting("parts_to_throw_insert", classic ? 300 : 3000));
     long toDelay =
         chosen(insert.partsToDelay(), setting("parts_to_delay_insert", classic ? 150 : 1000));
-    boolean reached =
-        most.size()
-            >= Math.min(
-                toThrow == 0 ? Long.MAX_VALUE : toThrow, toDelay == 0 ? Long.MAX_VALUE : toDelay);
-    boolean large = reached && large(most);
+    long least =
+        Math.min(toThrow == 0 ? Long.MAX_VALUE : toThrow, toDelay == 0 ? Long.MAX_VALUE : toDelay);
+    List<Part> most = active.size() < least ? List.of() : most(active);
+    boolean large = most.size() >= least && large(most);
     if (toThrow > 0 && most.size() >= toThrow && !large) {
       throw EngineException.of(
           ErrorCode.TOO_MANY_PARTS,
@@ -121,7 +127,7 @@ final class PartCounts {
     if (toDelay > 0 && most.size() >= toDelay && !large) {
       factor = factor(most.size(), toDelay, toThrow);
     }
-    long inactiveToDelay = setting("inactive_parts_to_delay_insert", 0);
+
     if (inactiveToDelay > 0 && inactive >= inactiveToDelay) {
       factor = Math.max(factor, factor(inactive, inactiveToDelay, inactiveToThrow));
     }

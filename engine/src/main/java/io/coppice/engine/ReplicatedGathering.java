@@ -176,7 +176,7 @@ final class ReplicatedGathering {
     for (WrittenPart part : written) {
       fresh.add(
           replica.written(
-              temporary,
+              temporary + "/",
               part,
               shape.history(),
               header ->

@@ -475,10 +475,13 @@ public final class Table {
                   replicated.isPresent()
                       ? replicated
                           .get()
-                          .insert(temporary, written, blocks, version, settings.replicated())
+                          .insert(temporary + "_", written, blocks, version, settings.replicated())
                       : new TableInsert.Committed(
                           commit(temporary, written, blocks.ids(), known), 0),
-              builder(now, temporary, window, settings, Surroundings.system()),
+              replicated.isPresent()
+                  ? builder(now, "", window, settings, Surroundings.system())
+                      .staging(temporary + "_")
+                  : builder(now, temporary, window, settings, Surroundings.system()),
               this::end,
               statistics,
               window > 0);
@@ -548,7 +551,7 @@ public final class Table {
                   now.create().settings(),
                   profile,
                   settings,
-                  allParts(),
+                  parts,
                   () -> replica().map(ReplicatedTable::explainMerges).orElseGet(merges::explained))
               .delay();
     } catch (EngineException e) {

@@ -190,6 +190,7 @@ public final class TableInsert implements AutoCloseable {
     closed = true;
     try {
       builder.close();
+      builder.deleteStaged();
       directory.deleteRecursively(temporary);
     } finally {
       release.run();

@@ -111,7 +111,8 @@ final class TableReplica {
   // Inserting
 
   /**
-   * Commits the parts of an insert, which lie in {@code temporary} and are of a history's version.
+   * Commits the parts of an insert, whose paths begin with {@code temporary} and which are of a
+   * history's version.
    */
   TableInsert.Committed insert(
       String temporary,
@@ -158,7 +159,7 @@ final class TableReplica {
       SchemaHistory history,
       Function<PartHeader, List<String>> ids)
       throws IOException {
-    String directory = temporary + "/" + part.name();
+    String directory = temporary + part.name();
     Disk files = table.directory().within(directory);
     if (history.version() > 0) {
       history.stamp(files);

@@ -229,7 +229,12 @@ public final class LocalDisk implements Disk {
     while (existing.getParent() != null && !Files.exists(existing)) {
       existing = existing.getParent();
     }
-    return Files.getFileStore(existing).getUsableSpace();
+    // Finding the store reads the table of mounts; File does not, but says 0 for every failure.
+    long bytes =
+        existing.getFileSystem().equals(java.nio.file.FileSystems.getDefault())
+            ? existing.toFile().getUsableSpace()
+            : 0;
+    return bytes > 0 ? bytes : Files.getFileStore(existing).getUsableSpace();
   }
 
   @Override

@@ -16,11 +16,14 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Executor;
@@ -85,6 +88,12 @@ public final class PartSet {
   /** The active ones, never changed, replaced whole. */
   @GuardedBy("lock")
   private List<Part> active = List.of();
+
+  /**
+   * Those that are PRE_ACTIVE: adding a part must not take a walk through all that are outdated.
+   */
+  @GuardedBy("lock")
+  private final Set<Part> arriving = new LinkedHashSet<>();
 
   /**
    * Reads a table's directory, which is made if it is not there. Parts are opened on {@code
@@ -269,21 +278,28 @@ public final class PartSet {
   /** The active part that has the rows of a name: that part itself, or one that was made of it. */
   public Optional<Part> covering(PartName name) {
     List<Part> now = active();
+    int at = place(now, name);
+    return at < now.size() && now.get(at).name().covers(name)
+        ? Optional.of(now.get(at))
+        : Optional.empty();
+  }
+
+  /**
+   * Among disjoint parts in order, the index of the first that does not lie wholly before a name.
+   */
+  private static int place(List<Part> sorted, PartName name) {
     int from = 0;
-    int to = now.size();
+    int to = sorted.size();
     while (from < to) {
       int middle = (from + to) >>> 1;
-      PartName there = now.get(middle).name();
-      if (!there.disjoint(name)) {
-        return there.covers(name) ? Optional.of(now.get(middle)) : Optional.empty();
-      }
-      if (there.compareTo(name) < 0) {
+      PartName there = sorted.get(middle).name();
+      if (there.disjoint(name) && there.compareTo(name) < 0) {
         from = middle + 1;
       } else {
         to = middle;
       }
     }
-    return Optional.empty();
+    return from;
   }
 
   /** Holds the files of a part, active or not, until the caller closes the snapshot. */
@@ -474,18 +490,15 @@ public final class PartSet {
       renamed = true;
       if (settings.fsyncPartDirectory()) {
         disk.syncDirectory("");
-        disk.syncDirectory(DiskPath.parent(directory));
+        if (!DiskPath.parent(directory).isEmpty()) {
+          disk.syncDirectory(DiskPath.parent(directory));
+        }
       }
     } catch (Throwable e) {
       moveBack(part, renamed);
       throw e;
     }
-    lock.lock();
-    try {
-      part.move(PartState.PRE_ACTIVE);
-    } finally {
-      lock.unlock();
-    }
+    placed(part);
     return part;
   }
 
@@ -531,6 +544,7 @@ public final class PartSet {
     lock.lock();
     try {
       part.move(PartState.PRE_ACTIVE);
+      arriving.add(part);
     } finally {
       lock.unlock();
     }
@@ -562,13 +576,14 @@ public final class PartSet {
       throw EngineException.of(
           ErrorCode.DUPLICATE_DATA_PART, "part %s is here already, %s", name, parts.get(name));
     }
-    PartName first = new PartName(name.partition(), 0, 0, 0);
-    for (Part other : parts.tailMap(first).values()) {
-      if (!other.name().partition().equals(name.partition())) {
-        break;
-      }
-      boolean counts = other.state() == PartState.ACTIVE || other.state() == PartState.PRE_ACTIVE;
-      if (!counts || !among.test(other) || other.name().disjoint(name)) {
+    List<Part> near = new ArrayList<>(arriving);
+    for (int i = place(active, name);
+        i < active.size() && !active.get(i).name().disjoint(name);
+        i++) {
+      near.add(active.get(i));
+    }
+    for (Part other : near) {
+      if (!among.test(other) || other.name().disjoint(name)) {
         continue;
       }
       if (other.name().covers(name)) {
@@ -652,8 +667,16 @@ public final class PartSet {
           }
         }
       }
-      prepared.forEach(part -> part.move(PartState.ACTIVE));
-      publish();
+      List<Part> next = new ArrayList<>(active);
+      if (!gone.isEmpty() || !covered.isEmpty()) {
+        next.removeIf(part -> part.state() != PartState.ACTIVE);
+      }
+      for (Part part : prepared) {
+        part.move(PartState.ACTIVE);
+        arriving.remove(part);
+        next.add(place(next, part.name()), part);
+      }
+      active = Collections.unmodifiableList(next);
     } finally {
       lock.unlock();
     }
@@ -784,6 +807,7 @@ public final class PartSet {
   @GuardedBy("lock")
   private void outdate(Part part, boolean waitsForLifetime) {
     part.move(PartState.OUTDATED);
+    arriving.remove(part);
     part.outdatedNanos = time.monotonicNanos();
     part.waitsForLifetime = waitsForLifetime;
   }
@@ -877,6 +901,10 @@ public final class PartSet {
         Part part = entry.getValue();
         Check.invariant(part.name().equals(entry.getKey()), "%s is kept as %s", part, entry);
         Check.invariant(part.state() != PartState.GONE, "%s is kept", part);
+        Check.invariant(
+            arriving.contains(part) == (part.state() == PartState.PRE_ACTIVE),
+            "%s arrives and does not",
+            part);
         Check.invariant(part.leases >= 0, "%s has %d leases", part, part.leases);
         Check.invariant(
             part.leases == 0 || part.state() != PartState.DELETING, "%s is deleted under us", part);

@@ -80,8 +80,7 @@ final class BlockGatherer implements AutoCloseable {
     }
     if (place == Place.BETWEEN_BLOCKS) {
       if (ends && limits.enough(rows, bytes)) {
-        flush();
-        endWriting();
+        flush(true);
         taking.take(stored, rows); // without a copy
         return;
       }
@@ -150,11 +149,18 @@ final class BlockGatherer implements AutoCloseable {
   }
 
   private void flush() throws IOException {
+    flush(false);
+  }
+
+  /**
+   * The last block is written here: nothing is gathered meanwhile that another thread would allow.
+   */
+  private void flush(boolean last) throws IOException {
     endWriting();
     if (gathered.rows() == 0) {
       return;
     }
-    if (!workers.several() || allocator.getHeadroom() < ROOM_FOR_NEXT * gatheredBytes) {
+    if (last || !workers.several() || allocator.getHeadroom() < ROOM_FOR_NEXT * gatheredBytes) {
       hand(gathered);
     } else {
       BlockAccumulator full = gathered;

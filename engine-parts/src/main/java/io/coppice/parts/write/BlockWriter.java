@@ -54,6 +54,7 @@ final class BlockWriter implements AutoCloseable {
   private final SkipIndexes skipIndexes;
   private final TtlTimes ttl;
   private final PartWriter writer;
+  private Optional<String> staging = Optional.empty();
   private final Workers workers;
   private final Optional<BlockFold> fold;
   private final Optional<PatchParts> patch;
@@ -148,6 +149,11 @@ final class BlockWriter implements AutoCloseable {
         Arrays.stream(made).filter(Objects::nonNull).forEach(taking);
       }
     }
+  }
+
+  /** The prefix under which the parts of the next blocks are left, if any. */
+  void staging(Optional<String> prefix) {
+    staging = prefix;
   }
 
   private List<DataType> partitionTypes() {
@@ -356,8 +362,8 @@ final class BlockWriter implements AutoCloseable {
   }
 
   private WrittenPart writeTemporary(PartName name, PartWriter.Block block) throws IOException {
-    String temporary = "tmp_insert_" + name.text();
-    if (disk.exists(name.text())) {
+    String temporary = staging.orElse("tmp_insert_") + name.text();
+    if (staging.isEmpty() && disk.exists(name.text())) {
       throw EngineException.of(
           ErrorCode.DUPLICATE_DATA_PART,
           "part %s is there already; build into an empty directory or from another first block",
@@ -371,7 +377,9 @@ final class BlockWriter implements AutoCloseable {
       if (table.settings().fsyncPartDirectory()) {
         disk.syncDirectory(temporary);
       }
-      disk.rename(temporary, name.text());
+      if (staging.isEmpty()) {
+        disk.rename(temporary, name.text());
+      }
     } catch (Throwable e) {
       try {
         disk.deleteRecursively(temporary);
@@ -380,7 +388,7 @@ final class BlockWriter implements AutoCloseable {
       }
       throw e;
     }
-    if (table.settings().fsyncPartDirectory()) {
+    if (staging.isEmpty() && table.settings().fsyncPartDirectory()) {
       disk.syncDirectory("");
     }
     return new WrittenPart(

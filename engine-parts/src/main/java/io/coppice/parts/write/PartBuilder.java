@@ -67,6 +67,7 @@ public final class PartBuilder implements AutoCloseable {
   private final List<WrittenPart> written = new ArrayList<>();
   private final BlockGatherer gatherer;
   private BlockWriter writer;
+  private Optional<String> staging = Optional.empty();
   private Optional<BlockFold> fold = Optional.empty();
   private Optional<PatchParts> patch = Optional.empty();
   private Workers workers = Workers.NONE;
@@ -210,6 +211,26 @@ public final class PartBuilder implements AutoCloseable {
     return this;
   }
 
+  /**
+   * Leaves each part under its name with a temporary prefix, for a caller that renames it anyway.
+   * That spares a directory around the parts, a rename and a sync.
+   */
+  public PartBuilder staging(String prefix) {
+    staging = Optional.of(prefix);
+    return this;
+  }
+
+  /**
+   * Deletes the parts that still lie under the prefix of {@link #staging}; after {@link #close}.
+   */
+  public void deleteStaged() throws IOException {
+    if (staging.isPresent()) {
+      for (WrittenPart part : written) {
+        disk.deleteRecursively(staging.get() + part.name());
+      }
+    }
+  }
+
   /** Number of the first block; 1 unless said. */
   public PartBuilder firstBlock(long number) {
     Check.argument(number >= 0, "block number %d", number);
@@ -329,6 +350,7 @@ public final class PartBuilder implements AutoCloseable {
     if (survey.isPresent()) {
       survey.get().accept(blockHash.orElseThrow(), writer.rowsByPartition(block, rows));
     } else {
+      writer.staging(staging);
       writer.write(block, rows, nextBlock, partitions, this::keep);
     }
     blockCount++;

@@ -97,6 +97,7 @@ public final class QueueRunner {
           entry.cancelled()
               || tenure.ended()
               || why.code().kind() == ErrorCode.Kind.COORDINATION
+              || why.code() == ErrorCode.DUPLICATE_DATA_PART // a covering part came faster
               || why.code() == ErrorCode.NO_SUCH_DATA_PART;
       replica.log(
           usual ? Level.DEBUG : Level.WARNING,

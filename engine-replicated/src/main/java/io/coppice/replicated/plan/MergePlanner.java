@@ -43,6 +43,8 @@ public final class MergePlanner {
   /** In one transaction. */
   private static final int MOST_ENTRIES = 100;
 
+  private static final int RESTS = 8;
+
   private final Tenure tenure;
   private final Replica replica;
   private final Duty planning;
@@ -63,8 +65,10 @@ public final class MergePlanner {
   }
 
   private void wake() {
-    planning.wake();
-    if (!tenure.log().unfinished().isEmpty()) {
+    if (tenure.log().unfinished().isEmpty()) {
+      tenure.log().wakeRested(planning, RESTS);
+    } else {
+      planning.wake();
       finishing.wake();
     }
   }

@@ -40,6 +40,10 @@ public final class VirtualParts {
    * Adds a name. Of two that overlap otherwise, as a merge does a dropped part, the wider stays.
    */
   public void add(PartName name) {
+    if (!names.isEmpty() && names.last().disjoint(name) && names.last().compareTo(name) < 0) {
+      names.add(name); // names mostly come in order
+      return;
+    }
     List<PartName> met = within(name.partition(), name.minBlock(), name.maxBlock());
     if (met.stream().noneMatch(other -> holds(other, name) || blocks(other) > blocks(name))) {
       met.forEach(names::remove);

@@ -85,19 +85,27 @@ public final class LogPuller {
   /** Follows the log by itself from now on. */
   public void start() {
     started = true;
-    tenure.onChange(settling::wake);
+    tenure.onChange(() -> wakeRested(settling, 2));
     pulling.wake();
   }
 
   private void noticed() {
-    if (!started) {
-      return;
+    if (started) {
+      wakeRested(pulling, 1);
     }
+  }
+
+  /**
+   * Wakes a duty: at once while the log is short, else after so many rests. A long log means many
+   * changes, and a duty that looks at everything does better to take them together.
+   */
+  public void wakeRested(Duty duty, int rests) {
     if (length < SHORT_LOG || tenure.ended()) {
-      pulling.wake();
+      duty.wake();
     } else {
-      pulling.wakeIn(
-          Duration.ofMillis(Math.min(LONGEST_REST_MILLIS, length / ENTRIES_PER_MILLISECOND)));
+      duty.wakeIn(
+          Duration.ofMillis(
+              Math.min(LONGEST_REST_MILLIS, (long) rests * length / ENTRIES_PER_MILLISECOND)));
     }
   }
 

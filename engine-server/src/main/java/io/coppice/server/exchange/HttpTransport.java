@@ -208,6 +208,19 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
       }
     }
 
+    /** An answer that is read to its end leaves its connection to the next fetch. */
+    @Override
+    public void ended() {
+      try {
+        if (connection != null && body.read() < 0) {
+          body.close();
+          connection = null;
+        }
+      } catch (IOException e) {
+        throw failed(e);
+      }
+    }
+
     @Override
     public void close() {
       if (connection != null) {

@@ -140,6 +140,9 @@ final class PartWire {
   interface Bytes extends Closeable {
     /** Fills the beginning of the target. */
     void read(byte[] target, int sizeBytes);
+
+    /** Hears that the whole part is read. */
+    default void ended() {}
   }
 
   /** Reads a body, of which nothing is trusted. For one thread. */
@@ -212,6 +215,7 @@ final class PartWire {
     public Optional<PartStream.File> next() {
       while (filesLeft == 0) {
         if (listsLeft == 0) {
+          in.ended();
           return Optional.empty();
         }
         directory = --listsLeft == 0 ? "" : string() + PROJECTION;
