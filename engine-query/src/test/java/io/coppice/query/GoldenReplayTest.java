@@ -82,7 +82,14 @@ class GoldenReplayTest {
     switch (step) {
       // Those servers never trimmed this log; that must not depend on how long the test takes.
       case 0, 1 -> (step == 0 ? r1 : r2).run(recorded[0] + ", cleanup_delay_period = 3600");
-      case 4, 6, 7, 10, 16, 17 -> r2.run(recorded);
+      case 16, 17 -> {
+        r2.run(recorded);
+        for (TestReplica replica : List.of(r1, r2)) {
+          replica.run("SYSTEM SYNC REPLICA g.ev PULL");
+          replica.awaits("SELECT min(is_done) FROM system.mutations", "1");
+        }
+      }
+      case 4, 6, 7, 10 -> r2.run(recorded);
       case 5 -> {
         r2.run("SYSTEM STOP FETCHES");
         r1.refuses(

@@ -1,7 +1,10 @@
 package io.coppice.query;
 
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.TreeSet;
+import java.util.function.LongUnaryOperator;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
@@ -66,6 +69,42 @@ enum ReplayDifference {
         String moved = golden.get(entry + 14);
         for (int number = 12; number <= 14; number++) {
           moved = golden.put(entry + number, moved);
+        }
+      }
+    }
+  },
+
+  /**
+   * 18.16.1 never mutates the last part of a quorum, so that its two mutations never end. Here they
+   * do: two more entries, which shift the numbers of the later ones, two more parts, and the
+   * pointers of mutations move.
+   */
+  LAST_PART_OF_A_QUORUM_IS_MUTATED {
+    @Override
+    void allow(Map<String, String> golden, Map<String, String> ours) {
+      Predicate<String> extra = value -> value.contains("\nmutate\n201712_0_0_0");
+      List<Long> numbers =
+          ours.keySet().stream()
+              .filter(path -> path.contains("/log/") && extra.test(ours.get(path)))
+              .map(path -> Long.parseLong(path.substring(path.length() - 10)))
+              .toList();
+      LongUnaryOperator shifted =
+          number -> number - numbers.stream().filter(one -> one < number).count();
+      ours.values().removeIf(extra);
+      ours.keySet().removeIf(path -> path.matches(".*/parts/201712_0_0_0_[12].*"));
+      rewrite(ours, ".*/mutation_pointer", "000000000[01]", "");
+      for (String path : new TreeSet<>(ours.keySet())) {
+        if (path.matches(".*/(log|queue)-\\d+")) {
+          int digits = path.length() - 10;
+          ours.put(
+              path.substring(0, digits)
+                  + String.format(
+                      Locale.ROOT,
+                      "%010d",
+                      shifted.applyAsLong(Long.parseLong(path.substring(digits)))),
+              ours.remove(path));
+        } else if (path.endsWith("/log_pointer") && !numbers.isEmpty()) {
+          ours.put(path, Long.toString(shifted.applyAsLong(Long.parseLong(ours.get(path)))));
         }
       }
     }

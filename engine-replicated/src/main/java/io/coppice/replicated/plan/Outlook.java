@@ -33,7 +33,8 @@ import java.util.function.Predicate;
  *
  * @param logVersion that a transaction requires which acts on this
  * @param held parts that a quorum keeps as they are
- * @param unmerged the last parts of quorums, which 18.16 mutates but does not merge
+ * @param unmerged the last parts of quorums, which 18.16 does not merge. Nor does it mutate them,
+ *     so that its mutations never end; here they do
  */
 record Outlook(
     List<Part> parts,
