@@ -617,7 +617,7 @@ public final class Table {
       List<PartName> all = new ArrayList<>();
       int next = 0;
       for (WrittenPart part : written) {
-        boolean taken = next < fresh.size() && fresh.get(next) == part;
+        boolean taken = next < fresh.size() && fresh.get(next).equals(part);
         all.add(taken ? names.get(next++) : null);
       }
       return all;

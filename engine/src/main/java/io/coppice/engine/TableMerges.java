@@ -570,6 +570,7 @@ final class TableMerges {
    *
    * @return why nothing was merged, or not everywhere; empty if all was done
    */
+  @SuppressWarnings("LockNotBeforeTry") // taken only to be waited for
   Optional<String> optimize(OptimizeOptions options) throws IOException {
     requireAllowed(options);
     // Waits for inserts that were overtaken: all that was acknowledged can be merged then.

@@ -63,7 +63,7 @@ final class Wire {
 
   /** Leaves room for the root in front of every path, though all operations be of the smallest. */
   int requestLimitBytes() {
-    long room = settings.requestLimitBytes() - HEADERS_BYTES;
+    long room = (long) settings.requestLimitBytes() - HEADERS_BYTES;
     return (int) (room * Op.delete("").sizeBytes() / Op.delete(settings.root()).sizeBytes());
   }
 

@@ -1,6 +1,7 @@
 package io.coppice.parts.inspect;
 
 import com.google.errorprone.annotations.FormatMethod;
+import com.google.errorprone.annotations.FormatString;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -174,7 +175,7 @@ public final class PartInspector {
     }
 
     @FormatMethod
-    private void fault(String file, ErrorCode code, String format, Object... values) {
+    private void fault(String file, ErrorCode code, @FormatString String format, Object... values) {
       fault(Fault.of(file, code, String.format(format, values)));
     }
 

@@ -339,10 +339,13 @@ public final class PartSet {
     lock.lock();
     try {
       long now = time.monotonicNanos();
-      return parts.values().stream()
-          .filter(part -> part.state() == PartState.OUTDATED && nanosToWait(part, now) == 0)
-          .map(Part::name)
-          .toList();
+      List<PartName> expired = new ArrayList<>();
+      for (Part part : parts.values()) {
+        if (part.state() == PartState.OUTDATED && nanosToWait(part, now) == 0) {
+          expired.add(part.name());
+        }
+      }
+      return expired;
     } finally {
       lock.unlock();
     }

@@ -246,7 +246,7 @@ public final class ReplicationQueue {
       }
     }
     return entry.sources().stream()
-        .filter(source -> awaited.containsKey(source) && parts.covering(source).isEmpty())
+        .filter(source -> awaits(source) && parts.covering(source).isEmpty())
         .findFirst()
         .map(source -> "its source " + source + " is not there yet");
   }

@@ -169,7 +169,8 @@ public final class SimDisk implements Disk {
   public SimDisk reboot() {
     synchronized (lock) {
       powerless = true;
-      makeDurable(change -> coins.nextBoolean());
+      var tossed = coins;
+      makeDurable(change -> tossed.nextBoolean());
       pending.clear();
       Map<Node, Node> copies = new IdentityHashMap<>();
       SimDisk found =
