@@ -47,14 +47,14 @@ public final class Replicas {
   /**
    * What is run.
    *
-   * @param warmup inserts into the engines before anything counts, for the JIT
+   * @param warmup rounds of the engines before anything counts, for the JIT
    * @param profile classic for the same files and znodes as the server's
    */
   record Options(int inserts, int parts, int warmup, int rounds, Profile profile, boolean server) {
     static Options of(String... arguments) {
-      int inserts = 800;
+      int inserts = 1500;
       int parts = 2000;
-      int warmup = 8000;
+      int warmup = 4;
       int rounds = 3;
       Profile profile = Profile.CLASSIC;
       boolean server = true;
@@ -116,27 +116,32 @@ public final class Replicas {
         Engine r2 = open("r2", second, secondPort)) {
       List<ReplicaPair> pairs = new ArrayList<>(others);
       pairs.add(0, new ReplicaPair.Engines(List.of(r1, r2)));
-      for (int done = 0; done < options.warmup(); done += options.inserts()) {
-        long start = System.nanoTime();
-        inserts(pairs.get(0), 2);
-        out.printf(
-            Locale.ROOT,
-            "warming up, after %d inserts: %.0f/s%n",
-            done,
-            options.inserts() * 1e9 / (System.nanoTime() - start));
+      for (int round = 1; round <= options.warmup(); round++) {
+        round("warm-up " + round, pairs.get(0));
       }
       figures.clear();
-      for (int round = 0; round < options.rounds(); round++) {
+      for (int round = 1; round <= options.rounds(); round++) {
         for (ReplicaPair pair : pairs) {
-          inserts(pair, 1);
-          inserts(pair, MANY_THREADS);
-          catchUp(pair);
+          round("round " + round, pair);
         }
       }
     }
     out.println(
         "| median (least to most) | Coppice | 18.16.1 | times as good |\n| --- | --- | --- | --- |");
     figures.forEach(this::print);
+  }
+
+  private void round(String name, ReplicaPair pair) throws Exception {
+    Duration before = pair.cpu();
+    inserts(pair, 1);
+    inserts(pair, MANY_THREADS);
+    catchUp(pair);
+    out.printf(
+        Locale.ROOT,
+        "%s, %s: %d s of CPU%n",
+        name,
+        pair.getClass().getSimpleName(),
+        pair.cpu().minus(before).toSeconds());
   }
 
   private static HttpTransport listen() {

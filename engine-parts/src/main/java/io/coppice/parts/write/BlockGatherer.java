@@ -152,15 +152,13 @@ final class BlockGatherer implements AutoCloseable {
     flush(false);
   }
 
-  /**
-   * The last block is written here: nothing is gathered meanwhile that another thread would allow.
-   */
-  private void flush(boolean last) throws IOException {
+  /** A block that is waited for at once is written here: another thread would gain nothing. */
+  private void flush(boolean awaited) throws IOException {
     endWriting();
     if (gathered.rows() == 0) {
       return;
     }
-    if (last || !workers.several() || allocator.getHeadroom() < ROOM_FOR_NEXT * gatheredBytes) {
+    if (awaited || !workers.several() || allocator.getHeadroom() < ROOM_FOR_NEXT * gatheredBytes) {
       hand(gathered);
     } else {
       BlockAccumulator full = gathered;
@@ -197,8 +195,7 @@ final class BlockGatherer implements AutoCloseable {
       apart.reset();
       place = Place.BETWEEN_BLOCKS;
     }
-    flush();
-    endWriting();
+    flush(true);
   }
 
   @Override
