@@ -69,14 +69,12 @@ final class LocalWords {
       case "--input-format" -> once(name) && (options.inputFormat = value) != null;
       case "--file", "-f" -> once("--file") && (options.file = value) != null;
       case "--table", "-N" -> once("--table") && (options.table = value) != null;
-      case "--zookeeper",
-          "--macro",
-          "--config",
-          "--interserver-host",
-          "--interserver-port",
-          "--help",
-          "--version" ->
-          false;
+      case "--zookeeper" -> once(name) && (options.replica.zookeeper = value) != null;
+      case "--macro" -> valued() && options.replica.macros.add(value);
+      case "--config" -> once(name) && (options.replica.config = path(value)) != null;
+      case "--interserver-host" -> once(name) && (options.replica.host = value) != null;
+      case "--interserver-port" -> once(name) && (options.replica.port = value) != null;
+      case "--help", "--version" -> false;
       default ->
           (name.length() > 2 && name.startsWith("--") || name.charAt(0) != '-')
               && options.rest.add(word);

@@ -39,7 +39,7 @@ final class ReplicaOptions {
       names = "--interserver-port",
       paramLabel = "PORT",
       description = "Where they fetch parts; 9009 for a server, else any that is free.")
-  Integer port;
+  String port;
 
   /** What file and options say. */
   ServerConfig read() throws IOException {

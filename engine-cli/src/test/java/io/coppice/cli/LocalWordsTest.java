@@ -44,6 +44,9 @@ class LocalWordsTest {
             o.readOnly,
             o.replica.zookeeper,
             o.replica.macros,
+            o.replica.config,
+            o.replica.host,
+            o.replica.port,
             o.multiquery,
             o.rest)
         .map(v -> (Object) Optional.ofNullable(v))
