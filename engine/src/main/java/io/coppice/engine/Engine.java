@@ -993,6 +993,15 @@ public final class Engine implements AutoCloseable {
       } else if (RowRules.serves(command)) {
         rows.add(command);
       } else {
+        if (RowRules.affecting(table.definition(), List.of(command), rows)
+            .filter(RowRules::waits)
+            .isPresent()) {
+          throw EngineException.of(
+              ErrorCode.BAD_ARGUMENTS,
+              "table %s: %s would be carried out before the command ahead of it that needs the column; send them as two statements",
+              name.text(),
+              command.text());
+        }
         definition.add(command);
       }
     }

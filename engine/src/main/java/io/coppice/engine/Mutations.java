@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 
 /**
@@ -76,6 +77,10 @@ final class Mutations {
   record Failure(PartName part, long atMillis, EngineException reason) {}
 
   private final Disk directory;
+
+  /** Whether a command is for the partition of a part. Not asked under the lock. */
+  private final BiPredicate<Command, PartName> concerns;
+
   private final ReentrantLock lock = new ReentrantLock();
 
   @GuardedBy("lock")
@@ -92,13 +97,15 @@ final class Mutations {
   @GuardedBy("lock")
   private final Map<Long, Failure> failures = new TreeMap<>();
 
-  Mutations(Disk directory) {
+  Mutations(Disk directory, BiPredicate<Command, PartName> concerns) {
+    this.concerns = concerns;
     this.directory = directory;
   }
 
   /** Reads what the table's directory says. */
-  static Mutations read(Disk directory) throws IOException {
-    Mutations mutations = new Mutations(directory);
+  static Mutations read(Disk directory, BiPredicate<Command, PartName> concerns)
+      throws IOException {
+    Mutations mutations = new Mutations(directory, concerns);
     TreeSet<Long> numbers = new TreeSet<>();
     // Of a hundred thousand parts only the names are looked at.
     for (Disk.Entry entry : directory.list("", name -> name.startsWith("mutation_"))) {
@@ -171,7 +178,11 @@ final class Mutations {
   }
 
   /** What commands of mutations with higher numbers have made of the definition. */
-  List<Command> changesSince(long number) {
+  List<Command> changesSince(long number, PartName part) {
+    return changesSince(number).stream().filter(command -> concerns.test(command, part)).toList();
+  }
+
+  private List<Command> changesSince(long number) {
     lock.lock();
     try {
       return ofDefinition.tailMap(number, false).values().stream()
@@ -231,8 +242,10 @@ final class Mutations {
     boolean changed = false;
     for (Mutation mutation : pending(name)) {
       for (Command command : mutation.ofDefinition()) {
-        change = change.then(command);
-        changed = true;
+        if (concerns.test(command, name)) {
+          change = change.then(command);
+          changed = true;
+        }
       }
     }
     return changed ? change.seen(part, table) : part;

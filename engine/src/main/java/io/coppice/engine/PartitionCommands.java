@@ -128,6 +128,23 @@ final class PartitionCommands {
     void detach(Table table, Part part) throws IOException {
       PartSet.Clone clone = table.partSet().cloneToDetached(part);
       temporary.add(path(table, clone.path()));
+      if (!table.changes(part).isEmpty()) { // nothing would tell of them when it is attached
+        String followed = path(table, table.temporary());
+        temporary.add(followed);
+        try {
+          table.copy(part, root, followed);
+          root.deleteRecursively(path(table, clone.path()));
+          renames.put(followed, path(table, clone.wanted()));
+          return;
+        } catch (EngineException e) {
+          System.getLogger(PartitionCommands.class.getName())
+              .log(
+                  System.Logger.Level.WARNING,
+                  "part {0} is detached with the columns that it had: {1}",
+                  part.name(),
+                  e.getMessage());
+        }
+      }
       renames.put(path(table, clone.path()), path(table, clone.wanted()));
     }
 

@@ -404,6 +404,6 @@ final class ReplicaStore implements LocalTable {
         .stream()
         .filter(fault -> fault.code().kind() != ErrorCode.Kind.WEATHER)
         .findFirst()
-        .map(Object::toString);
+        .map(fault -> fault.text());
   }
 }

@@ -194,7 +194,9 @@ public final class Table {
     this.viewsFedBy = engine.viewsFedBy();
     this.background = engine.background();
     this.merges = new TableMerges(this, background, time, engine.config().graphiteRollups());
-    this.mutations = Mutations.read(directory);
+    this.mutations =
+        Mutations.read(
+            directory, (command, part) -> mutating().concerns(command, part, definition()));
     this.mutating = new TableMutations(this, mutations, merges, background, time);
     this.updates = new TableUpdates(this, time);
     lastBlock.set(mutations.last());
@@ -692,8 +694,8 @@ public final class Table {
       throws IOException {
     int next = 0;
     TableDefinition now = definition();
-    List<Alter.Command> missed = mutations.changesSince(known);
     for (WrittenPart part : written) {
+      List<Alter.Command> missed = mutations.changesSince(known, part.name());
       String place = part.name().text();
       if (!missed.isEmpty()) {
         place = follow(directory.within(temporary), part.name(), missed, now);
@@ -731,7 +733,7 @@ public final class Table {
   List<Alter.Command> changes(Part part) {
     return ofReplicatedEngine
         ? shape().changes(part.loaded().orElseThrow())
-        : mutations.changesSince(part.name().dataVersion());
+        : mutations.changesSince(part.name().dataVersion(), part.name());
   }
 
   /** Gives a part that the caller holds second names below the engine's root, as it reads now. */
@@ -1202,6 +1204,7 @@ public final class Table {
             return;
           }
           Alteration planned = Alteration.of(create(), commands, profile, settings);
+          mutating.finishAffected(commands);
           requireConvertible(planned);
           Optional<Mutation> mutation;
           commits.writeLock().lock();

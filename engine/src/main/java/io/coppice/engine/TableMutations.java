@@ -29,7 +29,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Collectors;
 
@@ -376,12 +375,18 @@ final class TableMutations {
     }
   }
 
-  private static EngineException unfinished(Mutation mutation, Mutations.Failure failure) {
+  private EngineException unfinished(Mutation mutation, Mutations.Failure failure) {
+    List<String> others =
+        mutations.pending(failure.part()).stream()
+            .map(Mutation::file)
+            .filter(file -> !file.equals(mutation.file()))
+            .toList();
     return new EngineException(
         ErrorCode.UNFINISHED,
         "part %s could not go through %s: %s. It is tried again; KILL MUTATION WHERE mutation_id ="
                 .formatted(failure.part(), mutation.file(), failure.reason().getMessage())
-            + " '%s' ends that".formatted(mutation.file()),
+            + " '%s' ends that".formatted(mutation.file())
+            + (others.isEmpty() ? "" : ", unless the fault is of one of " + others),
         failure.reason());
   }
 
@@ -423,37 +428,47 @@ final class TableMutations {
     }
   }
 
+  private List<Mutation> unfinished() {
+    return mutations.since(
+        parts().stream().mapToLong(PartName::dataVersion).min().orElse(Long.MAX_VALUE));
+  }
+
+  /** Carries out the mutations that must see columns as they are before commands change them. */
+  void finishAffected(List<Command> commands) throws IOException {
+    for (Mutation mutation : unfinished()) {
+      if (!merges.stopped()
+          && RowRules.affecting(table.definition(), commands, mutation.commands().orElse(List.of()))
+              .filter(RowRules::waits)
+              .isPresent()) {
+        finish(mutation);
+      }
+    }
+  }
+
   /**
-   * Refuses to take columns away that mutations need which are not done.
+   * Refuses to change or take away columns that mutations need which are not done: parts follow the
+   * definition first.
    *
    * @throws EngineException BAD_ARGUMENTS naming column and mutation
    */
   void refuseAffected(List<Command> commands) {
-    List<PartName> parts = parts();
-    long done = parts.stream().mapToLong(PartName::dataVersion).min().orElse(Long.MAX_VALUE);
-    for (Mutation mutation : mutations.since(done)) {
-      refuseAffected(commands, mutation.file(), mutation.commands().orElse(List.of()));
-    }
+    unfinished()
+        .forEach(
+            mutation ->
+                refuseAffected(commands, mutation.file(), mutation.commands().orElse(List.of())));
   }
 
   /** The same for one mutation. */
-  static void refuseAffected(List<Command> commands, String id, List<Command> ofMutation) {
-    Set<String> needed = new TreeSet<>();
-    ofMutation.forEach(command -> RowRules.collect(command, needed));
-    for (Command command : commands) {
-      String taken =
-          command instanceof Alter.RenameColumn rename
-              ? rename.from()
-              : command instanceof Alter.DropElement drop ? drop.name() : "";
-      if (needed.contains(taken)) {
-        throw EngineException.of(
-            ErrorCode.BAD_ARGUMENTS,
-            "%s: %s needs it and is not finished yet; wait for it, or end it by KILL MUTATION"
-                + " WHERE mutation_id = '%s'",
-            command.text(),
-            id,
-            id);
-      }
+  void refuseAffected(List<Command> commands, String id, List<Command> ofMutation) {
+    Optional<Command> command = RowRules.affecting(table.definition(), commands, ofMutation);
+    if (command.isPresent()) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "%s: %s needs it and is not finished yet; wait for it, or end it by KILL MUTATION"
+              + " WHERE mutation_id = '%s'",
+          command.get().text(),
+          id,
+          id);
     }
   }
 

@@ -6,6 +6,7 @@ import io.coppice.base.duty.Turn;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.alter.Alteration;
+import io.coppice.engine.alter.RowRules;
 import io.coppice.engine.catalog.Layout;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
@@ -206,6 +207,19 @@ final class TableReplica {
       }
       return;
     }
+    // CLEAR takes its turn among the mutations; the rest holds as soon as it is committed.
+    List<Command> atOnce =
+        shared.stream().filter(command -> !(command instanceof Alter.ClearElement)).toList();
+    if (atOnce.stream().anyMatch(RowRules::waits)) {
+      protocol
+          .alters()
+          .finish(
+              mutation ->
+                  RowRules.affecting(
+                          table.definition(), atOnce, mutation.parsedCommands().orElse(List.of()))
+                      .isPresent(),
+              awaited.limit());
+    }
     protocol
         .alters()
         .run(
@@ -214,8 +228,9 @@ final class TableReplica {
                   Alteration.of(table.create(), shared, store.profile(), settings);
               unfinished.forEach(
                   (id, mutation) ->
-                      TableMutations.refuseAffected(
-                          shared, id, mutation.parsedCommands().orElse(List.of())));
+                      table
+                          .mutating()
+                          .refuseAffected(atOnce, id, mutation.parsedCommands().orElse(List.of())));
               table.requireConvertible(alteration);
               table.requireColumnsLeft(alteration);
               return new Alters.Change(alteration.create(), alteration.mutation());
@@ -331,6 +346,7 @@ final class TableReplica {
     attaching.take(
         () -> {
           try {
+            protocol.partitions().awaitAttached();
             attachEach(listing.directories());
             return listing;
           } catch (IOException e) {

@@ -1,6 +1,7 @@
 package io.coppice.replicated.execute;
 
 import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.parts.format.ChecksumsFile;
 import io.coppice.parts.name.PartName;
@@ -34,13 +35,41 @@ final class Ranges {
   void drop(Action.DropRange drop) throws IOException {
     if (drop.detach()) {
       for (PartName part : PartRegistry.within(replica.parts().active(), drop.range())) {
-        if (!detachedAlready(part)) {
+        if (!detachedAlready(part) && !detachAsItReads(part)) {
           replica.parts().detach(part, Optional.empty());
         }
       }
     }
     replica.registry().accept(List.of(), Optional.of(drop.range()));
     replica.registry().purge(tenure, drop.range());
+  }
+
+  /**
+   * Detaches a part that has yet to follow ALTERs, of which nothing would tell when it is attached.
+   */
+  private boolean detachAsItReads(PartName part) throws IOException {
+    Disk disk = replica.local().directory();
+    if (replica.parts().part(part).filter(replica.local()::outOfShape).isEmpty()
+        || disk.exists("detached/" + part)) {
+      return false;
+    }
+    try {
+      disk.createDirectories("detached");
+      disk.syncDirectory("");
+      disk.rename(
+          replica.local().mutate(part, part, List.of(), replica.nowSeconds(), () -> {}),
+          "detached/" + part);
+      disk.syncDirectory("detached");
+      disk.syncDirectory("");
+      return true;
+    } catch (EngineException e) {
+      replica.log(
+          Level.WARNING,
+          "part %s is detached with the columns that it had: %s",
+          part,
+          e.getMessage());
+      return false;
+    }
   }
 
   /** Whether an attempt before a crash has come so far. */

@@ -85,8 +85,8 @@ final class QuorumWait {
     if (inLine() && !tenures.await(replica.news(), left(), this::first)) {
       throw replica.error(
           ErrorCode.UNSATISFIED_QUORUM_FOR_PREVIOUS_WRITE,
-          "an earlier insert has not got its quorum within %s; see system.replication_queue of the other replicas",
-          asked.quorumTimeout());
+          "an earlier insert has not got its quorum within %d ms; see system.replication_queue of the other replicas",
+          asked.quorumTimeout().toMillis());
     }
   }
 
@@ -125,7 +125,8 @@ final class QuorumWait {
         (part, count) -> {
           if (!tenures.await(replica.news(), left(), tenure -> reached(tenure, part, count))) {
             replica.hit(Probe.QUORUM_TIMED_OUT);
-            throw unknown(part, "has not got its quorum within " + asked.quorumTimeout());
+            throw unknown(
+                part, "has not got its quorum within " + asked.quorumTimeout().toMillis() + " ms");
           }
         });
     expected.clear();

@@ -11,6 +11,7 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.replicated.execute.SchemaFollower;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.log.MutationEntry;
+import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.queue.MutationList;
 import io.coppice.replicated.queue.QueueInfo;
 import io.coppice.replicated.replica.BlockLocks;
@@ -23,6 +24,7 @@ import io.coppice.replicated.replica.Tenures;
 import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.znode.TableSchema;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +33,7 @@ import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** ALTERs of a replicated table's definition, and mutations of its rows. Thread-safe. */
@@ -62,6 +65,28 @@ public final class Alters {
     this.replica = tenures.replica();
     this.paths = replica.paths();
     this.followers = followers;
+  }
+
+  /** Waits until this replica is through with some mutations, unless it is told not to mutate. */
+  public void finish(Predicate<MutationEntry> which, Duration limit) {
+    Map<String, MutationEntry> unfinished =
+        tenures.during(
+            tenure -> {
+              tenure.session().sync();
+              tenure.log().pull();
+              return tenure.log().unfinished();
+            });
+    unfinished.forEach(
+        (name, mutation) -> {
+          if (which.test(mutation) && !replica.stopped().contains(Activity.MERGES)) {
+            tenures.await(
+                replica.progress(),
+                limit,
+                tenure ->
+                    !tenure.log().unfinished().containsKey(name)
+                        || failure(tenure, mutation).isPresent());
+          }
+        });
   }
 
   /** Whether some replica knows ALTER only as 18.16 does. */
@@ -136,10 +161,11 @@ public final class Alters {
     if (failed.isPresent()) {
       throw replica.error(
           ErrorCode.UNFINISHED,
-          "a part could not go through mutation %s: %s. It is tried again; KILL MUTATION WHERE mutation_id = '%s' ends that",
+          "a part could not go through mutation %s: %s. It is tried again; KILL MUTATION WHERE mutation_id = '%s' ends that, unless the fault is of another of %s",
           name,
           failed.get().failure().orElseThrow().getMessage(),
-          name);
+          name,
+          tenure.log().unfinished().keySet());
     }
     return false;
   }

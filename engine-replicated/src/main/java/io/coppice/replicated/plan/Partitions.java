@@ -173,6 +173,23 @@ public final class Partitions {
                 }));
   }
 
+  /** Waits for what other replicas have attached: its copies leave this one's detached/ then. */
+  public void awaitAttached() {
+    tenures.during(
+        tenure -> {
+          tenure.session().sync();
+          return tenure.log().pull();
+        });
+    if (!tenures.await(
+        replica.progress(),
+        Awaited.DEFAULT.limit(),
+        tenure -> !tenure.queue().has(entry -> entry.action() instanceof Action.AttachPart))) {
+      throw replica.error(
+          ErrorCode.TIMEOUT_EXCEEDED,
+          "nothing was attached: another replica has attached parts, which may be the same, and they are still in system.replication_queue");
+    }
+  }
+
   /** The highest version of a mutation in a partition; 0 if there is none. */
   public long mutationVersion(String partition) {
     return tenures.during(

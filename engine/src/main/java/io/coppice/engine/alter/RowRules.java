@@ -177,4 +177,45 @@ public final class RowRules {
       names.add(materialize.name());
     }
   }
+
+  /** The first of some commands that changes what earlier ones about rows read or write. */
+  public static Optional<Command> affecting(
+      TableDefinition table, List<Command> commands, List<Command> earlier) {
+    Set<String> needed = new TreeSet<>();
+    earlier.forEach(command -> collect(command, needed));
+    // What a part does not hold is computed from other columns.
+    for (int known = 0; known < needed.size(); ) {
+      known = needed.size();
+      List.copyOf(needed)
+          .forEach(
+              name ->
+                  table
+                      .column(name)
+                      .flatMap(ColumnDefinition::expression)
+                      .ifPresent(value -> value.collectNames(needed)));
+    }
+    return commands.stream().filter(command -> needed.contains(changed(command))).findFirst();
+  }
+
+  private static String changed(Command command) {
+    if (command instanceof Alter.RenameColumn rename) {
+      return rename.from();
+    }
+    if (command instanceof Alter.DropElement drop) {
+      return drop.name();
+    }
+    if (command instanceof Alter.ClearElement clear) {
+      return clear.name();
+    }
+    if (command instanceof Alter.RemoveProperty remove) {
+      return remove.column();
+    }
+    return command instanceof Alter.ModifyColumn modify ? modify.column().name() : "";
+  }
+
+  /** Whether such a command waits for them; DROP and RENAME are refused, as in ClickHouse. */
+  public static boolean waits(Command command) {
+    return !changed(command).isEmpty()
+        && !(command instanceof Alter.RenameColumn || command instanceof Alter.DropElement);
+  }
 }

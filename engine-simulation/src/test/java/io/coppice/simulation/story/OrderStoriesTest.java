@@ -1,0 +1,87 @@
+package io.coppice.simulation.story;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.error.ErrorCode;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Statements that parts have yet to follow count in the order in which they were sent. */
+class OrderStoriesTest extends TwoReplicas {
+  private static final String ROWS = "SELECT * FROM t ORDER BY x";
+
+  private void stopped(boolean replicated) {
+    a.sql(
+        replicated
+            ? table("t")
+            : table("t").replaceFirst("ReplicatedMergeTree\\(.*?\\)", "MergeTree"));
+    a.sql("INSERT INTO t VALUES (0, 1, 10), (1, 2, 300)");
+    a.sql("SYSTEM STOP MERGES t");
+  }
+
+  private void queue(String command) {
+    a.sql("ALTER TABLE t " + command + " SETTINGS mutations_sync = 0, alter_sync = 0");
+  }
+
+  private List<String> atLast() {
+    a.sql("SYSTEM START MERGES t");
+    a.sql("ALTER TABLE t DELETE WHERE x = 9 SETTINGS mutations_sync = 1");
+    return a.sql(ROWS);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aColumnIsChangedAfterTheMutationsThatNeedIt(boolean replicated) {
+    stopped(replicated);
+    queue("ADD COLUMN z Int32 DEFAULT v");
+    queue("DELETE WHERE z = 44");
+    refused(ErrorCode.BAD_ARGUMENTS, () -> queue("MODIFY COLUMN z DEFAULT 44"));
+    refused(ErrorCode.BAD_ARGUMENTS, () -> queue("MODIFY COLUMN v Int8"));
+    a.sql("SYSTEM START MERGES t");
+    queue("MODIFY COLUMN v Int8");
+    queue("DROP COLUMN z");
+    queue("UPDATE v = v + 1 WHERE 1");
+    queue("MODIFY COLUMN v String");
+    assertThat(atLast()).containsExactly("0\t1\t11", "1\t2\t45");
+    refused(ErrorCode.BAD_ARGUMENTS, () -> queue("DELETE WHERE v = '', CLEAR COLUMN v"));
+    queue("DELETE WHERE v = ''");
+    queue("CLEAR COLUMN v");
+    assertThat(atLast()).containsExactly("0\t1\t", "1\t2\t");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aColumnThatIsBeingClearedInOnePartitionIsReadInTheOthers(boolean replicated) {
+    stopped(replicated);
+    queue("CLEAR COLUMN v IN PARTITION 0");
+    assertThat(a.sql(ROWS)).contains("1\t2\t300");
+    assertThat(atLast()).containsExactly("0\t1\t0", "1\t2\t300");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void partsAreDetachedAsTheyRead(boolean replicated) {
+    stopped(replicated);
+    queue("RENAME COLUMN v TO w");
+    a.sql("ALTER TABLE t DETACH PARTITION ALL");
+    a.sql("ALTER TABLE t ATTACH PARTITION ALL");
+    assertThat(atLast()).containsExactly("0\t1\t10", "1\t2\t300");
+    assertThat(detached(a)).isEmpty();
+  }
+
+  @Test
+  void whatOneReplicaHasAttachedAnotherDoesNotAttachAgain() {
+    create();
+    insert(a, 1);
+    world.settle();
+    a.sql("ALTER TABLE t DETACH PARTITION 0 SETTINGS alter_sync = 2");
+    b.sql("SYSTEM STOP REPLICATION QUEUES t");
+    a.sql("ALTER TABLE t ATTACH PARTITION 0");
+    refused(ErrorCode.TIMEOUT_EXCEEDED, () -> b.sql("ALTER TABLE t ATTACH PARTITION 0"));
+    b.sql("SYSTEM START REPLICATION QUEUES t");
+    b.sql("ALTER TABLE t ATTACH PARTITION 0");
+    endsWith(1);
+  }
+}
