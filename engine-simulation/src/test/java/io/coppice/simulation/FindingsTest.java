@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.coordination.sim.Fault;
 import io.coppice.coordination.sim.SimEnsemble;
+import io.coppice.replicated.probe.Probe;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -59,6 +60,20 @@ class FindingsTest {
     world.settle();
     assertThat(a.ensemble().waitingHooks()).isZero();
     assertThat(b.sql("SELECT id FROM u")).containsExactly("1");
+  }
+
+  @Test
+  void aBrokenPartIsNotMadeAgainOfASourceWithTheSameDamage() {
+    create("t", CLASSIC);
+    b.sql("DROP TABLE t");
+    a.sql("INSERT INTO t VALUES (1, 0)");
+    a.damage("t", "all_0_0_0");
+    a.sql("ALTER TABLE t UPDATE v = 7 WHERE 1");
+    a.sql("CHECK TABLE t");
+    world.run(Duration.ofSeconds(1));
+    world.settle();
+    assertThat(world.hits(Probe.PART_REVIVED)).isZero();
+    assertThat(a.insert("INSERT INTO t VALUES (1, 0)").rows()).isOne();
   }
 
   @Test

@@ -199,7 +199,7 @@ public final class Recovery {
     for (PartName part : widestFirst) {
       boolean files = parts.part(part).isPresent() && !broken.contains(part);
       boolean needed = parts.covering(part).isEmpty() && !tenure.queue().drops(part);
-      if (files && (!needed || revive(part))) {
+      if (files && (!needed || revive(part, broken))) {
         continue;
       }
       gone.add(part);
@@ -222,8 +222,17 @@ public final class Recovery {
     registry.forget(tenure, gone);
   }
 
-  private boolean revive(PartName part) {
+  private boolean revive(PartName part, Set<PartName> broken) {
     try {
+      // A mutation shares files with its source, of which the same damage would be made for ever.
+      Optional<String> damage =
+          broken.stream().anyMatch(made -> made.covers(part))
+              ? replica.local().damage(part.text(), part)
+              : Optional.empty();
+      if (damage.isPresent()) {
+        replica.log(Level.WARNING, "part %s is broken: %s", part, damage.get());
+        return false;
+      }
       boolean revived = parts.revive(part);
       if (revived) {
         replica.hit(Probe.PART_REVIVED);
