@@ -13,6 +13,7 @@ import java.util.Set;
 /**
  * Which columns and rows a merge is about, found out before anything is read.
  *
+ * @param whole the table with all columns: defaults may be made of those that no source has
  * @param read the table with the columns that are read
  * @param written the table with the columns that the part will have: those that no source has, and
  *     those whose values have all expired, are left out as 26.7 does; with the codec of the part
@@ -22,6 +23,7 @@ import java.util.Set;
  * @param fewer whether there may be fewer rows than the sources have
  */
 record MergeScope(
+    TableDefinition whole,
     TableDefinition read,
     TableDefinition written,
     PartExpiry expiry,
@@ -56,6 +58,7 @@ record MergeScope(
     if (absent.containsAll(options.distinctIn())) {
       absent.removeAll(options.distinctIn()); // something must be compared
     }
+    absent.removeAll(askedAtExpiry(table));
     absent.forEach(expiry::forget);
     TableDefinition read = absent.isEmpty() ? table : table.without(absent);
     TableDefinition written = read;
@@ -70,7 +73,21 @@ record MergeScope(
     boolean masked = parts.stream().anyMatch(part -> part.holds(MergeSource.ROW_EXISTS));
     boolean fewer =
         expires || masked || !options.distinctIn().isEmpty() || table.kind() != MergingKind.PLAIN;
-    return new MergeScope(read, written, expiry, unknown, expires, fewer);
+    return new MergeScope(table, read, written, expiry, unknown, expires, fewer);
+  }
+
+  /** Columns that say when values expire, and what takes their place. */
+  private static Set<String> askedAtExpiry(TableDefinition table) {
+    Set<String> asked = new HashSet<>();
+    table.ttl().stream()
+        .filter(rule -> rule.kind() == TtlKind.COLUMN)
+        .forEach(rule -> rule.expression().collectNames(asked));
+    if (!asked.isEmpty()) {
+      table
+          .columns()
+          .forEach(column -> column.expression().ifPresent(value -> value.collectNames(asked)));
+    }
+    return asked;
   }
 
   /** Columns that parts cannot be without. */

@@ -222,7 +222,7 @@ public final class MergeTask implements AutoCloseable {
     disk.createDirectories(directory);
     Disk inside = disk.within(directory);
     for (LoadedPart source : parts) {
-      sources.add(new MergeSource(source, scope.read(), surroundings, allocator));
+      sources.add(new MergeSource(source, scope.whole(), surroundings, allocator));
     }
     part = Optional.of(PartAppender.open(inside, table, plan.form(), surroundings, allocator));
     if (plan.vertical()) {

@@ -71,6 +71,19 @@ class OrderStoriesTest extends TwoReplicas {
     assertThat(detached(a)).isEmpty();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aMergeMakesDefaultsAndTimesOfAColumnThatNoPartHolds(boolean replicated) {
+    stopped(replicated);
+    queue("CLEAR COLUMN v");
+    atLast();
+    queue("ADD COLUMN z Int32 DEFAULT v + 1");
+    a.sql("OPTIMIZE TABLE t FINAL");
+    queue("ADD COLUMN y Int32 DEFAULT v + 2 TTL toDateTime(v + 1000)");
+    a.sql("OPTIMIZE TABLE t FINAL");
+    assertThat(a.sql(ROWS)).containsExactly("0\t1\t0\t1\t2", "1\t2\t0\t1\t2");
+  }
+
   @Test
   void whatOneReplicaHasAttachedAnotherDoesNotAttachAgain() {
     create();
