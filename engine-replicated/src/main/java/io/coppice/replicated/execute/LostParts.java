@@ -10,8 +10,10 @@ import io.coppice.coordination.Znode;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.log.Action;
+import io.coppice.replicated.log.LogEntry;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.queue.QueueEntry;
+import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.replica.PartRegistry;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.Quorums;
@@ -80,6 +82,8 @@ final class LostParts {
     if (makeAgain(part)) {
       return;
     }
+    Optional<List<PartName>> pieces =
+        allPieces(PartRegistry.within(replica.parts().active(), part), part);
     for (Peer peer : others) {
       if (peer.active() ? peer.lost() || peer.logPointer() < logEnd : !peer.lost()) {
         throw waiting(
@@ -88,12 +92,49 @@ final class LostParts {
                 + peer.name()
                 + " is away or behind, and may; start it, or SYSTEM DROP REPLICA");
       }
-      if (peer.active() && peer.queue(session).stream().anyMatch(other -> makes(other, part))) {
+      if (peer.active() && willMake(peer, part, pieces.isPresent())) {
         throw waiting(part, "replica " + peer.name() + " has yet to make it");
       }
     }
     requireNobodyHas(others, part, ops); // after the queues: an entry goes when its part is there
-    giveUp(entry, part, others, ops);
+    if (pieces.isPresent()) { // their entry has left the log
+      Action merge =
+          new Action.MergeParts(pieces.get(), part, false, List.of(), false, 1, List.of());
+      tenure
+          .log()
+          .enqueue(
+              List.of(
+                  LogEntry.of(replica.nowSeconds(), "", merge).text(replica.settings().format())),
+              List.of());
+    } else {
+      giveUp(entry, part, others, ops);
+    }
+  }
+
+  /**
+   * Those of some parts whose merge has all rows of a part, as they are now; empty if any is
+   * missing.
+   */
+  private static Optional<List<PartName>> allPieces(List<PartName> among, PartName part) {
+    List<PartName> pieces = VirtualParts.of(among.stream().filter(part::covers).toList()).names();
+    boolean all =
+        pieces.stream().mapToLong(VirtualParts::blocks).sum() == VirtualParts.blocks(part)
+            && pieces.stream().allMatch(piece -> piece.dataVersion() >= part.mutation());
+    return all ? Optional.of(pieces) : Optional.empty();
+  }
+
+  /**
+   * Whether a replica has the entry that makes a part, or misses it too and alone has its pieces.
+   */
+  private boolean willMake(Peer peer, PartName part, boolean piecesHere) {
+    List<QueueEntry> entries =
+        peer.queue(tenure.session()).stream()
+            .filter(other -> other.produces().contains(part))
+            .toList();
+    return entries.stream().anyMatch(other -> makes(other, part))
+        || !piecesHere
+            && !entries.isEmpty()
+            && allPieces(Peer.parts(tenure.session(), List.of(peer)).get(peer), part).isPresent();
   }
 
   private static boolean makes(QueueEntry entry, PartName part) {

@@ -242,6 +242,23 @@ class QueueStoriesTest extends TwoReplicas {
   }
 
   @Test
+  void aBrokenResultWhoseEntryHasLeftTheLogIsMergedAgainByWhoHasItsSources() {
+    a.sql(table("t", "min_replicated_logs_to_keep = 1"));
+    insert(a, 1);
+    insert(a, 2);
+    a.sql("OPTIMIZE TABLE t FINAL");
+    insert(a, 3);
+    seconds(31);
+    a.sql("SYSTEM STOP FETCHES t");
+    a.damage("t", "0_0_1_1");
+    b.sql(table("t"));
+    seconds(60);
+    a.sql("SYSTEM START FETCHES t");
+    endsWith(1, 2, 3);
+    assertThat(world.hits(Probe.BROKEN_PART)).isEqualTo(1);
+  }
+
+  @Test
   void aSoundPartWithOldMarksSurvivesASuspicion() {
     create("index_granularity_bytes = 0", "index_granularity = 1");
     a.sql("INSERT INTO t VALUES (0, 1, 1), (0, 2, 2)");
