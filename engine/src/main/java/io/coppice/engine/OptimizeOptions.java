@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.OptimizeTable;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.MergingKind;
@@ -66,9 +67,17 @@ public record OptimizeOptions(
     if (statement.deduplicateBy().isEmpty()) {
       return all;
     }
+    // As in a SELECT, * does not stand for MATERIALIZED columns.
+    List<String> ordinary =
+        table.storedColumns().stream()
+            .filter(column -> column.defaultKind() != DefaultKind.MATERIALIZED)
+            .map(ColumnDefinition::name)
+            .toList();
     Set<String> compared = new LinkedHashSet<>();
     for (Expression item : statement.deduplicateBy()) {
-      List<String> meant = meant(item.bare(), all);
+      boolean byPattern =
+          item.bare() instanceof Expression.Columns columns && columns.matching().isPresent();
+      List<String> meant = meant(item.bare(), byPattern ? all : ordinary);
       for (String name : meant) {
         if (!all.contains(name)) {
           throw EngineException.of(

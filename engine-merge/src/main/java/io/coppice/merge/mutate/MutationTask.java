@@ -149,8 +149,9 @@ public final class MutationTask implements AutoCloseable {
         aboutRows.add(command);
       }
     }
+    // An empty part that 26.7 has left may be behind mutations whose columns are long gone.
     Optional<MutationPlan> plan =
-        aboutRows.isEmpty() && source.part().patches().isEmpty()
+        source.part().rowCount() == 0 || aboutRows.isEmpty() && source.part().patches().isEmpty()
             ? Optional.empty()
             : Optional.of(
                 MutationPlan.of(change.seen(source.part(), table), table, aboutRows, options, now));

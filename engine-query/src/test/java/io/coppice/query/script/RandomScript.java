@@ -41,6 +41,10 @@ final class RandomScript {
   private final RandomData data;
   private final BufferAllocator allocator;
   private final int number;
+
+  /** Whether its tables are of Graphite. */
+  private final boolean metrics;
+
   private final String prefix;
   private final Runner runner;
   private final List<Step> steps = new ArrayList<>();
@@ -97,6 +101,7 @@ final class RandomScript {
     this.data = new RandomData(random.nextLong()).withoutLongStrings();
     this.allocator = allocator;
     this.number = number;
+    this.metrics = number % 50 == 49;
     this.prefix = "s" + number + "x";
   }
 
@@ -219,10 +224,11 @@ final class RandomScript {
       table.create = "CREATE TABLE " + table.name + " AS " + like.name;
     } else {
       RandomSchemas.Table schema = schemas.next(6);
-      boolean folding = chance(60);
+
+      boolean folding = chance(60) || metrics;
       List<Column> columns =
           folding ? schema.columns().stream().map(c -> few(c, schema)).toList() : schema.columns();
-      Kind kind = folding ? oneOf(KINDS) : new Kind("MergeTree", "");
+      Kind kind = metrics ? GRAPHITE : folding ? oneOf(KINDS) : new Kind("MergeTree", "");
       // Rows without a key, in parts that were merged, 26.7 takes for rows of different keys.
       table.folds =
           folding && (schema.partitionBy().isEmpty() || !schema.orderBy().equals("tuple()"));
@@ -239,7 +245,11 @@ final class RandomScript {
         settings.add("vertical_merge_algorithm_min_columns_to_activate = 1");
       }
       table.create =
-          new RandomSchemas.Table(columns, schema.orderBy(), schema.partitionBy(), settings)
+          new RandomSchemas.Table(
+                  columns,
+                  metrics ? "(Path, Time)" : schema.orderBy(),
+                  schema.partitionBy(),
+                  settings)
               .createSql(table.name, kind.columns(), kind.engine());
       if (folding) {
         // A version for all of them; what says how a row counts is made of it.
@@ -266,6 +276,15 @@ final class RandomScript {
   private static final String VERSION = ", version UInt8";
   private static final String SIGNED =
       VERSION + ", sign Int8 MATERIALIZED if(version % 3 = 0, -1, 1)";
+
+  /** In scripts of its own, as it dictates the key. */
+  private static final Kind GRAPHITE =
+      new Kind(
+          "GraphiteMergeTree('thin')",
+          VERSION
+              + ", Path String MATERIALIZED toString(version % 2)"
+              + ", Time DateTime MATERIALIZED toDateTime(1000000020 + version % 5 * 20)"
+              + ", Value Float64 MATERIALIZED version, Timestamp UInt32 MATERIALIZED version % 3");
 
   private static final List<Kind> KINDS =
       List.of(
@@ -462,7 +481,13 @@ final class RandomScript {
   private void everything(Model table) throws Unlike {
     add("SELECT * FROM " + table.name);
     if (table.folds) {
-      add("SELECT * FROM " + table.name + " FINAL");
+      // 26.7 rolls up only with all of its columns among those that are asked for.
+      add(
+          "SELECT *"
+              + (metrics ? ", Path, Time, Value, Timestamp" : "")
+              + " FROM "
+              + table.name
+              + " FINAL");
     }
     add("SELECT count() FROM " + table.name);
     if (table.unmasked) {

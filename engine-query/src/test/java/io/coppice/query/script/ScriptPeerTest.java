@@ -10,6 +10,7 @@ import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.RandomSchemas;
 import io.coppice.fixtures.peer.ChdbPeer;
 import io.coppice.language.text.ByteText;
+import io.coppice.merge.run.GraphiteRollup;
 import io.coppice.parts.text.BatchWriter;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.query.QueryResult;
@@ -24,6 +25,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -43,6 +45,10 @@ class ScriptPeerTest {
   private static final long SEED = Long.getLong("coppice.seed", 20261201L);
   private static final int SCRIPTS = Integer.getInteger("coppice.scripts", 300);
   private static final int FIRST = Integer.getInteger("coppice.first", 0);
+
+  /** Scripts of the usual seed that once failed. */
+  private static final int[] KEPT = {2009, 3472, 4599};
+
   private static final int MOST_SHOWN = 3;
 
   /** Numbers of the only scripts to run, between commas; their statements are shown whole. */
@@ -68,7 +74,9 @@ class ScriptPeerTest {
     System.out.println("seed: -Dcoppice.seed=" + SEED + ", scripts: " + SCRIPTS);
     int[] numbers =
         ONLY.isEmpty()
-            ? IntStream.range(FIRST, FIRST + SCRIPTS).toArray()
+            ? IntStream.concat(IntStream.range(FIRST, FIRST + SCRIPTS), IntStream.of(KEPT))
+                .distinct()
+                .toArray()
             : Stream.of(ONLY.split(",")).mapToInt(Integer::parseInt).toArray();
     for (int from = 0; from < numbers.length; from += TOGETHER) {
       int to = Math.min(numbers.length, from + TOGETHER);
@@ -120,6 +128,9 @@ class ScriptPeerTest {
         <clickhouse>
           <background_pool_size>2</background_pool_size>
           <background_merges_mutations_concurrency_ratio>500</background_merges_mutations_concurrency_ratio>
+          <thin><default>
+            <function>sum</function><retention><age>0</age><precision>60</precision></retention>
+          </default></thin>
         </clickhouse>
         """;
     return ChdbPeer.start(data, Files.writeString(directory.resolve("config.xml"), config));
@@ -142,8 +153,17 @@ class ScriptPeerTest {
   }
 
   private static Engine open(Path path) {
+    GraphiteRollup.Rule thin =
+        new GraphiteRollup.Rule(
+            GraphiteRollup.Metrics.ALL,
+            Optional.empty(),
+            Optional.of("sum"),
+            List.of(new GraphiteRollup.Retention(0, 60)));
     return Engine.open(
-        EngineConfig.at(path).withDurability(Durability.FAST).withBackgroundThreads(0));
+        EngineConfig.at(path)
+            .withDurability(Durability.FAST)
+            .withBackgroundThreads(0)
+            .withGraphiteRollups(Map.of("thin", GraphiteRollup.of(List.of(thin)))));
   }
 
   private boolean run(
