@@ -140,7 +140,10 @@ final class Mutations {
   long last() {
     lock.lock();
     try {
-      return known.isEmpty() ? 0 : known.lastKey();
+      // Also of those that TRUNCATE has forgotten: an insert that begins now has not missed them.
+      return Math.max(
+          known.isEmpty() ? 0 : known.lastKey(),
+          ofDefinition.isEmpty() ? 0 : ofDefinition.lastKey());
     } finally {
       lock.unlock();
     }

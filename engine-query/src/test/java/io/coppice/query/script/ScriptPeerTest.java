@@ -47,7 +47,7 @@ class ScriptPeerTest {
   private static final int FIRST = Integer.getInteger("coppice.first", 0);
 
   /** Scripts of the usual seed that once failed. */
-  private static final int[] KEPT = {2009, 3472, 4599};
+  private static final int[] KEPT = {2009, 3472, 3921, 3932, 4599};
 
   private static final int MOST_SHOWN = 3;
 

@@ -85,6 +85,15 @@ class OrderStoriesTest extends TwoReplicas {
   }
 
   @Test
+  void rowsThatComeAfterATruncateFollowNoEarlierAlter() {
+    stopped(false);
+    queue("CLEAR COLUMN v");
+    a.sql("TRUNCATE TABLE t");
+    insert(a, 7);
+    assertThat(atLast()).containsExactly("0\t7\t7");
+  }
+
+  @Test
   void whatOneReplicaHasAttachedAnotherDoesNotAttachAgain() {
     create();
     insert(a, 1);
