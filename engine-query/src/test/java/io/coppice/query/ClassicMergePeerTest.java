@@ -2,6 +2,7 @@ package io.coppice.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.time.TimeSource;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.PartFiles;
@@ -10,21 +11,25 @@ import io.coppice.parts.table.TableSettings.Profile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * 18.16.1 attaches parts that were merged and mutated here under the profile {@code classic}, and
  * merges them on with one of its own; the same rows and bytes come of it as here.
  */
 @Tag("peer")
+@Timeout(300)
 class ClassicMergePeerTest {
   private static final long SEED = Long.getLong("coppice.seed", 20261225L);
   private static final String COLUMNS =
@@ -147,5 +152,45 @@ class ClassicMergePeerTest {
 
   private static String ask(Engine engine, String sql) throws IOException {
     return Texts.tsv(new Session(engine), engine.allocator(), sql);
+  }
+
+  /** Replicas compare no checksums of parts whose columns differ, so nobody else would tell. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "OPTIMIZE TABLE t FINAL",
+        "ALTER TABLE t DELETE WHERE k = 1",
+        "ALTER TABLE t UPDATE v = n + 7 WHERE k = 1",
+        "ALTER TABLE t UPDATE n = 7 WHERE k = 1",
+        "ALTER TABLE t MODIFY COLUMN v Int64, MODIFY COLUMN n UInt32",
+        "ALTER TABLE t DROP COLUMN v"
+      })
+  void partsThatLackAddedColumnsBecomeWhatTheyDoThere(String statement) throws IOException {
+    try (Engine engine =
+        Engine.open(
+            EngineConfig.at(directory).withProfile(Profile.CLASSIC).withBackgroundThreads(0))) {
+      for (String way : List.of("", VERTICAL)) {
+        for (String sql :
+            List.of(
+                "DROP TABLE IF EXISTS t",
+                "CREATE TABLE t (k UInt32, v Int32, w Int8) ENGINE = MergeTree ORDER BY k SETTINGS index_granularity = 2"
+                    + way,
+                "INSERT INTO t VALUES (1, 1, 1), (2, 2, 2), (3, 3, 3), (4, 4, 4)",
+                "ALTER TABLE t ADD COLUMN n UInt8 AFTER k, ADD COLUMN a Array(Nullable(String)), ADD COLUMN d Int64 DEFAULT w + 1",
+                statement)) {
+          new Session(engine).execute(sql).close();
+          peer.run(sql);
+        }
+        while (!peer.text("SELECT 1 FROM system.mutations WHERE parts_to_do > 0").isEmpty()) {
+          TimeSource.system().pause(Duration.ofMillis(20));
+        }
+        assertThat(
+                PartFiles.differences(
+                    Path.of(peer.text("SELECT path" + PARTS).strip()),
+                    Path.of(ask(engine, "SELECT path" + PARTS))))
+            .as(statement + way)
+            .isEmpty();
+      }
+    }
   }
 }

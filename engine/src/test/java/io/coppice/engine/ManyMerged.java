@@ -67,7 +67,7 @@ final class ManyMerged {
       System.out.printf(
           "memory: %d parts of %d columns and %d rows merged in %.1f s with a budget of %d MiB and"
               + " a heap of %d MiB%n",
-          before, columns, rows, seconds, budget >> 20, Runtime.getRuntime().maxMemory() >> 20);
+          before, columns, all, seconds, budget >> 20, Runtime.getRuntime().maxMemory() >> 20);
     }
   }
 

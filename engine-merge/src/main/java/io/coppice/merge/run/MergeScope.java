@@ -6,6 +6,7 @@ import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDefinition.TtlKind;
+import io.coppice.parts.table.TableSettings.Profile;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -16,7 +17,8 @@ import java.util.Set;
  * @param whole the table with all columns: defaults may be made of those that no source has
  * @param read the table with the columns that are read
  * @param written the table with the columns that the part will have: those that no source has, and
- *     those whose values have all expired, are left out as 26.7 does; with the codec of the part
+ *     those whose values have all expired, are left out as 26.7 does, while 18.16 writes the
+ *     former; with the codec of the part
  * @param expiry when the rows of the sources expire
  * @param unknown whether the sources do not tell that by all rules of TTL
  * @param expires whether the TTL is carried out
@@ -49,7 +51,8 @@ record MergeScope(
     Set<String> needed = needed(table);
     Set<String> absent = new HashSet<>();
     for (ColumnDefinition column : table.storedColumns()) {
-      if (column.expression().isEmpty()
+      if (table.settings().profile() == Profile.MODERN
+          && column.expression().isEmpty()
           && !needed.contains(column.name())
           && parts.stream().noneMatch(part -> part.holds(column.name()))) {
         absent.add(column.name());
