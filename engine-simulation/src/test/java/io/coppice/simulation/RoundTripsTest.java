@@ -57,8 +57,9 @@ class RoundTripsTest {
         engine,
         "CREATE TABLE t (p UInt64, x Int32) ENGINE = ReplicatedMergeTree('/t', 'a') PARTITION BY p ORDER BY x");
     assertThat(insert(engine, 10, 0))
-        .as("new partitions get their counters on the way")
-        .containsExactly("20 transactions", "10 transactions");
+        .as(
+            "new partitions get their counters on the way, with one look at those that were forgotten")
+        .containsExactly("21 transactions", "10 transactions");
     for (int partitions : List.of(1, 3, 10)) {
       String oneEach = partitions + " transactions";
       assertThat(insert(engine, partitions, partitions))

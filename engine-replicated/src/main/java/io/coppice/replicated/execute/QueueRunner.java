@@ -131,7 +131,7 @@ public final class QueueRunner {
     try {
       run(entry);
       return Optional.empty();
-    } catch (IOException | RuntimeException | VirtualMachineError | LinkageError e) {
+    } catch (IOException | RuntimeException | Error e) {
       return Optional.of(replica.typed(e));
     }
   }

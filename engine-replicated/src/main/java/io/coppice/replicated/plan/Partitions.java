@@ -412,8 +412,8 @@ public final class Partitions {
   }
 
   /**
-   * FORGET PARTITION: deletes the counter of a partition. Its numbers begin anew, so all that
-   * speaks of the old ones must be gone, or goes with it.
+   * FORGET PARTITION: deletes the counter of a partition. For a ClickHouse replica its numbers
+   * begin anew, so all that speaks of the old ones must be gone, or goes with it.
    *
    * @throws EngineException CANNOT_FORGET_PARTITION saying what is left of it
    */
@@ -457,6 +457,7 @@ public final class Partitions {
                 List.of(
                     Op.delete(lock.path()),
                     Op.delete(paths.blockNumbers(partition)),
+                    tenure.forgotten().noting(lock),
                     Op.set(paths.blockNumbers(), "")));
             return Optional.of(tenure.multi(ops)).filter(Committed.class::isInstance);
           }

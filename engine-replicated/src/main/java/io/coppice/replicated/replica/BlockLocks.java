@@ -52,6 +52,9 @@ public final class BlockLocks implements AutoCloseable {
         .distinct()
         .filter(partition -> !tenure.partitions().contains(partition))
         .forEach(partition -> transactions.add(counter(partition)));
+    if (!transactions.isEmpty()) {
+      transactions.add(List.of(tenure.forgotten().unchanged()));
+    }
     int first = transactions.size();
     for (Wish wish : wishes) {
       List<Op> ops = new ArrayList<>(wish.conditions());
@@ -79,6 +82,10 @@ public final class BlockLocks implements AutoCloseable {
       }
     }
     results.forEach(Znodes::answered);
+    if (first > 0) {
+      tenure.forgotten().checked(results.get(first - 1));
+    }
+    locks.replaceAll(lock -> lock.filter(tenure.forgotten()::admits));
     return locks;
   }
 
@@ -93,15 +100,17 @@ public final class BlockLocks implements AutoCloseable {
     int first = ops.size();
     wishes.forEach(wish -> ops.add(number(wish)));
     roundTrips++;
-    if (!(Znodes.answered(tenure.pipeline(List.of(counter(partition), ops)).get(1))
-        instanceof Committed committed)) {
+    List<MultiResult> results =
+        tenure.pipeline(List.of(counter(partition), List.of(tenure.forgotten().unchanged()), ops));
+    tenure.forgotten().checked(results.get(1));
+    if (!(Znodes.answered(results.get(2)) instanceof Committed committed)) {
       return List.of();
     }
     List<String> paths = committed.paths().subList(first, ops.size());
     held.addAll(paths);
-    return paths.stream()
-        .map(path -> new Lock(partition, SequentialName.number(path), path))
-        .toList();
+    List<Lock> locks =
+        paths.stream().map(path -> new Lock(partition, SequentialName.number(path), path)).toList();
+    return tenure.forgotten().admits(locks.get(0)) ? locks : List.of();
   }
 
   private List<Op> counter(String partition) {

@@ -50,6 +50,7 @@ public final class Tenure {
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private final Set<String> partitions = ConcurrentHashMap.newKeySet();
   private final Runnable news;
+  private final ForgottenNumbers forgotten = new ForgottenNumbers(this);
 
   @GuardedBy("this")
   private int users = 1;
@@ -95,6 +96,10 @@ public final class Tenure {
 
   public LogPuller log() {
     return log;
+  }
+
+  public ForgottenNumbers forgotten() {
+    return forgotten;
   }
 
   /** Partitions that are believed to have a counter. */

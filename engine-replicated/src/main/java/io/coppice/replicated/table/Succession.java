@@ -141,6 +141,7 @@ final class Succession implements Tenures {
           new Wired(
               tenure, new SchemaFollower(tenure), new MergePlanner(tenure), new Cleanup(tenure));
       next.schema().follow();
+      tenure.forgotten().refresh();
       served.set(true);
       new QueueRunner(tenure, next.schema(), downloads, checks::damaged).start();
       next.schema().start();
