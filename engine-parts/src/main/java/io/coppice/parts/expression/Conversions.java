@@ -387,7 +387,7 @@ final class Conversions {
       }
       return new Values.Bigs(out, values.constant(), values.nulls());
     }
-    if (to instanceof ArrayType || to instanceof TupleType) {
+    if (to instanceof ArrayType || to instanceof TupleType || to instanceof MapType) {
       return NestedText.read(values, to, call);
     }
     boolean scalar =

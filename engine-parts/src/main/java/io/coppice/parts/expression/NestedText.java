@@ -14,8 +14,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Arrays and tuples as they are printed, read: {@code [1, 2]}, {@code ('a', [])}. The texts of the
- * innermost values are collected column by column and converted together.
+ * Arrays, maps and tuples as they are printed, read: {@code [1, 2]}, {@code ('a', [])}. The texts
+ * of the innermost values are collected column by column and converted together.
  */
 final class NestedText {
   private final byte[] text;
@@ -51,7 +51,10 @@ final class NestedText {
   private static Node node(DataType type) {
     DataType bare = Types.bare(type);
     if (bare instanceof ArrayType array) {
-      return new ArrayNode(node(array.element()));
+      return new ArrayNode(node(array.element()), '[', ']');
+    }
+    if (bare instanceof DataType.MapType map) {
+      return new ArrayNode(new PairNode(List.of(node(map.key()), node(map.value()))), '{', '}');
     }
     if (bare instanceof TupleType tuple) {
       return new TupleNode(tuple.elements().stream().map(e -> node(e.type())).toList());
@@ -69,23 +72,27 @@ final class NestedText {
 
   private static final class ArrayNode extends Node {
     private final Node element;
+    private final char open;
+    private final char close;
     private final List<Integer> ends = new ArrayList<>();
     private int size;
 
-    ArrayNode(Node element) {
+    ArrayNode(Node element, char open, char close) {
+      this.open = open;
+      this.close = close;
       this.element = element;
     }
 
     @Override
     void read(NestedText in) {
-      in.expect('[', ErrorCode.CANNOT_READ_ARRAY_FROM_TEXT);
+      in.expect(open, ErrorCode.CANNOT_READ_ARRAY_FROM_TEXT);
       in.blanks();
-      while (!in.next(']')) {
+      while (!in.next(close)) {
         element.read(in);
         size++;
         in.blanks();
         if (!in.next(',')) {
-          in.expect(']', ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED);
+          in.expect(close, ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED);
           break;
         }
         in.blanks();
@@ -108,9 +115,9 @@ final class NestedText {
     }
   }
 
-  private static final class TupleNode extends Node {
-    private final List<Node> elements;
-    private int size;
+  private static sealed class TupleNode extends Node {
+    final List<Node> elements;
+    int size;
 
     TupleNode(List<Node> elements) {
       this.elements = elements;
@@ -145,6 +152,22 @@ final class NestedText {
     Values build(Call call) {
       return new Values.Tuples(
           size, elements.stream().map(e -> e.build(call)).toList(), false, null);
+    }
+  }
+
+  private static final class PairNode extends TupleNode {
+    PairNode(List<Node> keyAndValue) {
+      super(keyAndValue);
+    }
+
+    @Override
+    void read(NestedText in) {
+      elements.get(0).read(in);
+      in.blanks();
+      in.expect(':', ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED);
+      in.blanks();
+      elements.get(1).read(in);
+      size++;
     }
   }
 
@@ -238,7 +261,7 @@ final class NestedText {
 
   private byte[] token() {
     int from = at;
-    while (at < text.length && ",]) ".indexOf(text[at]) < 0) {
+    while (at < text.length && ",:])} ".indexOf(text[at]) < 0) {
       at++;
     }
     return Arrays.copyOfRange(text, from, at);
