@@ -22,6 +22,7 @@
     <module>engine-parts</module>
     <module>engine-merge</module>
     <module>engine-replicated</module>
+    <module>engine-backup</module>
     <module>engine-parquet</module>
     <module>engine</module>
     <module>engine-query</module>
@@ -92,6 +93,11 @@
       <dependency>
         <groupId>io.coppice</groupId>
         <artifactId>engine-merge</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.coppice</groupId>
+        <artifactId>engine-backup</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -20,12 +20,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -77,7 +74,7 @@ public final class Replicas {
   private final Options options;
   private final PrintStream out;
   private final Path directory = BenchData.directory().resolve("replicas");
-  private final Map<String, Map<ReplicaPair, List<Double>>> figures = new LinkedHashMap<>();
+  private final Figures figures = new Figures();
   private int tables;
 
   Replicas(Options options, PrintStream out) {
@@ -126,9 +123,7 @@ public final class Replicas {
         }
       }
     }
-    out.println(
-        "| median (least to most) | Coppice | 18.16.1 | times as good |\n| --- | --- | --- | --- |");
-    figures.forEach(this::print);
+    figures.print(out);
   }
 
   private void round(String name, ReplicaPair pair) throws Exception {
@@ -184,8 +179,8 @@ public final class Replicas {
     Span span = new Span(pair, name, inserts.size());
     long[] nanos = send(inserts, threads);
     span.rate("inserts/s");
-    note(pair, name + "p50, ms", nanos[nanos.length / 2] / 1e6);
-    note(pair, name + "p99, ms", nanos[(int) (nanos.length * 0.99)] / 1e6);
+    figures.note(pair, name + "p50, ms", nanos[nanos.length / 2] / 1e6);
+    figures.note(pair, name + "p99, ms", nanos[(int) (nanos.length * 0.99)] / 1e6);
     awaitRows(pair, table, inserts.size());
     span.rate("until both have them, inserts/s");
     span.cpu();
@@ -247,7 +242,7 @@ public final class Replicas {
   }
 
   /** How long each took, in nanoseconds, sorted. */
-  private static long[] send(List<Callable<Long>> inserts, int threads) throws Exception {
+  static long[] send(List<Callable<Long>> inserts, int threads) throws Exception {
     ExecutorService clients = Executors.newFixedThreadPool(threads);
     try {
       long[] nanos = new long[inserts.size()];
@@ -279,15 +274,15 @@ public final class Replicas {
     }
 
     void rate(String what) {
-      note(pair, name + what, count * 1e9 / (System.nanoTime() - startNanos));
+      figures.note(pair, name + what, count * 1e9 / (System.nanoTime() - startNanos));
     }
 
     void cpu() {
-      note(
+      figures.note(
           pair,
           name + "CPU of the replicas, ms each",
           pair.cpu().minus(replicasCpu).toNanos() / 1e6 / count);
-      note(
+      figures.note(
           pair,
           name + "CPU of ZooKeeper, ms each",
           keeperCpu().minus(keeperCpu).toNanos() / 1e6 / count);
@@ -296,33 +291,5 @@ public final class Replicas {
 
   private Duration keeperCpu() {
     return options.server() ? ReplicaPair.cpuOf(directory.resolve("zk")) : Duration.ZERO;
-  }
-
-  private void note(ReplicaPair pair, String name, double value) {
-    figures
-        .computeIfAbsent(name, any -> new LinkedHashMap<>())
-        .computeIfAbsent(pair, any -> new ArrayList<>())
-        .add(value);
-  }
-
-  private void print(String name, Map<ReplicaPair, List<Double>> rounds) {
-    List<Double> medians = new ArrayList<>();
-    out.print("| " + name + " |");
-    for (List<Double> values : rounds.values()) {
-      Collections.sort(values);
-      double median = (values.get(values.size() / 2) + values.get((values.size() - 1) / 2)) / 2;
-      medians.add(median);
-      out.printf(
-          Locale.ROOT,
-          " %.1f (%.1f to %.1f) |",
-          median,
-          values.get(0),
-          values.get(values.size() - 1));
-    }
-    if (medians.size() == 2) {
-      double ratio = medians.get(0) / medians.get(1);
-      out.printf(Locale.ROOT, " %.2f |", name.endsWith("/s") ? ratio : 1 / ratio);
-    }
-    out.println();
   }
 }

@@ -7,6 +7,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.openjdk.jmh.results.RunResult;
@@ -94,5 +95,15 @@ class BenchmarksRunTest {
         .run();
     assertThat(out.toString(StandardCharsets.UTF_8))
         .contains("1 thread: inserts/s", "16 threads: p99", "catch-up");
+  }
+
+  @Test
+  @Tag("peer")
+  void serversRunAndPrintARowEach() throws Exception {
+    System.setProperty("coppice.bench.dir", data.toString());
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    new Serving(16_000, 1, 1).run(new PrintStream(out, true, StandardCharsets.UTF_8));
+    assertThat(out.toString(StandardCharsets.UTF_8))
+        .contains("INSERT TSV, 16", "SELECT Native", "fetch");
   }
 }

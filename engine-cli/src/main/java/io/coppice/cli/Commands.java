@@ -57,6 +57,7 @@ final class Commands {
             new Named("local", () -> new CommandLine(new LocalCommand(shell))),
             new Named("server", () -> new CommandLine(new ServerCommand(shell))),
             new Named("load", () -> new CommandLine(new LoadCommand(shell))),
+            new Named("backup", () -> new CommandLine(new BackupCommand(shell))),
             new Named("demo", () -> new CommandLine(new DemoCommand(shell))),
             new Named("completion", () -> new CommandLine(new AutoComplete.GenerateCompletion())));
     boolean one = !asked.equals("completion") && all.stream().anyMatch(c -> c.name().equals(asked));

@@ -36,6 +36,7 @@ final class RootCommand implements Runnable {
   @Override
   public void run() {
     throw new ParameterException(
-        spec.commandLine(), "say what to do: local, server, load, table, part, demo or completion");
+        spec.commandLine(),
+        "say what to do: local, server, load, table, part, backup, demo or completion");
   }
 }

@@ -523,4 +523,25 @@ class CommandsTest {
     assertThat(Cli.run("table", "picture", directory.resolve("none"), "--out", picture).status())
         .isEqualTo(Main.WRONG);
   }
+
+  @Test
+  void aBackupIsVerifiedAndADamagedOneMakesNoTable(@TempDir Path place) throws IOException {
+    Path backup = place.resolve("backup");
+    assertThat(
+            Cli.run(
+                    "local",
+                    "-q",
+                    "CREATE TABLE t ORDER BY number AS SELECT * FROM numbers(9); BACKUP TABLE t TO File('"
+                        + backup
+                        + "')")
+                .text())
+        .contains("BACKUP_CREATED");
+    assertThat(Cli.run("backup", "verify", backup).status()).isZero();
+    Files.writeString(backup.resolve("data/default/t/all_1_1_0/data.bin"), "x");
+    Cli.Result result = Cli.run("backup", "verify", backup);
+    assertThat(result.status()).isEqualTo(1);
+    assertThat(result.text()).contains("data.bin: expected", "found 1 bytes", "1 fault");
+    assertThat(Cli.run("local", "-q", "RESTORE TABLE t FROM File('" + backup + "')").err())
+        .contains("nothing of table default.t was restored");
+  }
 }

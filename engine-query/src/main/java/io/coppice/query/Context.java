@@ -36,7 +36,7 @@ record Context(
     FormatSettings formats,
     ReadCounter read,
     BufferAllocator allocator,
-    Optional<String> client) {
+    Optional<Caller> client) {
 
   /** Refuses files of this machine to who is not on it. */
   void requireFiles() {
@@ -61,6 +61,7 @@ record Context(
                 name, value instanceof Literal.StringLiteral text ? text.value() : value.text()));
     return new SystemTables.Asked(
         engine,
+        client.map(Caller::server),
         values,
         column -> filter.flatMap(condition -> Conditions.values(this, condition, column)));
   }

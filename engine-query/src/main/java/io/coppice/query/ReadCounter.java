@@ -15,6 +15,11 @@ public final class ReadCounter {
   private final LongAdder bytes = new LongAdder();
   private volatile boolean cancelled;
   private volatile Runnable timeCheck = () -> {};
+  private final Runnable progress;
+
+  ReadCounter(Runnable progress) {
+    this.progress = progress;
+  }
 
   /**
    * Lets the statement end by TIMEOUT_EXCEEDED where it would if cancelled, once a time has passed.
@@ -55,6 +60,7 @@ public final class ReadCounter {
    */
   void refuseIfCancelled() {
     timeCheck.run();
+    progress.run();
     if (cancelled || Thread.currentThread().isInterrupted()) {
       throw new EngineException(
           ErrorCode.QUERY_WAS_CANCELLED, "the query was cancelled before its end");

@@ -9,6 +9,7 @@ import io.coppice.engine.Table;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Script;
 import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.BackupTable;
 import io.coppice.language.statement.CheckTable;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.DeleteRows;
@@ -16,7 +17,7 @@ import io.coppice.language.statement.DescribeTable;
 import io.coppice.language.statement.Exists;
 import io.coppice.language.statement.Explain;
 import io.coppice.language.statement.Insert;
-import io.coppice.language.statement.KillMutation;
+import io.coppice.language.statement.Kill;
 import io.coppice.language.statement.OptimizeTable;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
@@ -65,9 +66,9 @@ public final class Session {
   private final Engine engine;
   private final Map<String, Literal> settings = new LinkedHashMap<>();
   private final Map<String, InputTable> inputs = new LinkedHashMap<>();
-  private volatile ReadCounter read = new ReadCounter();
+  private volatile ReadCounter read = new ReadCounter(() -> {});
   private final SecureRandom random;
-  private final Optional<String> client;
+  private final Optional<Caller> client;
   private String database = "default";
 
   /** A session in the database {@code default} of an engine, which is borrowed. */
@@ -75,20 +76,24 @@ public final class Session {
     this(engine, Optional.empty(), new SecureRandom());
   }
 
-  private Session(Engine engine, Optional<String> client, SecureRandom random) {
+  private Session(Engine engine, Optional<Caller> client, SecureRandom random) {
     this.engine = engine;
     this.client = client;
     this.random = random;
   }
 
-  /** A session of a server's user, to whom {@code file()}, INFILE and OUTFILE are refused. */
-  public static Session ofClient(Engine engine, String user) {
-    return new Session(engine, Optional.of(user), new SecureRandom());
+  /** A {@link #copy} for a server's client, to whom the files of this machine are refused. */
+  public Session copyFor(Caller caller) {
+    return copyAs(Optional.of(caller));
   }
 
   /** Another session, which begins with the database and the settings that this one has now. */
   public Session copy() {
-    Session copy = new Session(engine, client, random);
+    return copyAs(client);
+  }
+
+  private Session copyAs(Optional<Caller> caller) {
+    Session copy = new Session(engine, caller, random);
     copy.database = database;
     copy.settings.putAll(settings);
     return copy;
@@ -175,7 +180,7 @@ public final class Session {
     } else if (statement instanceof Insert) {
       statistics.count(Event.INSERT_QUERY, 1);
     }
-    read = new ReadCounter();
+    read = new ReadCounter(client.map(Caller::progress).orElse(() -> {}));
     try {
       return carryOut(statement, data);
     } catch (EngineException | FileSystemException | InterruptedIOException e) {
@@ -305,8 +310,11 @@ public final class Session {
     if (statement instanceof DescribeTable describe) {
       return Optional.of(descriptions.describe(describe));
     }
-    if (statement instanceof KillMutation kill) {
-      return Optional.of(new KilledMutations(context).kill(kill));
+    if (statement instanceof BackupTable backup) {
+      return Optional.of(Backups.run(context, backup));
+    }
+    if (statement instanceof Kill kill) {
+      return Optional.of(new Kills(context).kill(kill));
     }
     return statement instanceof Exists exists
         ? Optional.of(descriptions.exists(exists))

@@ -106,7 +106,7 @@ final class Subqueries implements AutoCloseable {
     String value =
         switch (call.arguments().isEmpty() ? call.name() : "") {
           case "currentDatabase" -> context.database();
-          case "currentUser" -> context.client().orElse("default");
+          case "currentUser" -> context.client().map(Caller::user).orElse("default");
           case "timezone", "timeZone" -> zone.equals(ZoneOffset.UTC) ? "UTC" : zone.getId();
           case "version" -> DIALECT;
           default -> null;

@@ -56,7 +56,7 @@ class SystemTablesTest {
                       .name()
                       .matches(
                           "asynchronous_inserts|merges|mutations|errors|detached_parts|data_skipping_indices"
-                              + "|macros|replica.*|zookeeper_log")
+                              + "|clusters|processes|query_log|macros|replica.*|zookeeper_log")
                   ? "0"
                   : "1");
       text("SELECT * FROM system." + table.name());

@@ -3,6 +3,8 @@ package io.coppice.server;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.query.system.ProcessList;
+import io.coppice.query.system.ServerState;
 import io.coppice.server.http.HttpInterface;
 import io.coppice.server.http.HttpSettings;
 import io.coppice.server.http.User;
@@ -17,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 
 /**
  * An engine behind ClickHouse's HTTP interface and, with a ZooKeeper, its interserver port.
@@ -38,6 +41,11 @@ public final class CoppiceServer implements AutoCloseable {
    *     {@link Engine#open} throws
    */
   public CoppiceServer(ServerConfig config) {
+    this(config, UnaryOperator.identity());
+  }
+
+  /** The same with an engine that is told more than a configuration can say. */
+  public CoppiceServer(ServerConfig config, UnaryOperator<EngineConfig> adjusted) {
     HttpSettings settings = http(config);
     EngineConfig local =
         EngineConfig.at(
@@ -59,9 +67,17 @@ public final class CoppiceServer implements AutoCloseable {
         closers.push(links::close);
         local = local.withReplication(links.replication());
       }
-      engine = Engine.open(local);
+      engine = Engine.open(adjusted.apply(local));
       closers.push(engine::close);
-      http = new HttpInterface(engine, settings);
+      http =
+          new HttpInterface(
+              engine,
+              new ServerState(
+                  new ProcessList(
+                      engine.config().time(),
+                      (int) config.number("query_log/max_size_rows", 10_000, 0, 10_000_000)),
+                  clusters(config)),
+              settings);
       closers.push(http::close);
     } catch (RuntimeException e) {
       close();
@@ -87,6 +103,30 @@ public final class CoppiceServer implements AutoCloseable {
         config.number("max_request_size", 64L << 30, 1, Long.MAX_VALUE),
         Duration.ofSeconds(config.count("keep_alive_timeout", 30)),
         Duration.ofSeconds(config.count("shutdown_wait_unfinished", 5)));
+  }
+
+  private static List<ServerState.Host> clusters(ServerConfig config) {
+    List<ServerState.Host> hosts = new ArrayList<>();
+    for (String cluster : config.names("remote_servers")) {
+      List<String> shards = config.items("remote_servers/" + cluster + "/shard");
+      for (String shard : shards) {
+        List<String> replicas = config.items(shard + "/replica");
+        for (String replica : replicas) {
+          hosts.add(
+              new ServerState.Host(
+                  cluster,
+                  shards.indexOf(shard) + 1,
+                  (int) config.number(shard + "/weight", 1, 0, Integer.MAX_VALUE),
+                  config.text(shard + "/internal_replication").orElse("").matches("1|true"),
+                  replicas.indexOf(replica) + 1,
+                  config
+                      .text(replica + "/host")
+                      .orElseThrow(() -> config.wrong(replica + "/host", "a name or an address")),
+                  config.port(replica + "/port", 9000)));
+        }
+      }
+    }
+    return hosts;
   }
 
   private static Map<String, User> users(ServerConfig config) {

@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
@@ -44,6 +45,8 @@ public record ServerConfig(SortedMap<String, String> values) {
               ENSEMBLE
                   + "(hosts|root|identity|(session|operation)_timeout_ms|node/([0-9]+/)?(host|port))",
               "macros/[^/]+",
+              "remote_servers/[^/]+/shard/([0-9]+/)?(weight|internal_replication|replica/([0-9]+/)?(host|port))",
+              "query_log/max_size_rows",
               "users/[^/]+/(password|password_sha256_hex|profile)",
               "profiles/[^/]+/\\w+",
               "tls/(key_store|password)",
@@ -173,6 +176,14 @@ public record ServerConfig(SortedMap<String, String> values) {
   /** The names directly below a key. */
   List<String> names(String key) {
     return below(key).keySet().stream().map(rest -> rest.split("/")[0]).distinct().toList();
+  }
+
+  /** The keys of the items of a list; one item may stand without a list. */
+  List<String> items(String key) {
+    List<String> names = names(key);
+    return names.contains("0")
+        ? IntStream.range(0, names.size()).mapToObj(i -> key + "/" + i).toList()
+        : List.of(key);
   }
 
   /** The own key, and the certificates that are trusted, of one store. */

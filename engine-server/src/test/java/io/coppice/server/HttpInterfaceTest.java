@@ -8,8 +8,13 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
 import io.coppice.engine.Event;
 import io.coppice.server.http.User;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.net.Socket;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +23,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
+import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -110,6 +116,8 @@ class HttpInterfaceTest {
   @Test
   void parametersAreValuesAndNeverText() throws IOException {
     start("");
+    assertThat(client.sql("SELECT {m:Map(Int8, Map(String, Int8))}", "param_m={1:{}, 2 : {'}':3}}"))
+        .isEqualTo("{1:{},2:{'}':3}}\n");
     assertThat(
             client.sql(
                 "SELECT {s:String}, '{s:String}', {a: Array(String)}[1], {n:Nullable(Int8)}, count() FROM {t:Identifier} FORMAT CSV",
@@ -201,6 +209,8 @@ class HttpInterfaceTest {
         List.of(
             "SELECT * FROM file(%s, TSV)",
             "DESCRIBE file(%s, TSV)",
+            "BACKUP TABLE t TO File(%s)",
+            "RESTORE TABLE t FROM File(%s)",
             "SELECT 1 INTO OUTFILE %s",
             "INSERT INTO t FROM INFILE %s FORMAT TSV",
             "INSERT INTO FUNCTION file(%s, TSV) SELECT 1")) {
@@ -270,5 +280,86 @@ class HttpInterfaceTest {
       }
     }
     assertThat(client.sql("SELECT 1")).isEqualTo("1\n");
+  }
+
+  @Test
+  void aQueryTellsOfItsProgressIsListedKilledAndLogged() throws IOException {
+    start("query_log: {max_size_rows: 3}");
+    String telling = "send_progress_in_http_headers=1&http_headers_progress_interval_ms=0";
+    HttpResponse<byte[]> whole =
+        client.ask("?" + telling, bytes("SELECT max(number) FROM numbers(300000)"));
+    assertThat(whole.headers().allValues("X-ClickHouse-Progress")).hasSizeGreaterThan(3);
+    assertThat(Client.text(whole)).isEqualTo("299999\n");
+    try (Socket socket = new Socket(client.address().getHost(), client.address().getPort())) {
+      socket
+          .getOutputStream()
+          .write(
+              bytes(
+                  "GET /?query=SELECT+max(number)+FROM+numbers(9000000000000000)&query_id=long&"
+                      + telling
+                      + "5 HTTP/1.1\r\nHost: x\r\n\r\n"));
+      BufferedReader answer =
+          new BufferedReader(
+              new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
+      assertThat(answer.readLine() + answer.readLine())
+          .startsWith("HTTP/1.1 200 OKX-ClickHouse-Progress: {");
+      assertThat(
+              client.sql(
+                  "SELECT user, address, read_rows > 0 FROM system.processes WHERE query_id = 'long'"))
+          .isEqualTo("default\t::ffff:127.0.0.1\t1\n");
+      refused(
+          ErrorCode.QUERY_WITH_SAME_ID_IS_ALREADY_RUNNING,
+          () -> client.sql("SELECT 1", "query_id=long"));
+      assertThat(client.sql("KILL QUERY WHERE 1 SYNC"))
+          .startsWith("finished\tlong\tdefault\tSELECT max")
+          .hasLineCount(1);
+      assertThat(answer.lines())
+          .contains("X-ClickHouse-Exception-Code: 394")
+          .doesNotContain("0"); // no last chunk
+    }
+    client.sql("INSERT INTO t VALUES ('secret')");
+    assertThat(
+            client
+                .sql(
+                    "SELECT type, exception_code, written_rows, query LIKE '%secret%' FROM system.query_log")
+                .lines())
+        .containsExactly(
+            "ExceptionWhileProcessing\t394\t0\t0", "QueryFinish\t0\t0\t0", "QueryFinish\t0\t1\t0");
+  }
+
+  @Test
+  void clustersAreAsConfigured() throws IOException {
+    start(
+        "remote_servers: {c: {shard: [{weight: 2, replica: [{host: a}, {host: b, port: 1}]}, {replica: {host: c}}]}}");
+    assertThat(
+            client
+                .sql(
+                    "SELECT cluster, shard_num, shard_weight, replica_num, host_name, port FROM system.clusters FORMAT Values")
+                .strip())
+        .isEqualTo("('c',1,2,1,'a',9000),('c',1,2,2,'b',1),('c',2,1,1,'c',9000)");
+  }
+
+  @Test
+  void statementsGoOverTls() throws Exception {
+    Path keys = directory.resolve("keys.p12");
+    SSLContext tls = Keys.make(keys);
+    start("https_port: 0\ntls: {key_store: " + keys + ", password: secret}");
+    HttpRequest request =
+        HttpRequest.newBuilder(
+                server
+                    .addresses()
+                    .get(1)
+                    .resolve(
+                        "/?query=SELECT+sum(number)+FROM+numbers(4)&send_progress_in_http_headers=1&http_headers_progress_interval_ms=0"))
+            .build();
+    assertThat(
+            HttpClient.newBuilder()
+                .sslContext(tls)
+                .build()
+                .send(request, HttpResponse.BodyHandlers.ofString())
+                .body())
+        .isEqualTo("6\n");
+    assertThatThrownBy(() -> new Client(server.addresses().get(1)).sql("SELECT 1"))
+        .hasCauseInstanceOf(IOException.class);
   }
 }

@@ -2,6 +2,7 @@ package io.coppice.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.replicated.znode.PartHeader;
 import io.coppice.server.Shard.Node;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -18,11 +19,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One table on a ClickHouse 18.16.1 and two Coppice replicas, against a model of its rows. */
+/**
+ * One table on a ClickHouse 18.16.1 and two Coppice replicas, against a model of its rows. {@code
+ * -Dcoppice.minutes} and {@code -Dcoppice.megabytes} make it long and large.
+ */
 @Tag("peer")
 class MixedShardPeerTest {
   private static final long SEED = Long.getLong("coppice.seed", 20261224L);
-  private static final int ROUNDS = Integer.getInteger("coppice.rounds", 3);
+  private static final long MEGABYTES = Long.getLong("coppice.megabytes", 20);
   private static final String CREATE =
       "CREATE TABLE t (p UInt8, x Int32, v Int32, s String, a Array(Nullable(Int16))) ENGINE = ReplicatedMergeTree('/t', '{replica}') PARTITION BY p ORDER BY x SETTINGS index_granularity = 16";
   private static final String PARTS =
@@ -43,6 +47,10 @@ class MixedShardPeerTest {
 
   private final List<Node> nodes = new ArrayList<>();
   private int next;
+
+  /** A merge that meets ADD COLUMN has the column on some replicas only, as among servers alone. */
+  private boolean columnsMayDiffer;
+
   private Shard shard;
 
   @BeforeEach
@@ -114,8 +122,10 @@ class MixedShardPeerTest {
                 .isEqualTo(expected);
             for (String part : parts) {
               String name = part.split("\t")[0];
-              assertThat(shard.header(node, name).sameData(shard.header(nodes.get(0), name)))
-                  .as("checksums of %s on %s", name, node)
+              PartHeader own = shard.header(node, name);
+              PartHeader first = shard.header(nodes.get(0), name);
+              assertThat(own.sameColumns(first) ? own.sameData(first) : columnsMayDiffer)
+                  .as("%s on %s is %s, expected %s", name, node, own, first)
                   .isTrue();
             }
           }
@@ -135,6 +145,18 @@ class MixedShardPeerTest {
 
   private void changePartition(int round) {
     int partition = random.nextInt(3);
+    // Here, as 18.16 mutates the last part of a quorum only when it has been attached anew.
+    for (Node node : nodes) {
+      next += 3;
+      int x = next - 1 - Math.floorMod(next - 1 - partition, 3);
+      model.put(x, 0);
+      Shard.eventually(
+          () ->
+              node.sql(
+                  "INSERT INTO t (p, x) VALUES (%d, %d)".formatted(partition, x),
+                  "insert_quorum=" + (2 + x % 2)));
+    }
+    agree();
     if (round % 2 == 0) {
       onLeader("ALTER TABLE t DROP PARTITION " + partition);
       model.keySet().removeIf(x -> x % 3 == partition);
@@ -151,11 +173,13 @@ class MixedShardPeerTest {
 
   @Test
   void rowsNamesAndChecksumsAgreeWhoeverLeadsWritesAndDies() throws IOException {
-    System.out.println("seed: -Dcoppice.seed=" + SEED + ", rounds: " + ROUNDS);
+    System.out.println("seed: -Dcoppice.seed=" + SEED);
 
     nodes.addAll(List.of(shard.server, shard.add("a"), shard.add("b")));
     nodes.forEach(node -> node.sql(CREATE));
-    for (int round = 0; round < ROUNDS; round++) {
+    long end = System.nanoTime() + Shard.LONG_RUN.toNanos();
+    int round = 0;
+    for (; round == 0 || round % 3 != 0 || System.nanoTime() < end; round++) {
       IntStream.range(0, 6).forEach(i -> insert());
       mutate(round);
       Node killed = nodes.remove(0); // the leader
@@ -171,6 +195,7 @@ class MixedShardPeerTest {
                   "ALTER TABLE t MODIFY COLUMN n UInt32",
                   "ALTER TABLE t DROP COLUMN n")
               .get(round % 3));
+      columnsMayDiffer = round % 3 != 2;
       Shard.eventually(
           () ->
               assertThat(
@@ -196,7 +221,7 @@ class MixedShardPeerTest {
         .isEmpty();
     System.out.printf(
         "18.16.1: %d rounds, %d rows; it merged %d times and fetched %d parts%n",
-        ROUNDS,
+        round,
         model.size(),
         log.stream().filter(line -> line.contains("Merging ")).count(),
         log.stream().filter(line -> line.contains("Fetched part")).count());
@@ -231,5 +256,61 @@ class MixedShardPeerTest {
     shard.server.sql(CREATE);
     nodes.add(shard.server);
     agree();
+  }
+
+  @Test
+  void whatCoppiceHasMergedFirstTheServerMergesAlikeAndDoesNotFetch() throws IOException {
+    Node ours = shard.add("a");
+    nodes.addAll(List.of(shard.server, ours));
+    shard.server.sql(CREATE + ", replicated_can_become_leader = 0");
+    ours.sql(CREATE);
+    IntStream.range(0, 2).forEach(i -> insert());
+    agree();
+    ours.sql("ALTER TABLE t ADD COLUMN n UInt8", "alter_sync=2");
+    Shard.eventually(() -> shard.server.sql("SELECT n FROM t"));
+    shard.server.sql("SYSTEM STOP MERGES");
+    Shard.eventually(() -> ours.sql("OPTIMIZE TABLE t FINAL", "optimize_throw_if_noop=1"));
+    List<String> merged = ours.sql("SELECT name FROM system.parts WHERE active AND level > 0");
+    shard.server.sql("SYSTEM START MERGES");
+    agree();
+    String log = String.join("\n", shard.log());
+    assertThat(merged)
+        .hasSize(3)
+        .allMatch(
+            part ->
+                log.contains("into tmp_merge_" + part) && !log.contains("Fetching part " + part));
+  }
+
+  @Test
+  void aLargeTableIsClonedByCoppiceAndFromItAlone() {
+    String create =
+        "CREATE TABLE t (k UInt64, a UInt64, b UInt64, c UInt64) ENGINE = ReplicatedMergeTree('/t', '{replica}') PARTITION BY intDiv(k, 10000000) ORDER BY k";
+    String sums = "SELECT count(), sum(bitXor(k, a)), sum(b), sum(c) FROM t";
+    shard.server.sql(create);
+    shard.server.sql(
+        "INSERT INTO t SELECT number, intHash64(number) AS a, intHash64(a) AS b, intHash64(b) FROM numbers("
+            + MEGABYTES * 40_000
+            + ")");
+    List<String> expected = shard.server.sql(sums);
+    Node ours = shard.add("a");
+    for (Node clone : List.of(ours, shard.server)) {
+      clone.sql(create);
+      Shard.eventually(
+          () -> {
+            List<String> parts = shard.server.sql(PARTS);
+            assertThat(ours.sql(PARTS)).isEqualTo(parts);
+            assertThat(clone.sql("SELECT type FROM system.replication_queue")).isEmpty();
+            assertThat(parts)
+                .map(part -> part.split("\t")[0])
+                .allMatch(
+                    part -> shard.header(ours, part).sameData(shard.header(shard.server, part)));
+          });
+      shard.server.sql(clone.equals(ours) ? "DROP TABLE t" : "SYSTEM SYNC REPLICA t");
+      assertThat(clone.sql(sums)).isEqualTo(expected);
+      System.out.println(
+          clone
+              + " has cloned bytes: "
+              + clone.sql("SELECT sum(bytes_on_disk) FROM system.parts WHERE active"));
+    }
   }
 }

@@ -1,19 +1,22 @@
 package io.coppice.server;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.LocalDisk;
+import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.Ensemble;
 import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
 import io.coppice.fixtures.peer.ClickHousePeer;
 import io.coppice.fixtures.peer.PeerException;
+import io.coppice.fixtures.peer.SocketProxy;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.znode.PartHeader;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -22,6 +25,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -31,6 +35,9 @@ import java.util.stream.Stream;
 final class Shard implements AutoCloseable {
   private static final Duration PATIENCE =
       Duration.ofSeconds(Long.getLong("coppice.patience", 120));
+
+  /** How long tests go on that are short by themselves. */
+  static final Duration LONG_RUN = Duration.ofMinutes(Long.getLong("coppice.minutes", 0));
 
   final ClickHousePeer peer;
   final Node server = new Server();
@@ -64,8 +71,8 @@ final class Shard implements AutoCloseable {
   }
 
   /** Starts a Coppice replica. */
-  Node add(String name) {
-    Node node = new Ours(name);
+  Ours add(String name) {
+    Ours node = new Ours(name);
     ours.add(node);
     node.start();
     return node;
@@ -148,10 +155,11 @@ final class Shard implements AutoCloseable {
   }
 
   /** A server in a JVM of its own. */
-  private final class Ours implements Node {
+  final class Ours implements Node {
     private final String name;
     private Process process;
-    private Client client;
+    private volatile Client client;
+    private final List<SocketProxy> ways = new ArrayList<>();
 
     Ours(String name) {
       this.name = name;
@@ -166,6 +174,60 @@ final class Shard implements AutoCloseable {
     public void kill() {
       process.destroyForcibly().onExit().join();
       expire(name);
+      try {
+        Closing.all(List.copyOf(ways));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+      ways.clear();
+    }
+
+    /** Has it stop by itself, and tells how long that took. */
+    Duration stop() throws IOException, InterruptedException {
+      long begun = System.nanoTime();
+      process.getOutputStream().close();
+      assertThat(
+              process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS) && process.exitValue() == 0)
+          .as("%s has stopped well", name)
+          .isTrue();
+      Duration taken = Duration.ofNanos(System.nanoTime() - begun);
+      kill();
+      return taken;
+    }
+
+    private String way(int port) throws IOException {
+      SocketProxy proxy = new SocketProxy(port);
+      ways.add(proxy);
+      return proxy.address();
+    }
+
+    /** Those to ZooKeeper and those of clients. */
+    void cutConnections() {
+      ways.forEach(SocketProxy::reset);
+    }
+
+    /** Changes its disk; tells what it holds. */
+    List<Integer> trouble(TroubledServer.Trouble trouble) {
+      try {
+        process.outputWriter().append(trouble + "\n").flush();
+        return Stream.of(process.inputReader().readLine().split(" "))
+            .map(Integer::valueOf)
+            .toList();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    List<String> openFiles() {
+      List<String> files = new ArrayList<>();
+      try (Stream<Path> links = Files.list(Path.of("/proc/" + process.pid() + "/fd"))) {
+        for (Path link : links.toList()) {
+          files.add(Files.readSymbolicLink(link).toString());
+        }
+      } catch (IOException e) {
+        throw new AssertionError("files are being closed", e);
+      }
+      return files;
     }
 
     @Override
@@ -177,16 +239,21 @@ final class Shard implements AutoCloseable {
                     "--add-opens=java.base/java.nio=ALL-UNNAMED",
                     "-XX:TieredStopAtLevel=1",
                     "-XX:+UseSerialGC",
+                    "-Xmx384m",
+                    "-XX:+ExitOnOutOfMemoryError",
                     "-cp",
                     System.getProperty("java.class.path"),
-                    Shard.class.getName(),
+                    TroubledServer.class.getName(),
                     directory.resolve(name).toString(),
-                    hosts(),
+                    way(zookeeper.port()),
                     name)
                 .redirectError(
                     ProcessBuilder.Redirect.appendTo(directory.resolve("ours.log").toFile()))
                 .start();
-        client = new Client(URI.create(process.inputReader().readLine()));
+        client =
+            new Client(
+                URI.create(
+                    "http://" + way(URI.create(process.inputReader().readLine()).getPort()) + "/"));
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
@@ -195,22 +262,6 @@ final class Shard implements AutoCloseable {
     @Override
     public String toString() {
       return name;
-    }
-  }
-
-  /** Serves a directory with a ZooKeeper under a name, as long as the test lives. */
-  public static void main(String[] arguments) throws IOException {
-    try (CoppiceServer server =
-        new CoppiceServer(
-            ServerConfig.NONE
-                .with("path", arguments[0])
-                .with("zookeeper/hosts", arguments[1])
-                .with("macros/replica", arguments[2])
-                .with("http_port", 0)
-                .with("interserver_http_port", 0)
-                .with("durability", "fast"))) {
-      System.out.println(server.addresses().get(0));
-      System.in.transferTo(OutputStream.nullOutputStream());
     }
   }
 

@@ -959,6 +959,47 @@ public final class Engine implements AutoCloseable {
     }
   }
 
+  /**
+   * Writes a backup of a table, which ClickHouse restores too; it is durable when this returns.
+   * Mutations of rows that are not done are not in it.
+   *
+   * @param as the table's name in the backup
+   * @param to an empty directory
+   * @return the backup's id
+   * @throws EngineException BACKUP_ALREADY_EXISTS; BACKUP_DAMAGED when a file is not as its
+   *     checksum says; INCONSISTENT_METADATA_FOR_BACKUP while parts follow an ALTER of columns
+   */
+  public UUID backupTable(TableName name, TableName as, Disk to) {
+    Table table = table(name);
+    UUID id = config.uuids().get();
+    onParts(
+        "back up table " + table.name().text(),
+        () ->
+            table.using(
+                () -> new TableBackups(this, partitions()).backup(table, inDefault(as), to, id)));
+    return id;
+  }
+
+  /**
+   * Restores a table of a backup, made here or by ClickHouse, once all its files are verified. It
+   * is created if it is not there. A plain table gets all parts or none, a replicated one each by
+   * itself; they are durable when this returns.
+   *
+   * @param as the table's name here
+   * @param besideRows whether a table that has rows may get more
+   * @throws EngineException BACKUP_NOT_FOUND; BACKUP_ENTRY_NOT_FOUND; BACKUP_DAMAGED;
+   *     CANNOT_RESTORE_TABLE when the table has rows, or other columns or keys
+   */
+  public void restoreTable(Disk from, TableName name, TableName as, boolean besideRows) {
+    String what = "restore table " + inDefault(as).text();
+    refuseIfReadOnly(what);
+    onParts(
+        what,
+        () ->
+            new TableBackups(this, partitions())
+                .restore(from, inDefault(name), inDefault(as), besideRows));
+  }
+
   private PartitionCommands partitions() {
     return new PartitionCommands(this, disk, this::commitParts);
   }

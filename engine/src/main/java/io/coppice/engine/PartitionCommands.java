@@ -90,6 +90,15 @@ final class PartitionCommands {
       return part;
     }
 
+    /** The same under the next number. */
+    void attach(Table table, String directory, PartName old) throws IOException {
+      long block = table.nextBlock();
+      place(
+          table,
+          directory,
+          new PartName(old.partition(), block, block, attachedLevel(table, old), 0, old.days()));
+    }
+
     /** The active part goes: a part without rows takes its place. */
     void drop(Table table, Part part) throws IOException {
       PartName old = part.name();
@@ -439,16 +448,30 @@ final class PartitionCommands {
               List.of(table),
               change -> {
                 for (String directory : chosen) {
-                  PartName old = detachedPart(table, directory);
-                  long block = table.nextBlock();
-                  long level = attachedLevel(table, old);
-                  change.place(
-                      table,
-                      "detached/" + directory,
-                      new PartName(old.partition(), block, block, level, 0, old.days()));
+                  change.attach(table, "detached/" + directory, detachedPart(table, directory));
                 }
               });
         });
+  }
+
+  /** Gives a table parts that lie durably in directories of its own, unless a last check throws. */
+  void adopt(Table table, Map<PartName, String> parts, Runnable check) throws IOException {
+    if (table.replicated().isPresent()) {
+      check.run();
+      table.replicated().get().adopt(parts);
+      return;
+    }
+    alone(
+        table,
+        () ->
+            change(
+                List.of(table),
+                change -> {
+                  check.run();
+                  for (Map.Entry<PartName, String> part : parts.entrySet()) {
+                    change.attach(table, part.getValue(), part.getKey());
+                  }
+                }));
   }
 
   private void dropDetached(Table table, PartitionId partition, Map<String, Literal> settings)

@@ -360,6 +360,20 @@ final class TableReplica {
     List<String> directories() throws IOException;
   }
 
+  /** Commits parts that lie in directories of the table, one after the other. */
+  void adopt(Map<PartName, String> parts) throws IOException {
+    for (Map.Entry<PartName, String> part : parts.entrySet()) {
+      PartName like =
+          new PartName(
+              part.getKey().partition(),
+              0,
+              0,
+              PartitionCommands.attachedLevel(table, part.getKey()));
+      new InsertCommit(protocol.tenures(), ReplicatedInsert.DEFAULT)
+          .run(List.of(taken(part.getValue(), like, false)));
+    }
+  }
+
   private void attachEach(List<String> directories) throws IOException {
     for (String detached : directories) {
       // All replicas would try to fetch it.

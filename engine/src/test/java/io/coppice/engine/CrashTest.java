@@ -2,6 +2,7 @@ package io.coppice.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.TableName;
@@ -270,5 +271,22 @@ class CrashTest {
   private static void expect(Engine engine, String column, Long... values) throws IOException {
     assertThat(EngineTest.read(engine.table("t"), engine.allocator(), column))
         .containsExactlyInAnyOrder(values);
+  }
+
+  @Test
+  void restore() throws IOException {
+    String create = create("t") + " PARTITION BY a % 2";
+    SimDisk backup = new SimDisk(0);
+    try (Engine engine = Engine.open(EngineConfig.on(new SimDisk(0)))) {
+      EngineTest.insert(engine.createTable(create), engine.allocator(), 1, 2, 3);
+      engine.backupTable(named("t"), named("t"), backup);
+    }
+    new CrashStory("restore")
+        .create(create)
+        .then(engine -> engine.restoreTable(backup, named("t"), named("t"), false))
+        .insert("t", 4)
+        .then(engine -> engine.restoreTable(backup, named("t"), named("t"), true))
+        .then(engine -> assertThat(engine.table("t").rowCount()).isEqualTo(7))
+        .cutEverywhere(SHORT_SWEEPS);
   }
 }

@@ -98,6 +98,7 @@ alias
   | DATABASE | DATABASES | DATE | DEDUPLICATE | DEFAULT | DELAY | DELETE | DESCRIBE | DETACH
   | DETACHED | DISK | DROP | EMPTY | ENGINE | EPHEMERAL | ESTIMATE | EXCHANGE | EXISTS | EXPLAIN
   | EXTRACT | FALSE | FETCH | FIRST | FREEZE | FULL | FUNCTION | GRANULARITY | ID_WORD | INFILE
+  | BACKUP | RESTORE
   | INSERT | KEY | KILL | LAST | LEVEL | MATERIALIZED | MODIFY | MOVE | MUTATION | NAME | NO
   | OPTIMIZE | OUTFILE | PART | PARTITION | PERMANENTLY | PIPELINE | PLAN | RECOMPRESS | REMOVE
   | RENAME | RESET | ROLLUP | SETTING | SHOW | SYNC | SYNTAX | SYSTEM | TABLE | TABLES | TEST
@@ -271,8 +272,15 @@ otherStatement
   | SYSTEM DROP ID STRING
     (FROM (TABLE tableName | DATABASE identifier | ID STRING))?                # dropReplica
   | SYSTEM identifier+ ('.' identifier)?                                       # systemCommand
-  | KILL MUTATION WHERE expression (SYNC | ASYNC | TEST)? (FORMAT formatName)? # killMutation
+  | KILL (MUTATION | ID) WHERE expression (SYNC | ASYNC | TEST)?
+    (FORMAT formatName)?                                                       # kill
+  | BACKUP backupSubject TO backupPlace                                        # backup
+  | RESTORE backupSubject FROM backupPlace                                     # backup
   ;
+
+backupSubject: TABLE tableName (AS tableName)?;
+
+backupPlace: ID '(' STRING ')' (SETTINGS setting (',' setting)*)?;
 
 columnsModifier
   : EXCEPT ('(' identifier (',' identifier)* ')' | identifier)                 # exceptColumns
@@ -422,6 +430,7 @@ anyName
   | EMPTY | END | ENGINE | EPHEMERAL | ESTIMATE | EXCEPT | EXCHANGE | EXISTS | EXPLAIN | EXTRACT
   | FALSE | FETCH | FINAL | FIRST | FOR | FORMAT | FREEZE | FROM | FULL | FUNCTION | GLOBAL
   | GRANULARITY | GROUP | HAVING | ID_WORD | IF | ILIKE | IN | INFILE | INSERT | INTERSECT | INTO
+  | BACKUP | RESTORE
   | IS | KEY | KILL | LAST | LEVEL | LIKE | LIMIT | MATERIALIZE | MATERIALIZED | MOD | MODIFY
   | MOVE | MUTATION | NAME | NO | NULLS | OFFSET | ON | OPTIMIZE | OR | ORDER | OUTFILE | PART
   | PARTITION | PERMANENTLY | PIPELINE | PLAN | PREWHERE | RECOMPRESS | REGEXP | REMOVE | RENAME
@@ -517,6 +526,8 @@ INTO: 'INTO';
 IS: 'IS';
 KEY: 'KEY';
 KILL: 'KILL';
+BACKUP: 'BACKUP';
+RESTORE: 'RESTORE';
 LAST: 'LAST';
 LEADING: 'LEADING';
 LEVEL: 'LEVEL';

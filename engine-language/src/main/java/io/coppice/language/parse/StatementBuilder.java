@@ -4,6 +4,7 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.AttachTable;
+import io.coppice.language.statement.BackupTable;
 import io.coppice.language.statement.CheckTable;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
@@ -16,7 +17,7 @@ import io.coppice.language.statement.ExchangeTables;
 import io.coppice.language.statement.Exists;
 import io.coppice.language.statement.Explain;
 import io.coppice.language.statement.Insert;
-import io.coppice.language.statement.KillMutation;
+import io.coppice.language.statement.Kill;
 import io.coppice.language.statement.OnCluster;
 import io.coppice.language.statement.OptimizeTable;
 import io.coppice.language.statement.PartitionId;
@@ -666,13 +667,17 @@ final class StatementBuilder {
     if (node instanceof ClickHouseParser.SetSettingsContext set) {
       return new SetSettings(expressions.settings(set.setting()));
     }
-    if (node instanceof ClickHouseParser.KillMutationContext kill) {
-      return new KillMutation(
+    if (node instanceof ClickHouseParser.KillContext kill) {
+      return new Kill(
+          kill.ID() != null && word(kill.ID(), "MUTATION", "QUERY").equals("QUERY"),
           expressions.expression(kill.expression()),
           kill.SYNC() != null
-              ? KillMutation.Mode.SYNC
-              : kill.TEST() != null ? KillMutation.Mode.TEST : KillMutation.Mode.ASYNC,
+              ? Kill.Mode.SYNC
+              : kill.TEST() != null ? Kill.Mode.TEST : Kill.Mode.ASYNC,
           format(kill.formatName()));
+    }
+    if (node instanceof ClickHouseParser.BackupContext backup) {
+      return backup(backup);
     }
     if (node instanceof ClickHouseParser.SyncReplicaContext sync) {
       return syncReplica(sync);
@@ -681,6 +686,19 @@ final class StatementBuilder {
       return dropReplica(drop);
     }
     return system((ClickHouseParser.SystemCommandContext) node);
+  }
+
+  private Statement backup(ClickHouseParser.BackupContext node) {
+    ClickHouseParser.BackupPlaceContext place = node.backupPlace();
+    if (!place.ID().getText().equals("File")) {
+      throw UnservedWords.error("a backup in " + place.ID().getText(), place.getStart());
+    }
+    return new BackupTable(
+        node.RESTORE() != null,
+        QueryBuilder.tableName(node.backupSubject().tableName(0)),
+        Optional.ofNullable(node.backupSubject().tableName(1)).map(QueryBuilder::tableName),
+        TreeBuilder.string(place.STRING().getSymbol()),
+        expressions.settings(place.setting()));
   }
 
   private static Statement syncReplica(ClickHouseParser.SyncReplicaContext node) {

@@ -10,6 +10,7 @@ import java.util.Optional;
 public sealed interface Statement
     permits Alter,
         AttachTable,
+        BackupTable,
         CheckTable,
         CreateDatabase,
         CreateTable,
@@ -22,7 +23,7 @@ public sealed interface Statement
         Exists,
         Explain,
         Insert,
-        KillMutation,
+        Kill,
         OnCluster,
         OptimizeTable,
         Query,

@@ -45,7 +45,10 @@ public final class SystemTables {
    * @param only of a column of strings, the values to which the condition confines it, if it does
    */
   public record Asked(
-      Engine engine, Map<String, String> settings, Function<String, Optional<Set<String>>> only) {
+      Engine engine,
+      Optional<ServerState> server,
+      Map<String, String> settings,
+      Function<String, Optional<Set<String>>> only) {
     public Asked {
       settings = Map.copyOf(settings);
     }
@@ -118,6 +121,7 @@ public final class SystemTables {
     ZooKeeperTables.addTo(sources);
     SchemaTables.addTo(sources);
     StaticTables.addTo(sources);
+    ServerState.addTo(sources);
     StatisticsTables.addTo(sources);
     Map<String, SystemTable> tables = new LinkedHashMap<>();
     columns.forEach(

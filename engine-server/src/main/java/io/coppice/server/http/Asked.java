@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -17,11 +18,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import org.eclipse.jetty.server.Request;
 
 /** What a request says in its URL and headers. For the request's thread. */
 final class Asked {
   private static final String VALUE_PREFIX = "param_";
+  private static final int MOST_ID_CHARS = 500;
 
   /** Parameters that are no settings of statements. */
   private static final Set<String> OWN =
@@ -42,11 +45,13 @@ final class Asked {
           "wait_end_of_query",
           "buffer_size",
           "send_progress_in_http_headers",
+          "http_headers_progress_interval_ms",
           "readonly");
 
   private final Request request;
   private final Map<String, String> parameters = new LinkedHashMap<>();
   private final User user;
+  private final InetAddress from;
 
   /**
    * Reads a request.
@@ -81,7 +86,7 @@ final class Asked {
     String name = either("user", "X-ClickHouse-User").orElse(basic[0]);
     String password =
         either("password", "X-ClickHouse-Key").orElse(basic.length > 1 ? basic[1] : "");
-    InetAddress from =
+    from =
         ((InetSocketAddress) request.getConnectionMetaData().getRemoteSocketAddress()).getAddress();
     user =
         Optional.ofNullable(users.get(name))
@@ -104,6 +109,43 @@ final class Asked {
 
   User user() {
     return user;
+  }
+
+  /** Where the request comes from, as an IPv6. */
+  String address() {
+    String text = from.getHostAddress().replaceFirst("%.*", "");
+    return text.contains(":") ? text : "::ffff:" + text;
+  }
+
+  /** The id that it gives its statement, or a new one. */
+  String queryId() {
+    String id =
+        either("query_id", "X-ClickHouse-Query-Id").orElseGet(() -> UUID.randomUUID().toString());
+    if (id.length() > MOST_ID_CHARS) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "query_id has %d characters, expected at most %d",
+          id.length(),
+          MOST_ID_CHARS);
+    }
+    return id;
+  }
+
+  /** Where progress goes, if it is asked for. */
+  Optional<ProgressHeaders> progress() {
+    if (!flag("send_progress_in_http_headers")) {
+      return Optional.empty();
+    }
+    String name = "http_headers_progress_interval_ms";
+    String millis = parameter(name).orElse(user.settings().getOrDefault(name, "100"));
+    if (!millis.matches("[0-9]{1,9}")) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS, "%s = %s, expected milliseconds", name, millis);
+    }
+    return Optional.of(
+        new ProgressHeaders(
+            request.getConnectionMetaData().getConnection().getEndPoint(),
+            Duration.ofMillis(Long.parseLong(millis))));
   }
 
   Optional<String> header(String name) {

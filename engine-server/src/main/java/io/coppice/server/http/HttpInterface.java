@@ -3,6 +3,8 @@ package io.coppice.server.http;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
+import io.coppice.query.system.ProcessList;
+import io.coppice.query.system.ServerState;
 import io.coppice.server.listen.Listener;
 import io.coppice.server.listen.Port;
 import java.io.IOException;
@@ -12,9 +14,6 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
-import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Content;
@@ -38,7 +37,7 @@ public final class HttpInterface implements AutoCloseable {
   private final HttpSettings settings;
   private final Sessions sessions;
   private final Semaphore places;
-  private final Set<QueryCall> running = ConcurrentHashMap.newKeySet();
+  private final ServerState server;
   private final Listener listener;
 
   /**
@@ -46,7 +45,8 @@ public final class HttpInterface implements AutoCloseable {
    *
    * @throws EngineException NETWORK_ERROR when one is in use
    */
-  public HttpInterface(Engine engine, HttpSettings settings) {
+  public HttpInterface(Engine engine, ServerState server, HttpSettings settings) {
+    this.server = server;
     this.engine = engine;
     this.settings = settings;
     sessions = new Sessions(engine, settings.users().values());
@@ -112,13 +112,7 @@ public final class HttpInterface implements AutoCloseable {
 
   private void query(Request request, Response response, Callback callback) throws IOException {
     Asked asked = new Asked(request, settings.users());
-    response
-        .getHeaders()
-        .put(
-            "X-ClickHouse-Query-Id",
-            asked
-                .either("query_id", "X-ClickHouse-Query-Id")
-                .orElseGet(() -> UUID.randomUUID().toString()));
+
     request.addIdleTimeoutListener(timeout -> false); // a statement that works is not idle
     if (!places.tryAcquire()) {
       throw EngineException.of(
@@ -128,13 +122,9 @@ public final class HttpInterface implements AutoCloseable {
     }
     ByteBuffer last;
     try (Sessions.Lease lease = sessions.take(asked)) {
-      QueryCall call = new QueryCall(engine, asked, response, lease.session());
-      running.add(call);
-      try {
-        last = call.run(Content.Source.asInputStream(request), settings.mostRequestBytes());
-      } finally {
-        running.remove(call);
-      }
+      last =
+          new QueryCall(engine, server, asked, response, lease.session())
+              .run(Content.Source.asInputStream(request), settings.mostRequestBytes());
     } finally {
       places.release();
     }
@@ -142,7 +132,7 @@ public final class HttpInterface implements AutoCloseable {
         true, last, callback); // only now: the client's next request may want the session
   }
 
-  private static EngineException typed(Throwable failure) {
+  static EngineException typed(Throwable failure) {
     if (failure instanceof EngineException known) {
       return known;
     }
@@ -169,11 +159,17 @@ public final class HttpInterface implements AutoCloseable {
       Content.Sink.write(response, false, text, Callback.from(() -> callback.failed(error)));
       return;
     }
+    mark(response, error);
+    say(response, response.getStatus(), text, callback);
+  }
+
+  /** Gives an answer the status and the headers of an error. */
+  static void mark(Response response, EngineException error) {
+    response.setStatus(status(error.code()));
     response
         .getHeaders()
         .put("X-ClickHouse-Exception-Code", error.code().number())
         .remove("Content-Encoding");
-    say(response, status(error.code()), text, callback);
   }
 
   private static int status(ErrorCode code) {
@@ -215,7 +211,7 @@ public final class HttpInterface implements AutoCloseable {
 
     try (listener) {
       if (!listener.awaitAnswers(settings.grace())) {
-        running.forEach(QueryCall::cancel);
+        server.processes().running().values().forEach(ProcessList.Running::kill);
       }
     }
   }

@@ -15,8 +15,11 @@ import io.coppice.language.statement.UseDatabase;
 import io.coppice.parts.text.BatchWriter;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.text.FileCompression;
+import io.coppice.query.Caller;
 import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
+import io.coppice.query.system.ProcessList;
+import io.coppice.query.system.ServerState;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -25,7 +28,9 @@ import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
+import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Response;
 
 /**
@@ -48,25 +53,61 @@ final class QueryCall {
   private final Session lasting;
   private final Session session;
   private final long begunNanos;
-  private long resultRows;
+  private final Caller caller;
+  private final Optional<ProgressHeaders> progress;
+  private volatile Optional<ProcessList.Running> listed = Optional.empty();
+  private final LongAdder resultRows = new LongAdder();
+  private volatile Optional<InsertResult> inserted = Optional.empty();
 
   /** A call in a session, of which only SET and USE change anything. */
-  QueryCall(Engine engine, Asked asked, Response response, Session lasting) {
+  QueryCall(Engine engine, ServerState server, Asked asked, Response response, Session lasting) {
     this.engine = engine;
     this.asked = asked;
     this.response = response;
     this.lasting = lasting;
-    this.session = lasting.copy();
+    this.caller = new Caller(server, asked.user().name(), asked.queryId(), this::progressed);
+    this.session = lasting.copyFor(caller);
+    this.progress = asked.progress();
     this.begunNanos = engine.config().time().monotonicNanos();
-  }
-
-  /** Ends it soon; from any thread. */
-  void cancel() {
-    session.cancel();
   }
 
   /** Carries it out and sends the answer, but for its last bytes. */
   ByteBuffer run(InputStream body, long mostBytes) throws IOException {
+    response.getHeaders().put("X-ClickHouse-Query-Id", caller.queryId());
+    try {
+      ByteBuffer last = carryOut(body, mostBytes);
+      listed.orElseThrow().end(counts(), Optional.empty());
+      return last;
+    } catch (IOException | RuntimeException | Error e) {
+      EngineException failure = HttpInterface.typed(e);
+      listed.ifPresent(running -> running.end(counts(), Optional.of(failure)));
+      if (progress.filter(ProgressHeaders::end).isPresent() && !response.isCommitted()) {
+        // The client has status 200, so this answer too is cut behind the error's text.
+        HttpInterface.mark(response, failure);
+        Content.Sink.write(response, false, ByteBuffer.allocate(0));
+      }
+      throw failure;
+    }
+  }
+
+  private void progressed() {
+    listed.ifPresent(running -> running.progress(counts()));
+    if (progress.isPresent() && session.read().rows() > 0) { // so "100 Continue" is out
+      progress.get().tell(elapsedNanos(), this::summary);
+    }
+  }
+
+  private ProcessList.Counts counts() {
+    long written = inserted.map(InsertResult::rows).orElse(0L);
+    return new ProcessList.Counts(
+        session.read().rows(),
+        session.read().bytes(),
+        written,
+        inserted.map(InsertResult::sizeBytes).orElse(0L),
+        resultRows.sum() + written);
+  }
+
+  private ByteBuffer carryOut(InputStream body, long mostBytes) throws IOException {
     asked.configure(session);
     Optional<String> database = asked.either("database", "X-ClickHouse-Database");
     if (database.isPresent()) {
@@ -89,6 +130,18 @@ final class QueryCall {
                   : bounded,
               asked.values());
       Statement statement = text.item().statement();
+      listed =
+          Optional.of(
+              caller
+                  .server()
+                  .processes()
+                  .begin(
+                      new ProcessList.Origin(
+                          caller.queryId(),
+                          caller.user(),
+                          asked.address(),
+                          session.database(),
+                          text.item().text().strip())));
       if (asked.readOnly() && !READING.contains(statement.getClass())) {
         throw EngineException.of(
             ErrorCode.READONLY,
@@ -100,6 +153,7 @@ final class QueryCall {
           text.item().data().isPresent()
               ? in.execute(text.item(), text.data())
               : in.execute(statement)) {
+        inserted = result.inserted();
         return answer(result);
       }
     }
@@ -143,7 +197,7 @@ final class QueryCall {
                 new BatchWriter.Options(result.zone(), result.formats(), false),
                 engine.allocator())) {
       while (result.next()) {
-        resultRows += result.batch().getRowCount();
+        resultRows.add(result.batch().getRowCount());
         writer.write(result.batch());
       }
       writer.finish(
@@ -173,26 +227,35 @@ final class QueryCall {
     return engine.config().time().monotonicNanos() - begunNanos;
   }
 
+  private String summary() {
+    ProcessList.Counts now = counts();
+    return ("{'read_rows':'"
+            + now.readRows()
+            + "','read_bytes':'"
+            + now.readBytes()
+            + "','written_rows':'"
+            + now.writtenRows()
+            + "','written_bytes':'"
+            + now.writtenBytes()
+            + "','total_rows_to_read':'0','result_rows':'"
+            + now.resultRows()
+            + "','result_bytes':'0','elapsed_ns':'"
+            + elapsedNanos()
+            + "'}")
+        .replace('\'', '"');
+  }
+
   /** What is known when the first byte is sent, which for all but long results is all. */
   private void summarize(QueryResult result) {
-    String summary =
-        "{'read_rows':'%s','read_bytes':'%s','written_rows':'%s','written_bytes':'%s','total_rows_to_read':'0','result_rows':'%s','result_bytes':'0','elapsed_ns':'%s'}"
-            .formatted(
-                session.read().rows(),
-                session.read().bytes(),
-                result.writtenRows(),
-                result.inserted().map(InsertResult::sizeBytes).orElse(0L),
-                resultRows + result.writtenRows(),
-                elapsedNanos())
-            .replace('\'', '"');
     response
         .getHeaders()
-        .put("X-ClickHouse-Summary", summary)
+        .put("X-ClickHouse-Summary", summary())
         .put(
             "X-ClickHouse-Timezone",
             result.zone().equals(ZoneOffset.UTC) ? "UTC" : result.zone().getId());
-    if (asked.flag("send_progress_in_http_headers")) {
-      response.getHeaders().put("X-ClickHouse-Progress", summary);
+    if (progress.isPresent()) {
+      progress.get().end();
+      response.getHeaders().put("X-ClickHouse-Progress", summary());
     }
   }
 }

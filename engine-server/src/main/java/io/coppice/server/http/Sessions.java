@@ -42,7 +42,7 @@ final class Sessions {
   Sessions(Engine engine, Collection<User> users) {
     time = engine.config().time();
     for (User user : users) {
-      Session session = Session.ofClient(engine, user.name());
+      Session session = new Session(engine);
       try {
         Asked.configure(session, user.settings());
       } catch (IOException e) {

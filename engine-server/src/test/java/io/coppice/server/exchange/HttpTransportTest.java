@@ -19,6 +19,7 @@ import io.coppice.replicated.exchange.PartSource;
 import io.coppice.replicated.exchange.PartStream;
 import io.coppice.replicated.znode.PartHeader;
 import io.coppice.replicated.znode.ReplicaAddress;
+import io.coppice.server.Keys;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -29,12 +30,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Optional;
 import java.util.Random;
-import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -141,7 +139,10 @@ class HttpTransportTest {
   void aPartWithProjectionsGoesOverTlsOnlyToWhoHasTheCredentialsAndNoFasterThanAllowed()
       throws Exception {
     Disk part = withProjections();
-    ExchangeSettings secure = PLAIN.withTls(selfSigned()).withCredentials("replicas", "secret");
+    ExchangeSettings secure =
+        PLAIN
+            .withTls(Keys.make(directory.resolve("keys.p12")))
+            .withCredentials("replicas", "secret");
     try (HttpTransport ours = HttpTransport.listen(secure.withBandwidth(100, 0), time);
         HttpTransport stranger =
             HttpTransport.listen(secure.withCredentials("replicas", "guess"), time)) {
@@ -163,29 +164,6 @@ class HttpTransportTest {
       stop.run();
       refused(ErrorCode.NETWORK_ERROR, () -> ours.fetch(address, REPLICA, PART, PATIENT));
     }
-  }
-
-  private SSLContext selfSigned() throws Exception {
-    Path file = directory.resolve("keys.p12");
-    List<String> command =
-        new ArrayList<>(
-            List.of(
-                Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
-                "-keystore",
-                file.toString()));
-    command.addAll(
-        List.of(
-            "-genkeypair -keyalg EC -dname CN=replica -ext san=ip:127.0.0.1 -storepass secret"
-                .split(" ")));
-    assertThat(new ProcessBuilder(command).start().waitFor()).isZero();
-    var store = java.security.KeyStore.getInstance(file.toFile(), "secret".toCharArray());
-    var keys = javax.net.ssl.KeyManagerFactory.getInstance("PKIX");
-    keys.init(store, "secret".toCharArray());
-    var trusted = javax.net.ssl.TrustManagerFactory.getInstance("PKIX");
-    trusted.init(store);
-    SSLContext context = SSLContext.getInstance("TLS");
-    context.init(keys.getKeyManagers(), trusted.getTrustManagers(), null);
-    return context;
   }
 
   @Test

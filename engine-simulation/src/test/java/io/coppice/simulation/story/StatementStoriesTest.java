@@ -2,9 +2,11 @@ package io.coppice.simulation.story;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.sim.SimEnsemble;
+import io.coppice.language.statement.TableName;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.probe.Probe;
 import org.junit.jupiter.api.Test;
@@ -311,6 +313,21 @@ class StatementStoriesTest extends TwoReplicas {
     b.sql(forget);
     assertThat(world.keeper().children("/t/block_numbers")).isEmpty();
     insert(a, 2); // the old mutation must not get it
+    // 0 to 5 were taken by the insert, the mutation, the drop and three attempts to forget.
+    assertThat(world.keeper().children("/t/replicas/a/parts")).containsExactly("0_6_6_0");
     endsWith(2);
+  }
+
+  @Test
+  void whatOneReplicaRestoresAllGet() {
+    create();
+    insert(a, 1);
+    insert(a, 2);
+    SimDisk backup = new SimDisk(0);
+    TableName table = TableName.of("t");
+    a.engine().backupTable(table, table, backup);
+    b.sql("TRUNCATE TABLE t");
+    b.engine().restoreTable(backup, table, table, false);
+    endsWith(1, 2);
   }
 }

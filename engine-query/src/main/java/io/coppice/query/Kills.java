@@ -4,11 +4,13 @@ import io.coppice.base.error.EngineException;
 import io.coppice.engine.MutationInfo;
 import io.coppice.engine.Table;
 import io.coppice.language.parse.Parser;
-import io.coppice.language.statement.KillMutation;
+import io.coppice.language.statement.Kill;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.text.ByteText;
+import io.coppice.query.system.ProcessList;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -18,15 +20,16 @@ import org.apache.arrow.vector.VarCharVector;
 
 /**
  * KILL MUTATION: ends mutations that rows of system.mutations name, and tells of each what became
- * of it. One that is killed is gone when this returns, and no part goes through it any more.
+ * of it. One that is killed is gone when this returns, and no part goes through it any more. KILL
+ * QUERY does the same for system.processes, but for itself.
  */
-final class KilledMutations {
+final class Kills {
   private static final List<String> NAMED = List.of("database", "table", "mutation_id", "command");
 
   private final Context context;
   private final Map<List<String>, String> statuses = new HashMap<>();
 
-  KilledMutations(Context context) {
+  Kills(Context context) {
     this.context = context;
   }
 
@@ -35,14 +38,15 @@ final class KilledMutations {
    *
    * @throws EngineException for a condition that system.mutations cannot answer
    */
-  Rows kill(KillMutation kill) throws IOException {
+  Rows kill(Kill kill) throws IOException {
+    if (kill.queries()) {
+      return killQueries(kill);
+    }
     List<List<String>> rows = new ArrayList<>();
-    for (List<String> meant : meant(kill)) {
+    for (List<String> meant : meant(kill, "mutations", NAMED)) {
       List<String> mutation = meant.subList(0, 3);
       String status =
-          kill.mode() == KillMutation.Mode.TEST
-              ? "unknown_status"
-              : statuses.getOrDefault(mutation, "");
+          kill.mode() == Kill.Mode.TEST ? "unknown_status" : statuses.getOrDefault(mutation, "");
       if (status.isEmpty()) { // a mutation has a row for each of its commands
         status = end(mutation, kill.mode());
         statuses.put(mutation, status);
@@ -56,18 +60,51 @@ final class KilledMutations {
     return FixedRows.texts(names, rows, context.allocator());
   }
 
-  private List<List<String>> meant(KillMutation kill) throws IOException {
+  private Rows killQueries(Kill kill) throws IOException {
+    Map<String, ProcessList.Running> running = new HashMap<>();
+    context
+        .client()
+        .ifPresent(
+            caller -> {
+              running.putAll(caller.server().processes().running());
+              running.remove(caller.queryId());
+            });
+    String status =
+        switch (kill.mode()) {
+          case TEST -> "unknown_status";
+          case ASYNC -> "waiting";
+          case SYNC -> "finished";
+        };
+    List<List<String>> rows =
+        meant(kill, "processes", List.of("'" + status + "'", "query_id", "user", "query"));
+    rows.removeIf(row -> !running.containsKey(row.get(1)));
+    List<ProcessList.Running> meant = rows.stream().map(row -> running.get(row.get(1))).toList();
+    if (kill.mode() != Kill.Mode.TEST) {
+      meant.forEach(ProcessList.Running::kill);
+    }
+    while (kill.mode() == Kill.Mode.SYNC && !meant.stream().allMatch(ProcessList.Running::ended)) {
+      context.read().refuseIfCancelled();
+      context.engine().config().time().pause(Duration.ofMillis(10));
+    }
+    return FixedRows.texts(
+        List.of("kill_status", "query_id", "user", "query"), rows, context.allocator());
+  }
+
+  private List<List<String>> meant(Kill kill, String table, List<String> columns)
+      throws IOException {
     String sql =
         "SELECT "
-            + String.join(", ", NAMED)
-            + " FROM system.mutations WHERE "
+            + String.join(", ", columns)
+            + " FROM system."
+            + table
+            + " WHERE "
             + kill.where().text();
     List<List<String>> found = new ArrayList<>();
     try (Rows rows = QueryPlanner.of(context).plan(((Query) Parser.statement(sql)).body())) {
       while (rows.next()) {
         for (int row = 0; row < rows.batch().getRowCount(); row++) {
           List<String> values = new ArrayList<>();
-          for (int i = 0; i < NAMED.size(); i++) {
+          for (int i = 0; i < columns.size(); i++) {
             values.add(ByteText.of(((VarCharVector) rows.batch().getVector(i)).get(row)));
           }
           found.add(values);
@@ -77,7 +114,7 @@ final class KilledMutations {
     return found;
   }
 
-  private String end(List<String> mutation, KillMutation.Mode mode) throws IOException {
+  private String end(List<String> mutation, Kill.Mode mode) throws IOException {
     Optional<Table> table =
         context.engine().findTable(TableName.of(mutation.get(0), mutation.get(1)));
     if (table.isPresent()) {
@@ -87,6 +124,6 @@ final class KilledMutations {
         }
       }
     }
-    return mode == KillMutation.Mode.SYNC ? "finished" : "waiting";
+    return mode == Kill.Mode.SYNC ? "finished" : "waiting";
   }
 }

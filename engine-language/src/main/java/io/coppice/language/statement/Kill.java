@@ -3,8 +3,8 @@ package io.coppice.language.statement;
 import io.coppice.language.expression.Expression;
 import java.util.Optional;
 
-/** {@code KILL MUTATION WHERE}. */
-public record KillMutation(Expression where, Mode mode, Optional<String> format)
+/** {@code KILL MUTATION WHERE}, or {@code KILL QUERY WHERE}. */
+public record Kill(boolean queries, Expression where, Mode mode, Optional<String> format)
     implements Statement {
   /** How much waiting there is. */
   public enum Mode {
@@ -18,7 +18,7 @@ public record KillMutation(Expression where, Mode mode, Optional<String> format)
 
   @Override
   public String text() {
-    return "KILL MUTATION WHERE "
+    return (queries ? "KILL QUERY WHERE " : "KILL MUTATION WHERE ")
         + where.text()
         + (mode == Mode.ASYNC ? " ASYNC" : " " + mode)
         + StatementText.format(format);

@@ -1,0 +1,34 @@
+package io.coppice.language.statement;
+
+import io.coppice.language.expression.Literal;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * {@code BACKUP TABLE … TO File('…')}, and {@code RESTORE TABLE … FROM File('…')}.
+ *
+ * @param as the name that the table gets where it goes
+ */
+public record BackupTable(
+    boolean restore,
+    TableName table,
+    Optional<TableName> as,
+    String path,
+    Map<String, Literal> settings)
+    implements Statement {
+  public BackupTable {
+    settings = StatementText.ordered(settings);
+  }
+
+  @Override
+  public String text() {
+    return (restore ? "RESTORE TABLE " : "BACKUP TABLE ")
+        + table.text()
+        + as.map(name -> " AS " + name.text()).orElse("")
+        + (restore ? " FROM" : " TO")
+        + " File("
+        + StatementText.quoted(path)
+        + ")"
+        + StatementText.settings(" SETTINGS ", settings);
+  }
+}

@@ -1,0 +1,12 @@
+package io.coppice.query;
+
+import io.coppice.query.system.ServerState;
+
+/**
+ * A server's client, whose statement is carried out.
+ *
+ * @param queryId by which the server knows the statement
+ * @param progress run on any thread for each batch that is read or given; what it throws ends the
+ *     statement
+ */
+public record Caller(ServerState server, String user, String queryId, Runnable progress) {}

@@ -1,0 +1,183 @@
+package io.coppice.query.system;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.time.TimeSource;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The statements that a server runs, and the last that have ended: {@code system.processes} and
+ * {@code system.query_log}. Both are in memory, and keep {@value #MOST_CHARS} characters of a text.
+ * Thread-safe.
+ */
+public final class ProcessList {
+  private static final int MOST_CHARS = 2000;
+
+  private final TimeSource time;
+  private final int mostLogged;
+
+  @GuardedBy("this")
+  private final Map<String, Running> running = new LinkedHashMap<>();
+
+  @GuardedBy("this")
+  private final Deque<Running> log = new ArrayDeque<>();
+
+  /** Who asks what. */
+  public record Origin(String id, String user, String address, String database, String query) {
+    public Origin {
+      query = cut(query);
+    }
+  }
+
+  /** What a statement has done so far. */
+  public record Counts(
+      long readRows, long readBytes, long writtenRows, long writtenBytes, long resultRows) {}
+
+  /** A list whose log forgets all but so many statements. */
+  public ProcessList(TimeSource time, int mostLogged) {
+    this.time = time;
+    this.mostLogged = mostLogged;
+  }
+
+  private static String cut(String text) {
+    return text.length() > MOST_CHARS
+        ? text.substring(0, text.offsetByCodePoints(MOST_CHARS, -1)) + "…"
+        : text;
+  }
+
+  /** A statement; who began it ends it. */
+  public final class Running {
+    private final Origin origin;
+    private final long begunMillis = time.wallMillis();
+    private final long begunNanos = time.monotonicNanos();
+    private volatile Counts counts = new Counts(0, 0, 0, 0, 0);
+    private volatile boolean killed;
+    private volatile End end;
+
+    private Running(Origin origin) {
+      this.origin = origin;
+    }
+
+    /** Tells how far it is; QUERY_WAS_CANCELLED if it was killed. */
+    public void progress(Counts now) {
+      counts = now;
+      if (killed) {
+        throw EngineException.of(ErrorCode.QUERY_WAS_CANCELLED, "query %s was killed", origin.id());
+      }
+    }
+
+    /** Has it fail when it next tells how far it is. */
+    public void kill() {
+      killed = true;
+    }
+
+    /** Whether it is over. */
+    public boolean ended() {
+      return end != null;
+    }
+
+    /** Moves it to the log. */
+    public void end(Counts last, Optional<EngineException> failure) {
+      counts = last;
+      synchronized (ProcessList.this) {
+        end =
+            new End(
+                elapsedMillis(),
+                failure.map(e -> e.code().number()).orElse(0),
+                cut(failure.map(Throwable::getMessage).orElse("")));
+        running.remove(origin.id());
+        log.add(this);
+        if (log.size() > mostLogged) {
+          log.removeFirst();
+        }
+      }
+    }
+
+    private long elapsedMillis() {
+      return (time.monotonicNanos() - begunNanos) / 1_000_000;
+    }
+
+    private SystemRow row() {
+      Counts now = counts;
+      return new SystemRow()
+          .set("is_initial_query", true)
+          .set("query_id", origin.id())
+          .set("initial_query_id", origin.id())
+          .set("user", origin.user())
+          .set("initial_user", origin.user())
+          .set("address", origin.address())
+          .set("current_database", origin.database())
+          .set("query", origin.query())
+          .set("read_rows", now.readRows())
+          .set("read_bytes", now.readBytes())
+          .set("written_rows", now.writtenRows())
+          .set("written_bytes", now.writtenBytes())
+          .set("result_rows", now.resultRows());
+    }
+
+    private SystemRow logRow() {
+      long endMillis = begunMillis + end.millis();
+      return row()
+          .set(
+              "type",
+              end.code() == 0
+                  ? "QueryFinish"
+                  : counts.readRows() == 0 ? "ExceptionBeforeStart" : "ExceptionWhileProcessing")
+          .set("event_date", LocalDate.ofInstant(Instant.ofEpochMilli(endMillis), ZoneOffset.UTC))
+          .time("event_time", endMillis)
+          .micros("event_time_microseconds", endMillis)
+          .time("query_start_time", begunMillis)
+          .set("query_duration_ms", end.millis())
+          .set("exception_code", end.code())
+          .set("exception", end.exception());
+    }
+  }
+
+  private record End(long millis, int code, String exception) {}
+
+  /**
+   * Notes a statement.
+   *
+   * @throws EngineException QUERY_WITH_SAME_ID_IS_ALREADY_RUNNING
+   */
+  public synchronized Running begin(Origin origin) {
+    Running statement = new Running(origin);
+    if (running.putIfAbsent(origin.id(), statement) != null) {
+      throw EngineException.of(
+          ErrorCode.QUERY_WITH_SAME_ID_IS_ALREADY_RUNNING,
+          "query %s is running; wait for it, or KILL QUERY",
+          origin.id());
+    }
+    return statement;
+  }
+
+  /** Those that run, by id. */
+  public synchronized Map<String, Running> running() {
+    return new LinkedHashMap<>(running);
+  }
+
+  List<SystemRow> runningRows() {
+    return running().values().stream()
+        .map(
+            one ->
+                one.row().set("elapsed", one.elapsedMillis() / 1e3).set("is_cancelled", one.killed))
+        .toList();
+  }
+
+  List<SystemRow> logRows() {
+    List<Running> ended;
+    synchronized (this) {
+      ended = List.copyOf(log);
+    }
+    return ended.stream().map(Running::logRow).toList();
+  }
+}

@@ -1,0 +1,44 @@
+package io.coppice.query.system;
+
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+
+/** What a server knows and its engine does not. Thread-safe. */
+public record ServerState(ProcessList processes, List<Host> clusters) {
+  public ServerState {
+    clusters = List.copyOf(clusters);
+  }
+
+  /** A replica that {@code remote_servers} names; numbers begin at 1. */
+  public record Host(
+      String cluster,
+      int shard,
+      int weight,
+      boolean internalReplication,
+      int replica,
+      String host,
+      int port) {}
+
+  /** Without a server these tables are empty. */
+  static void addTo(Map<String, SystemTables.Source> sources) {
+    Map.<String, Function<ServerState, List<SystemRow>>>of(
+            "processes", server -> server.processes.runningRows(),
+            "query_log", server -> server.processes.logRows(),
+            "clusters", server -> server.clusters.stream().map(ServerState::row).toList())
+        .forEach(
+            (name, rows) -> sources.put(name, asked -> asked.server().map(rows).orElse(List.of())));
+  }
+
+  private static SystemRow row(Host host) {
+    return new SystemRow()
+        .set("cluster", host.cluster())
+        .set("shard_num", host.shard())
+        .set("shard_weight", host.weight())
+        .set("internal_replication", host.internalReplication())
+        .set("replica_num", host.replica())
+        .set("host_name", host.host())
+        .set("port", host.port())
+        .set("user", "default");
+  }
+}
