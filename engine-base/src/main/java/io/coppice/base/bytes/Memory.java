@@ -109,15 +109,54 @@ public final class Memory {
   }
 
   public static void copy(long from, long to, long sizeBytes) {
-    UNSAFE.copyMemory(from, to, sizeBytes);
+    move(null, from, null, to, sizeBytes);
+  }
+
+  /**
+   * Most values are a few bytes, for which a call costs more than they do. All is read before
+   * anything is written.
+   */
+  private static void move(byte[] fromBase, long from, byte[] toBase, long to, long size) {
+    if (size > 16 || size < 0) {
+      UNSAFE.copyMemory(fromBase, from, toBase, to, size);
+    } else if (size >= 8) {
+      long last = UNSAFE.getLong(fromBase, from + size - 8);
+      UNSAFE.putLong(toBase, to, UNSAFE.getLong(fromBase, from));
+      UNSAFE.putLong(toBase, to + size - 8, last);
+    } else if (size >= 4) {
+      int last = UNSAFE.getInt(fromBase, from + size - 4);
+      UNSAFE.putInt(toBase, to, UNSAFE.getInt(fromBase, from));
+      UNSAFE.putInt(toBase, to + size - 4, last);
+    } else if (size > 0) {
+      byte middle = UNSAFE.getByte(fromBase, from + size / 2);
+      byte last = UNSAFE.getByte(fromBase, from + size - 1);
+      UNSAFE.putByte(toBase, to, UNSAFE.getByte(fromBase, from));
+      UNSAFE.putByte(toBase, to + size / 2, middle);
+      UNSAFE.putByte(toBase, to + size - 1, last);
+    }
+  }
+
+  /**
+   * Copies 32 bytes at a time, once at least: both ends must have 32 more than the size, and not
+   * overlap.
+   */
+  public static void copyWithSlack(long from, long to, int sizeBytes) {
+    int at = 0;
+    do {
+      putLong(to + at, getLong(from + at));
+      putLong(to + at + 8, getLong(from + at + 8));
+      putLong(to + at + 16, getLong(from + at + 16));
+      putLong(to + at + 24, getLong(from + at + 24));
+      at += 32;
+    } while (at < sizeBytes);
   }
 
   public static void copy(byte[] from, int offset, long to, int sizeBytes) {
-    UNSAFE.copyMemory(from, BYTES + offset, null, to, sizeBytes);
+    move(from, BYTES + offset, null, to, sizeBytes);
   }
 
   public static void copy(long from, byte[] to, int offset, int sizeBytes) {
-    UNSAFE.copyMemory(null, from, to, BYTES + offset, sizeBytes);
+    move(null, from, to, BYTES + offset, sizeBytes);
   }
 
   public static void fill(long address, long sizeBytes, byte value) {

@@ -2,6 +2,7 @@ package io.coppice.parts.column;
 
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.column.Encoding.Substream;
 import io.coppice.parts.stream.Sink;
 import io.coppice.parts.stream.Source;
 import java.io.IOException;
@@ -66,6 +67,10 @@ final class FixedWidth extends Encoding {
   private void writeRun(long data, int from, int to, Sink sink) throws IOException {
     if (stride == width) {
       sink.write(data + (long) from * width, (long) (to - from) * width);
+    } else if (width == Short.BYTES) {
+      for (int row = from; row < to; row++) {
+        sink.putShort(Memory.getShort(data + (long) row * stride));
+      }
     } else {
       for (int row = from; row < to; row++) {
         sink.write(data + (long) row * stride, width);

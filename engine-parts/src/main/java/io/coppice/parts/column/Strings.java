@@ -1,6 +1,7 @@
 package io.coppice.parts.column;
 
 import io.coppice.base.bytes.Memory;
+import io.coppice.parts.column.Encoding.Substream;
 import io.coppice.parts.stream.Sink;
 import io.coppice.parts.stream.Source;
 import java.io.IOException;
@@ -53,13 +54,7 @@ final class Strings extends Encoding {
       sinks.at(bytes).write(data + start, Memory.getInt(offsets + to * 4L) - (long) start);
       return;
     }
-    Sink sink = sinks.at(bytes);
-    for (int row = from; row < to; row++) {
-      int start = Memory.getInt(offsets + row * 4L);
-      int size = Memory.getInt(offsets + (row + 1) * 4L) - start;
-      sink.putVarUInt(size);
-      sink.write(data + start, size);
-    }
+    sinks.at(bytes).writeStrings(offsets + from * 4L, data, to - from);
   }
 
   @Override
@@ -120,9 +115,16 @@ final class Strings extends Encoding {
     long begin = startAt(vector, at);
     long end = begin;
     for (int row = 0; row < rows; row++) {
-      if (row % SIZES_AT_ONCE == 0) {
-        Vectors.reserve(vector, at + Math.min(rows, row + SIZES_AT_ONCE));
-      }
+      int most = Math.min(rows - row, SIZES_AT_ONCE);
+      Vectors.reserve(vector, at + row + most);
+      // Those that are quickly had, then one of any kind.
+      row +=
+          source.readShortStrings(
+              most - 1,
+              Vectors.offsets(vector) + (at + row) * 4L,
+              Vectors.data(vector),
+              Math.min(Vectors.MOST_BYTES, vector.getDataBuffer().capacity()));
+      end = startAt(vector, at + row);
       int size = source.readCount(Vectors.MOST_BYTES - end, "bytes of a string");
       int left = size;
       while (left > 0) {

@@ -247,12 +247,22 @@ public final class Vectors {
 
   /** Address of the values of a fixed-width vector, or of its bits. */
   public static long data(FieldVector vector) {
-    return vector.getDataBuffer().memoryAddress();
+    // Asked by its class, a vector answers without a call; parsers and printers ask for every
+    // value.
+    return (vector instanceof BaseFixedWidthVector fixed
+            ? fixed.getDataBuffer()
+            : vector instanceof BaseVariableWidthVector variable
+                ? variable.getDataBuffer()
+                : vector.getDataBuffer())
+        .memoryAddress();
   }
 
   /** Address of the 32-bit offsets of a variable-width or list vector. */
   public static long offsets(FieldVector vector) {
-    return vector.getOffsetBuffer().memoryAddress();
+    return (vector instanceof BaseVariableWidthVector variable
+            ? variable.getOffsetBuffer()
+            : vector.getOffsetBuffer())
+        .memoryAddress();
   }
 
   /** Whether row {@code row} of a vector that was finished or made elsewhere is NULL. */

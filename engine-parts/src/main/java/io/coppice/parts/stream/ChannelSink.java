@@ -9,7 +9,7 @@ public final class ChannelSink extends Sink {
   private final WritableByteChannel channel;
 
   public ChannelSink(WritableByteChannel channel) {
-    super(1 << 20);
+    super(1 << 18);
     this.channel = channel;
   }
 
@@ -24,5 +24,6 @@ public final class ChannelSink extends Sink {
   @Override
   public void close() throws IOException {
     flush();
+    super.close();
   }
 }

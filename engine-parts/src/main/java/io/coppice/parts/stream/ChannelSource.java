@@ -7,7 +7,7 @@ import java.nio.channels.ReadableByteChannel;
 
 /** The bytes of a channel, for formats that are read from start to end. Borrows the channel. */
 public final class ChannelSource extends Source {
-  private static final int BUFFER_BYTES = 1 << 20;
+  private static final int BUFFER_BYTES = 1 << 17;
 
   private final ReadableByteChannel channel;
   private final String name;

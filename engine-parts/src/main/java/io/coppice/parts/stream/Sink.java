@@ -1,6 +1,7 @@
 package io.coppice.parts.stream;
 
 import io.coppice.base.bytes.Memory;
+import io.coppice.base.check.Check;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
@@ -38,7 +39,7 @@ public abstract class Sink implements AutoCloseable {
   }
 
   private ByteBuffer allocate(int bytes) {
-    ByteBuffer fresh = DirectMemory.allocate(bytes, "a stream being written");
+    ByteBuffer fresh = DirectMemory.take(bytes, "a stream being written");
     address = Memory.address(fresh);
     capacity = bytes;
     return fresh;
@@ -67,11 +68,13 @@ public abstract class Sink implements AutoCloseable {
   }
 
   private void makeRoom() throws IOException {
+    Check.invariant(capacity > 0, "a stream is written that was closed");
     if (capacity < limitBytes) {
       ByteBuffer old = buffer;
       long from = address;
       buffer = allocate((int) Math.min(limitBytes, capacity * 4L));
       Memory.copy(from, address, position);
+      DirectMemory.giveBack(old);
       java.lang.ref.Reference.reachabilityFence(old);
     } else {
       flush();
@@ -92,6 +95,31 @@ public abstract class Sink implements AutoCloseable {
       position += n;
       at += n;
       left -= n;
+    }
+  }
+
+  /**
+   * Appends strings, each behind its size as a varint.
+   *
+   * @param offsets of {@code count + 1} numbers of 32 bits, which say where in the data they begin
+   *     and end
+   */
+  public final void writeStrings(long offsets, long data, int count) throws IOException {
+    int last = Memory.getInt(offsets + count * 4L);
+    int start = Memory.getInt(offsets);
+    for (int row = 1; row <= count; row++) {
+      int end = Memory.getInt(offsets + row * 4L);
+      int size = end - start;
+      if (size >>> 7 == 0 && last - end >= 32 && capacity - position > size + 32) {
+        long at = address + position;
+        position += 1 + size;
+        Memory.putByte(at, (byte) size);
+        Memory.copyWithSlack(data + start, at + 1, size);
+      } else {
+        putVarUInt(size);
+        write(data + start, size);
+      }
+      start = end;
     }
   }
 
@@ -120,8 +148,13 @@ public abstract class Sink implements AutoCloseable {
   }
 
   public final void putShort(int value) throws IOException {
-    putByte(value);
-    putByte(value >>> 8);
+    if (capacity - position >= 2) {
+      Memory.putShort(address + position, (short) value);
+      position += 2;
+    } else {
+      putByte(value);
+      putByte(value >>> 8);
+    }
   }
 
   public final void putInt(int value) throws IOException {
@@ -154,6 +187,13 @@ public abstract class Sink implements AutoCloseable {
     putByte((int) rest);
   }
 
+  /** Gives the buffer back; what was not flushed is forgotten. */
   @Override
-  public void close() throws IOException {}
+  public void close() throws IOException {
+    if (capacity > 0) {
+      capacity = 0;
+      position = 0;
+      DirectMemory.giveBack(buffer);
+    }
+  }
 }

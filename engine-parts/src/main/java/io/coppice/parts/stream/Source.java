@@ -157,4 +157,32 @@ public abstract class Source implements AutoCloseable {
 
   @Override
   public void close() throws IOException {}
+
+  /**
+   * Reads strings that stand behind their size of one byte, as long as they are at hand and fit;
+   * tells how many.
+   *
+   * @param offsets of a number of 32 bits that says where in the data the first goes; where each
+   *     ends is put behind it
+   * @param roomBytes of the data, all of which behind the first's place may be written
+   */
+  public final int readShortStrings(int most, long offsets, long data, long roomBytes) {
+    long at = position;
+    long lastAt = limit - (Byte.MAX_VALUE + 33);
+    long end = Memory.getInt(offsets);
+    int count = 0;
+    while (count < most && at <= lastAt) {
+      int size = Memory.getByte(at);
+      if (size < 0 || end + size + 32 > roomBytes) {
+        break;
+      }
+      Memory.copyWithSlack(at + 1, data + end, size);
+      at += 1 + size;
+      end += size;
+      count++;
+      Memory.putInt(offsets + count * 4L, (int) end);
+    }
+    position = at;
+    return count;
+  }
 }

@@ -21,6 +21,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.ZoneId;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.UUID;
 import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.BitVectorHelper;
@@ -141,7 +142,8 @@ abstract class LeafParser {
           throw wrong(ErrorCode.CANNOT_PARSE_NUMBER, "a whole number", bytes, from, to);
         }
         boolean fits =
-            Long.compareUnsigned(value, 0x1999999999999999L) < 0
+            i - from < 18
+                || Long.compareUnsigned(value, 0x1999999999999999L) < 0
                 || value == 0x1999999999999999L && digit <= 5;
         if (!fits) {
           throw outOfRange(bytes, from, to);
@@ -484,7 +486,9 @@ abstract class LeafParser {
       long offsets = Vectors.offsets(strings) + row * 4L;
       int start = row == 0 ? 0 : Memory.getInt(offsets);
       int size = to - from;
-      Vectors.reserveBytes(strings, (long) start + size, vector.getName());
+      if ((long) start + size > Math.min(Vectors.MOST_BYTES, strings.getDataBuffer().capacity())) {
+        Vectors.reserveBytes(strings, (long) start + size, vector.getName());
+      }
       Memory.copy(bytes, from, Vectors.data(strings) + start, size);
       if (row == 0) {
         Memory.putInt(offsets, 0);

@@ -1,5 +1,6 @@
 package io.coppice.parts.text;
 
+import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.io.ByteArrayInputStream;
@@ -152,11 +153,22 @@ final class RecordInput {
 
   /** Ends the record behind {@code size} bytes. */
   void consume(int size) {
-    for (int i = start; i < start + size; i++) {
+    int i = start;
+    for (; i <= start + size - Long.BYTES; i += Long.BYTES) {
+      line += Long.bitCount(EightBytes.equal(Memory.getLong(buffer, i), '\n'));
+    }
+    for (; i < start + size; i++) {
       if (buffer[i] == '\n') {
         line++;
       }
     }
+    start += size;
+    consumed += size;
+  }
+
+  /** The same where the caller has counted the lines. */
+  void consume(int size, int lines) {
+    line += lines;
     start += size;
     consumed += size;
   }

@@ -86,6 +86,13 @@ final class RowBatch {
     return rows;
   }
 
+  /** Makes room for more rows than the next. */
+  void room(int count) {
+    if (rows + count > reserved) {
+      reserve(Math.max(rows + count, reserved * 2));
+    }
+  }
+
   int rows() {
     return rows;
   }

@@ -23,13 +23,14 @@ import java.util.Set;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
+import org.openjdk.jmh.runner.options.Options;
 
 /** Reads TSV and CSV. */
 final class SeparatedReader implements BatchReader {
   /** Bytes of text after which a batch is full whatever its rows. */
   private static final long MOST_BATCH_BYTES = 64L << 20;
 
-  private static final int BUFFER_BYTES = 1 << 20;
+  private static final int BUFFER_BYTES = 1 << 17;
 
   /**
    * One field of a line and where its value goes.
@@ -63,6 +64,12 @@ final class SeparatedReader implements BatchReader {
   private final boolean emptyAsDefault;
   private final boolean header;
   private final long skippedLines;
+
+  /**
+   * Places in the input's bytes: before the first of some plain lines, and behind each of their
+   * fields.
+   */
+  private final int[] ends = new int[2048];
 
   private boolean started;
   private List<ColumnDefinition> columns = List.of();
@@ -475,8 +482,14 @@ final class SeparatedReader implements BatchReader {
           && batch.rows() < options.batchRows()
           && input.consumed() - from < MOST_BATCH_BYTES
           && input.available(0)) {
-        row(batch, targets, lacking);
-        more = !segments.row(input.consumed());
+        int lines = plainLines(options.batchRows() - batch.rows());
+        if (lines > 0) {
+          columns(batch, targets, lines);
+        } else {
+          row(batch, targets, lacking);
+          segments.row(input.consumed());
+        }
+        more = !segments.ended();
       }
       VectorSchemaRoot root = batch.finish();
       done = true;
@@ -488,6 +501,80 @@ final class SeparatedReader implements BatchReader {
     } finally {
       if (!done) {
         batch.close();
+      }
+    }
+  }
+
+  /**
+   * Finds the fields of the next lines of TSV, as long as they are in memory, whole, and without
+   * escapes; counts them for the segment.
+   */
+  private int plainLines(int most) {
+    if (!tabs
+        || raw
+        || nullText.length == 0
+        || nullText[0] != '\\'
+        || slots.length >= ends.length) {
+      return 0;
+    }
+    byte[] bytes = input.bytes();
+    int start = input.start();
+    int lines = 0;
+    int count = 0;
+    int lineEnd = slots.length;
+    ends[0] = start - 1;
+    for (int at = start; at <= start + input.size() - Long.SIZE; at += Long.SIZE) {
+      for (long bits = EightBytes.specialOf64(bytes, at); bits != 0; bits &= bits - 1) {
+        int end = at + Long.numberOfTrailingZeros(bits);
+        count++;
+        if (bytes[end] != (count == lineEnd ? '\n' : '\t')) {
+          return lines;
+        }
+        ends[count] = end;
+        if (count == lineEnd) {
+          lines++;
+          lineEnd += slots.length;
+          if (segments.row(input.consumed() + end + 1 - start)
+              || lines == most
+              || lineEnd >= ends.length) {
+            return lines;
+          }
+        }
+      }
+    }
+    return lines;
+  }
+
+  /** Reads such lines column by column, where the processor foresees what comes. */
+  private void columns(RowBatch batch, FieldVector[] targets, int lines) throws IOException {
+    batch.room(lines);
+    try {
+      for (int i = 0; i < slots.length; i++) {
+        if (slots[i].column() >= 0) {
+          column(i, targets[i], batch.rows(), lines);
+        }
+      }
+    } catch (EngineException e) {
+      for (int line = 0; line < lines; line++) {
+        row(batch, targets, new FieldVector[0]); // tells of the first fault, and where it is
+      }
+      throw e;
+    }
+    for (int line = 0; line < lines; line++) {
+      batch.endRow();
+    }
+    input.consume(ends[lines * slots.length] + 1 - input.start(), lines);
+  }
+
+  private void column(int field, FieldVector vector, int first, int lines) {
+    byte[] bytes = input.bytes();
+    ValueParser parser = slots[field].parser();
+    LeafParser leaf = parser.leaf().orElse(null);
+    for (int row = first, i = field; row < first + lines; row++, i += slots.length) {
+      if (leaf != null) {
+        leaf.text(bytes, ends[i] + 1, ends[i + 1], vector, row);
+      } else {
+        parser.escaped(cursor.on(bytes, ends[i] + 1, ends[i + 1]), vector, row);
       }
     }
   }

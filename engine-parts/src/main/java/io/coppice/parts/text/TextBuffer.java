@@ -7,6 +7,9 @@ import java.util.Arrays;
 
 /** Growing bytes of text. Confined to one thread. */
 public final class TextBuffer {
+  /** From the first of March of the year -400. */
+  static final int DAYS_BEFORE_1970 = 719_468 + 146_097;
+
   private byte[] bytes = new byte[256];
   private int size;
 
@@ -84,6 +87,70 @@ public final class TextBuffer {
       }
     }
     putLong(value);
+  }
+
+  /**
+   * Appends a day of the years 0 to 9999, counted from 1970, as YYYY-MM-DD; by the equations of
+   * Neri and Schneider (2022).
+   */
+  void putDate(int day) {
+    int quarters = 4 * (day + DAYS_BEFORE_1970) + 3;
+    int ofCentury = quarters % 146_097 | 3;
+    int ofYear = ofCentury % 1461 / 4;
+    int late = (305 - ofYear) >>> 31;
+    int year = quarters / 146_097 * 100 + ofCentury / 1461 - 400 + late;
+    int monthAndDay = 2141 * ofYear + 197_913;
+    room(10);
+    putTwo(size, year / 100);
+    putTwo(size + 2, year % 100);
+    bytes[size + 4] = '-';
+    putTwo(size + 5, (monthAndDay >> 16) - 12 * late);
+    bytes[size + 7] = '-';
+    putTwo(size + 8, (monthAndDay & 0xFFFF) / 2141 + 1);
+    size += 10;
+  }
+
+  private void putTwo(int at, int value) {
+    bytes[at] = (byte) ('0' + value / 10);
+    bytes[at + 1] = (byte) ('0' + value % 10);
+  }
+
+  /**
+   * Appends a number of up to nine digits and six behind the point, else nothing. No two such texts
+   * are the same double, so it is the shortest.
+   */
+  boolean putIfFewDigits(double value) {
+    double magnitude = Math.abs(value);
+    double millionths = Math.rint(magnitude * 1e6);
+    if (millionths >= 1e15 || millionths / 1e6 != magnitude) {
+      return false;
+    }
+    if (Double.doubleToRawLongBits(value) < 0) {
+      put('-');
+    }
+    putLong((long) millionths / 1_000_000);
+    int fraction = (int) ((long) millionths % 1_000_000);
+    if (fraction > 0) {
+      room(7);
+      bytes[size++] = '.';
+      for (; fraction > 0; fraction = fraction % 100_000 * 10) {
+        bytes[size++] = (byte) ('0' + fraction / 100_000);
+      }
+    }
+    return true;
+  }
+
+  /** False only if nothing from a place on is escaped in TSV. */
+  boolean mayNeedEscapes(int from) {
+    room(Long.BYTES);
+    for (int at = from; at < size; at += Long.BYTES) {
+      long word = Memory.getLong(bytes, at);
+      long found = EightBytes.special(word) | EightBytes.equal(word, '\'');
+      if (found != 0) {
+        return at + (Long.numberOfTrailingZeros(found) >>> 3) < size;
+      }
+    }
+    return false;
   }
 
   /** Cuts the text to its first {@code length} bytes. */

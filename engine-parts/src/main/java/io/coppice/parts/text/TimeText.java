@@ -1,5 +1,6 @@
 package io.coppice.parts.text;
 
+import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.time.DateTimeException;
@@ -65,12 +66,45 @@ final class TimeText {
    * the next one; months and days that are none give 1970-01-01.
    */
   static long date(byte[] bytes, int from, int to) {
+    if (to - from == 10) { // nearly always YYYY-MM-DD
+      long head = Memory.getLong(bytes, from) ^ 0x2D30302D30303030L;
+      boolean plain =
+          (head & 0xFFF0F0FFF0F0F0F0L | head + 0x0006060006060606L & 0xF0F0F0F0F0F0F0F0L) == 0
+              && digit(bytes[from + 8])
+              && digit(bytes[from + 9]);
+      if (plain) {
+        long pairs = head * 10 + (head >>> 8);
+        return day(
+            (int) (pairs & 0xFF) * 100 + (int) (pairs >>> 16 & 0xFF),
+            (int) (pairs >>> 40 & 0xFF),
+            (bytes[from + 8] - '0') * 10 + bytes[from + 9] - '0');
+      }
+    }
     int[] parts = dateParts(bytes, from, to, true);
     if (parts[3] != to) {
       throw noDate(bytes, from, to);
     }
-    boolean possible = parts[1] >= 1 && parts[1] <= 12 && parts[2] >= 1 && parts[2] <= 31;
-    return possible ? LocalDate.of(parts[0], parts[1], 1).toEpochDay() + parts[2] - 1 : 0;
+    return day(parts[0], parts[1], parts[2]);
+  }
+
+  /**
+   * Days since 1970, counted in years that begin with March, from the year -400 on; 0 for what is
+   * no date.
+   */
+  private static int day(int year, int month, int day) {
+    if (month < 1 || month > 12 || day < 1 || day > 31) {
+      return 0;
+    }
+    int early = (month - 3) >> 31;
+    int years = year + 400 + early;
+    return years * 365
+        + years / 4
+        - years / 100
+        + years / 400
+        + (153 * (month - 3 + (early & 12)) + 2) / 5
+        + day
+        - 1
+        - TextBuffer.DAYS_BEFORE_1970;
   }
 
   private static long datePart(byte[] bytes, int from, int to, int[] end) {

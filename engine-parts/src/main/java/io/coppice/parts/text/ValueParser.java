@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.arrow.vector.BitVectorHelper;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.complex.ListVector;
@@ -73,6 +74,11 @@ abstract class ValueParser {
       return new OfNothing();
     }
     return new OfLeaf(storage, LeafParser.of(storage, zone));
+  }
+
+  /** What reads the values, if they contain no others and are never NULL. */
+  final Optional<LeafParser> leaf() {
+    return this instanceof OfLeaf one ? Optional.of(one.leaf) : Optional.empty();
   }
 
   private static void expectEnd(TextCursor in) {

@@ -16,17 +16,18 @@ import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.Time64Type;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.column.Vectors;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
-import java.time.LocalDate;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.BitVector;
 import org.apache.arrow.vector.FieldVector;
@@ -245,7 +246,8 @@ public abstract class ValueText {
     if (type instanceof Time64Type t) {
       return new TimeText(t.scale(), 8);
     }
-    return new IntegerText(true); // intervals
+    return quotedIf(
+        new IntegerText(true), style, look, FormatSetting.JSON_QUOTE_64BIT_INTEGERS); // intervals
   }
 
   /** The text of keys of maps in JSON. */
@@ -269,7 +271,7 @@ public abstract class ValueText {
   }
 
   private static long data(FieldVector vector) {
-    return vector.getDataBuffer().memoryAddress();
+    return Vectors.data(vector);
   }
 
   /** Appends a string in a style. */
@@ -396,7 +398,7 @@ public abstract class ValueText {
         size = fixed.getTypeWidth();
         at = data(vector) + (long) row * size;
       } else {
-        long offsets = vector.getOffsetBuffer().memoryAddress() + row * 4L;
+        long offsets = Vectors.offsets(vector) + row * 4L;
         int start = Memory.getInt(offsets);
         size = Memory.getInt(offsets + 4) - start;
         at = data(vector) + start;
@@ -404,6 +406,14 @@ public abstract class ValueText {
       if (style == Style.PLAIN || style == Style.RAW || style == Style.SHOWN) {
         to.put(at, size);
         return;
+      }
+      if (style == Style.TSV) {
+        int before = to.size();
+        to.put(at, size);
+        if (!to.mayNeedEscapes(before)) {
+          return;
+        }
+        to.truncate(before);
       }
       byte[] bytes = new byte[size];
       Memory.copy(at, bytes, 0, size);
@@ -541,6 +551,9 @@ public abstract class ValueText {
       boolean finite;
       if (type == PlainType.FLOAT64) {
         double value = Double.longBitsToDouble(Memory.getLong(data(vector) + row * 8L));
+        if (!quoted && to.putIfFewDigits(value)) {
+          return;
+        }
         text = FloatText.of(value);
         finite = Double.isFinite(value);
       } else {
@@ -591,12 +604,7 @@ public abstract class ValueText {
 
   private static void appendDate(long given, TextBuffer to) {
     long day = Math.max(FIRST_DAY, Math.min(LAST_DAY, given));
-    LocalDate date = LocalDate.ofEpochDay(day);
-    to.putPadded(date.getYear(), 4);
-    to.put('-');
-    to.putPadded(date.getMonthValue(), 2);
-    to.put('-');
-    to.putPadded(date.getDayOfMonth(), 2);
+    to.putDate((int) day);
   }
 
   private static final class DateText extends ValueText {

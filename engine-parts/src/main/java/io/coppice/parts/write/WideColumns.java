@@ -201,6 +201,7 @@ final class WideColumns {
     public void close() throws IOException {
       encoding.close();
       for (Stream stream : streams) {
+        stream.sink.close();
         stream.file.close();
       }
     }
