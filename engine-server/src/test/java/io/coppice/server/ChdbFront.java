@@ -47,7 +47,8 @@ final class ChdbFront implements AutoCloseable {
       }
       String format =
           Objects.toString(exchange.getRequestHeaders().getFirst("X-ClickHouse-Format"), "TSV");
-      Matcher named = Pattern.compile("FORMAT (\\w+)").matcher(sql);
+      Matcher named =
+          Pattern.compile("default_format=(\\w+)").matcher(exchange.getRequestURI().toString());
       ChdbPeer.Answer answer = peer.ask(sql, named.find() ? named.group(1) : format);
       byte[] bytes = answer.ok() ? answer.bytes() : answer.error().getBytes(StandardCharsets.UTF_8);
       exchange.getResponseHeaders().add("X-ClickHouse-Timezone", "UTC");

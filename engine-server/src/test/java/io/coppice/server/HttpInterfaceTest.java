@@ -23,6 +23,8 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -361,5 +363,34 @@ class HttpInterfaceTest {
         .isEqualTo("6\n");
     assertThatThrownBy(() -> new Client(server.addresses().get(1)).sql("SELECT 1"))
         .hasCauseInstanceOf(IOException.class);
+  }
+
+  @Test
+  void linesWithAndWithoutEscapesKeepTheirOrderAndTheFirstFaultIsTold() throws IOException {
+    start("");
+    client.sql(
+        "CREATE TABLE u (k UInt32, s String, n Nullable(String), a Array(Int8)) ENGINE = MergeTree ORDER BY tuple()");
+    String rows =
+        IntStream.range(0, 20_000)
+            .mapToObj(
+                i ->
+                    i
+                        + "\t"
+                        + "x".repeat(i % 140)
+                        + (i % 701 == 0 ? "\\t\t\\N" : "\t")
+                        + "\t["
+                        + i % 9
+                        + "]\n")
+            .collect(Collectors.joining());
+    client.sql("INSERT INTO u FORMAT TSV\n" + rows);
+    Client.text(
+        client.ask(
+            "?query=INSERT INTO u FORMAT Native",
+            client.ask("?query=SELECT * FROM u FORMAT Native", null).body()));
+    assertThat(client.sql("SELECT * FROM u")).isEqualTo(rows + rows);
+    assertThatThrownBy(
+            () -> client.sql("INSERT INTO u FORMAT TSV\n" + rows.replace("]\n19990\t", "\n?\t")))
+        .hasMessageContaining("line 19990, ")
+        .hasMessageContaining("a Array(Int8)");
   }
 }

@@ -52,6 +52,7 @@ public final class Listener implements AutoCloseable {
     for (Port port : ports) {
       HttpConfiguration http = new HttpConfiguration();
       http.setSendServerVersion(false);
+      http.setInputBufferSize(1 << 16);
       http.setRequestHeaderSize(HEADER_BYTES);
       SslContextFactory.Server tls = new SslContextFactory.Server();
       port.tls().ifPresent(tls::setSslContext);
