@@ -23,7 +23,6 @@ import java.util.Set;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
-import org.openjdk.jmh.runner.options.Options;
 
 /** Reads TSV and CSV. */
 final class SeparatedReader implements BatchReader {
