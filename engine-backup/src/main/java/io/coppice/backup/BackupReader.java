@@ -1,8 +1,10 @@
 package io.coppice.backup;
 
 import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.DiskPath;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.parts.format.ChecksumsFile;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -53,11 +55,34 @@ public final class BackupReader {
         if (seen.add(List.of(file.dataFile(), file.content()))) {
           file.verify(backup, file.dataFile(), bytes -> {});
         }
+        if (DiskPath.name(file.name()).equals(ChecksumsFile.NAME) && faults.isEmpty()) {
+          requireWholePart(file.name());
+        }
       } catch (EngineException e) {
         faults.add(e);
       }
     }
     return faults;
+  }
+
+  /** The manifest has no checksum of itself, but a part knows its files. */
+  private void requireWholePart(String checksums) throws IOException {
+    ChecksumsFile.read(bytes(checksums), backup.describe(checksums))
+        .files()
+        .forEach(
+            (name, listed) -> {
+              String path = DiskPath.parent(checksums) + "/" + name;
+              if (files.containsKey(path)
+                  ? files.get(path).sizeBytes() != listed.sizeBytes()
+                  : files(path).isEmpty()) {
+                throw EngineException.of(
+                    ErrorCode.BACKUP_DAMAGED,
+                    "the manifest of %s has no %s of %d bytes, which that part needs",
+                    backup.describe(""),
+                    path,
+                    listed.sizeBytes());
+              }
+            });
   }
 
   /** The bytes of a small file; BACKUP_ENTRY_NOT_FOUND if the manifest has none of that name. */

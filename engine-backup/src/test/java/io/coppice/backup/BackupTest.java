@@ -139,4 +139,21 @@ class BackupTest {
       refused(ErrorCode.BACKUP_DAMAGED, () -> new BackupReader(disk));
     }
   }
+
+  @Test
+  void aFileThatTheManifestHasLostIsMissed() throws IOException {
+    Disk backup = golden("full_t");
+    AtomicFile.write(
+        backup,
+        BackupManifest.NAME,
+        BackupManifest.bytes(
+            ID,
+            Instant.EPOCH,
+            new BackupReader(backup)
+                .files("").stream().filter(file -> !file.name().equals(PART + "/k.bin")).toList()));
+    assertThat(new BackupReader(backup).faults(""))
+        .singleElement()
+        .asString()
+        .contains(PART + "/k.bin");
+  }
 }

@@ -40,7 +40,7 @@ final class Backups {
           .engine()
           .restoreTable(
               new LocalDisk(path), table, as, beside != null && beside.text().matches("1|true"));
-      id = context.engine().table(as).uuid();
+      id = context.engine().config().uuids().get();
     } else {
       createDurably(path);
       id = context.engine().backupTable(table, as, new LocalDisk(path));

@@ -5,8 +5,10 @@ import io.coppice.query.system.ServerState;
 /**
  * A server's client, whose statement is carried out.
  *
+ * @param readOnly whether only this user's statements may be killed
  * @param queryId by which the server knows the statement
  * @param progress run on any thread for each batch that is read or given; what it throws ends the
  *     statement
  */
-public record Caller(ServerState server, String user, String queryId, Runnable progress) {}
+public record Caller(
+    ServerState server, String user, boolean readOnly, String queryId, Runnable progress) {}

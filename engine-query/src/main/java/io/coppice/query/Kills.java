@@ -68,6 +68,9 @@ final class Kills {
             caller -> {
               running.putAll(caller.server().processes().running());
               running.remove(caller.queryId());
+              running
+                  .values()
+                  .removeIf(other -> caller.readOnly() && !other.user().equals(caller.user()));
             });
     String status =
         switch (kill.mode()) {

@@ -23,11 +23,13 @@ import io.coppice.replicated.exchange.PartStream;
 import io.coppice.replicated.exchange.PartTransport;
 import io.coppice.replicated.health.Membership;
 import io.coppice.replicated.queue.Activity;
+import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.ReplicaSettings;
 import io.coppice.replicated.table.ReplicatedTable;
 import io.coppice.replicated.znode.ReplicaAddress;
 import io.coppice.replicated.znode.TableSchema;
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,6 +49,8 @@ import java.util.Optional;
 public final class BulkLoad implements AutoCloseable {
   /** Its table's name, which its address tells: by that a loader's replica is known from others. */
   private static final String TABLE = "coppice_bulk_load";
+
+  private static final int PATIENCE_SECONDS = 60;
 
   private final Engine engine;
   private final Session session;
@@ -119,6 +123,25 @@ public final class BulkLoad implements AutoCloseable {
     }
   }
 
+  /** A loader that was killed counts as active until its session has timed out. */
+  private void awaitGone(Coordinator zookeeper, String active) {
+    for (int seconds = 0; zookeeper.get(active).isPresent(); seconds++) {
+      if (seconds == 0) {
+        System.getLogger(BulkLoad.class.getName())
+            .log(
+                Level.WARNING,
+                "waiting up to {0} s for the session of an earlier loader to end",
+                PATIENCE_SECONDS);
+      } else if (seconds == PATIENCE_SECONDS) {
+        throw EngineException.of(
+            ErrorCode.REPLICA_ALREADY_EXISTS,
+            "another loader holds %s; wait for it, or give this one another name",
+            active);
+      }
+      engine.config().time().pause(Duration.ofSeconds(1));
+    }
+  }
+
   private CreateTable definition(Target target) {
     Replication replication = engine.requireReplication("load");
     Replication.Place place = replication.place(target.path());
@@ -138,7 +161,17 @@ public final class BulkLoad implements AutoCloseable {
             host ->
                 !host.text().isEmpty() && ReplicaAddress.parse(host.text()).table().equals(TABLE))
         .isPresent()) {
+      awaitGone(zookeeper, place.paths().replica(target.replica()).of("is_active"));
       replication.dropReplica(target.path(), target.replica());
+    }
+    long active = Peer.all(zookeeper, place.paths()).stream().filter(Peer::serving).count();
+    if (active < target.copies()) {
+      throw EngineException.of(
+          ErrorCode.TOO_FEW_LIVE_REPLICAS,
+          "%d replicas of %s are to have each part, and %d are active; start more, or lower the quorum",
+          target.copies(),
+          target.path(),
+          active);
     }
     CreateTable given = target.definition().orElseGet(schema::definition);
     Definition kind =

@@ -4,7 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.coordination.Ensemble;
+import io.coppice.coordination.Op;
 import io.coppice.coordination.SessionLostException;
+import io.coppice.coordination.zookeeper.ZooKeeperEnsemble;
+import io.coppice.coordination.zookeeper.ZooKeeperSettings;
 import io.coppice.engine.InsertResult;
 import io.coppice.fixtures.ArrowBatches;
 import io.coppice.fixtures.Lineitem;
@@ -92,7 +96,7 @@ class BulkLoadPeerTest {
   }
 
   @Test
-  void whatALoaderThatDiedHasNotDeliveredIsGivenUpAndTheSameLoadAddsIt() throws IOException {
+  void whatALoaderThatDiedHasNotDeliveredIsGivenUpAndTheSameLoadAddsIt() throws Exception {
     Path file = Files.writeString(directory.resolve("rows.csv"), "1,1\n2,1\n3,-1\n");
     try (Shard shard = new Shard(directory)) {
       shard.server.sql(
@@ -124,7 +128,21 @@ class BulkLoadPeerTest {
           () ->
               assertThat(shard.server.sql("SELECT queue_size, total_replicas FROM system.replicas"))
                   .containsExactly("0\t2"));
-      InsertResult again = load(shard, file);
+      // As after SIGKILL, a session keeps the dead loader active for a while.
+      FutureTask<InsertResult> next = new FutureTask<>(() -> load(shard, file));
+      try (Ensemble lingering = ZooKeeperEnsemble.of(ZooKeeperSettings.of(shard.hosts()))) {
+        lingering
+            .session()
+            .multi(
+                List.of(Op.create(Op.Kind.CREATE_EPHEMERAL, "/t/replicas/loader/is_active", "")));
+        Thread loader = new Thread(next);
+        loader.start();
+        Shard.eventually(
+            () ->
+                assertThat(loader.getStackTrace())
+                    .anyMatch(frame -> frame.getMethodName().equals("awaitGone")));
+      }
+      InsertResult again = next.get();
       assertThat(List.of(again.rows(), again.duplicateRows())).containsExactly(2L, 1L);
       assertThat(shard.server.sql("SELECT x FROM t ORDER BY x")).containsExactly("1", "2", "3");
       assertThat(shard.server.sql("SELECT total_replicas FROM system.replicas"))

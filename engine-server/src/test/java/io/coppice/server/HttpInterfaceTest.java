@@ -200,6 +200,10 @@ class HttpInterfaceTest {
                     "Basic " + Base64.getEncoder().encodeToString(bytes("reader:look")))))
         .isEqualTo("reader\n");
     refused(ErrorCode.READONLY, () -> client.sql("TRUNCATE TABLE t", reader, "readonly=0"));
+    try (Socket other = halfAnInsert("&" + writer)) {
+      assertThat(client.sql("KILL QUERY WHERE 1 OR 1 TEST", reader)).isEmpty();
+      assertThat(client.sql("KILL QUERY WHERE 1 TEST", writer, "readonly=1")).hasLineCount(1);
+    }
     client.sql("USE system", writer, "session_id=1");
     assertThat(client.sql("SELECT currentDatabase()", writer, "session_id=1"))
         .isEqualTo("system\n");

@@ -982,8 +982,8 @@ public final class Engine implements AutoCloseable {
 
   /**
    * Restores a table of a backup, made here or by ClickHouse, once all its files are verified. It
-   * is created if it is not there. A plain table gets all parts or none, a replicated one each by
-   * itself; they are durable when this returns.
+   * is created if it is not there, unless it is replicated. A plain table gets all parts or none, a
+   * replicated one each by itself; they are durable when this returns.
    *
    * @param as the table's name here
    * @param besideRows whether a table that has rows may get more

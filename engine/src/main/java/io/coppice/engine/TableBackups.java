@@ -15,6 +15,8 @@ import io.coppice.parts.name.FileNames;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
+import io.coppice.replicated.plan.Awaited;
+import io.coppice.replicated.table.SyncMode;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -88,6 +90,13 @@ record TableBackups(Engine engine, PartitionCommands partitions) {
     if (!faults.isEmpty()) {
       throw faults.get(0).within("nothing of table " + name.text() + " was restored");
     }
+    if (Replication.of(create) && engine.findTable(as).isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.CANNOT_RESTORE_TABLE,
+          "table %s is not made by RESTORE, as it would join the replicas that the backup is of; create it first, with a path of its own if those are to stay as they are: %s",
+          as.text(),
+          create.text());
+    }
     Table table = engine.findTable(as).orElseGet(() -> engine.createTable(create));
     table.refuseIfReadOnly("restore");
     if (!structure(table.create()).equals(structure(create))) {
@@ -97,6 +106,12 @@ record TableBackups(Engine engine, PartitionCommands partitions) {
           table.create().text(),
           create.text());
     }
+    table
+        .replica()
+        .ifPresent(
+            replica ->
+                replica.sync(
+                    SyncMode.LIGHTWEIGHT, Awaited.DEFAULT.limit())); // it may only seem empty
     table.using(() -> fill(table, backup, data, besideRows));
   }
 
@@ -120,7 +135,7 @@ record TableBackups(Engine engine, PartitionCommands partitions) {
           if (!besideRows && table.rowCount() > 0) {
             throw EngineException.of(
                 ErrorCode.CANNOT_RESTORE_TABLE,
-                "table %s has %d rows; TRUNCATE it, or say SETTINGS allow_non_empty_tables = 1",
+                "table %s has %d rows; restore AS another table, or add to them by SETTINGS allow_non_empty_tables = 1",
                 table.name().text(),
                 table.rowCount());
           }

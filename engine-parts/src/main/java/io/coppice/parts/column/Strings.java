@@ -1,7 +1,6 @@
 package io.coppice.parts.column;
 
 import io.coppice.base.bytes.Memory;
-import io.coppice.parts.column.Encoding.Substream;
 import io.coppice.parts.stream.Sink;
 import io.coppice.parts.stream.Source;
 import java.io.IOException;

@@ -80,6 +80,11 @@ public final class ProcessList {
       killed = true;
     }
 
+    /** Whose it is. */
+    public String user() {
+      return origin.user();
+    }
+
     /** Whether it is over. */
     public boolean ended() {
       return end != null;

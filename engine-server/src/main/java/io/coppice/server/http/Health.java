@@ -48,7 +48,7 @@ final class Health {
   }
 
   /** system.events and system.metrics in the text format of Prometheus, with ClickHouse's names. */
-  static String metrics(Engine engine) throws IOException {
+  static String metrics(Engine engine, int running) throws IOException {
     StringBuilder out = new StringBuilder();
     Session session = new Session(engine);
     add(
@@ -63,6 +63,12 @@ final class Health {
         out);
     List<ReplicatedTable> replicas =
         engine.tables().stream().flatMap(table -> table.replica().stream()).toList();
+    add("ClickHouseMetrics_Query", running, "gauge", out);
+    add(
+        "ClickHouseMetrics_ReadonlyReplica",
+        replicas.stream().filter(ReplicatedTable::readOnly).count(),
+        "gauge",
+        out);
     add(
         "ClickHouseAsyncMetrics_ReplicasSumQueueSize",
         replicas.stream().mapToLong(replica -> replica.queue().size()).sum(),

@@ -89,7 +89,12 @@ public final class HttpInterface implements AutoCloseable {
       switch (path.equals("/") && bare ? "/ping" : path) {
         case "/" -> query(request, response, callback);
         case "/ping" -> say(response, HttpStatus.OK_200, OK, callback);
-        case "/metrics" -> say(response, HttpStatus.OK_200, Health.metrics(engine), callback);
+        case "/metrics" ->
+            say(
+                response,
+                HttpStatus.OK_200,
+                Health.metrics(engine, server.processes().running().size()),
+                callback);
         case "/replicas_status" -> {
           String complaints = Health.complaints(engine);
           say(

@@ -7,6 +7,7 @@ import io.coppice.engine.InsertResult;
 import io.coppice.language.statement.DescribeTable;
 import io.coppice.language.statement.Exists;
 import io.coppice.language.statement.Explain;
+import io.coppice.language.statement.Kill;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.SetSettings;
 import io.coppice.language.statement.Show;
@@ -65,7 +66,9 @@ final class QueryCall {
     this.asked = asked;
     this.response = response;
     this.lasting = lasting;
-    this.caller = new Caller(server, asked.user().name(), asked.queryId(), this::progressed);
+    this.caller =
+        new Caller(
+            server, asked.user().name(), asked.readOnly(), asked.queryId(), this::progressed);
     this.session = lasting.copyFor(caller);
     this.progress = asked.progress();
     this.begunNanos = engine.config().time().monotonicNanos();
@@ -142,7 +145,9 @@ final class QueryCall {
                           asked.address(),
                           session.database(),
                           text.item().text().strip())));
-      if (asked.readOnly() && !READING.contains(statement.getClass())) {
+      if (asked.readOnly()
+          && !(statement instanceof Kill kill && kill.queries())
+          && !READING.contains(statement.getClass())) {
         throw EngineException.of(
             ErrorCode.READONLY,
             "only queries are allowed by GET, and with the setting readonly; send changes by POST, as a user who may");

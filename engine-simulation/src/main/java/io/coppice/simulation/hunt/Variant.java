@@ -34,12 +34,10 @@ enum Variant {
   /** Parts are committed before their files are synced. */
   COMMITS_BEFORE_SYNC;
 
-  private static final Predicate<Op> UNLOCKS =
-      op -> op.kind() == Op.Kind.DELETE && op.path().contains("/block-");
   private static final Predicate<List<Op>> COMMITS_PART =
       SimEnsemble.touching("/log/log-")
           .and(SimEnsemble.touching("/parts/"))
-          .and(ops -> ops.stream().anyMatch(UNLOCKS));
+          .and(ops -> ops.stream().anyMatch(Variant::unlocks));
 
   EngineConfig configure(EngineConfig config) {
     return this == COMMITS_BEFORE_SYNC ? config.withDurability(Durability.FAST) : config;
@@ -118,7 +116,8 @@ enum Variant {
       for (int i = 0; i < results.size(); i++) {
         if (results.get(i) instanceof MultiResult.Unknown
             && COMMITS_PART.test(transactions.get(i))) {
-          results.set(i, refusal(transactions.get(i), UNLOCKS, MultiResult.Reason.NO_NODE));
+          results.set(
+              i, refusal(transactions.get(i), Variant::unlocks, MultiResult.Reason.NO_NODE));
           pretending = true;
         }
       }
@@ -144,9 +143,9 @@ enum Variant {
     private MultiResult send(List<Op> ops) {
       boolean unlinked =
           COMMITS_PART.test(ops)
-              && session.multi(ops.stream().filter(UNLOCKS).toList())
+              && session.multi(ops.stream().filter(Variant::unlocks).toList())
                   instanceof MultiResult.Committed;
-      return session.multi(unlinked ? without(ops, UNLOCKS) : ops);
+      return session.multi(unlinked ? without(ops, Variant::unlocks) : ops);
     }
   }
 
@@ -169,5 +168,9 @@ enum Variant {
                                   && op.path().endsWith("/host")))
               .toList());
     }
+  }
+
+  private static boolean unlocks(Op op) {
+    return op.kind() == Op.Kind.DELETE && op.path().contains("/block-");
   }
 }

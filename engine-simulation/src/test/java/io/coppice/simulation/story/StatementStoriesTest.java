@@ -326,6 +326,16 @@ class StatementStoriesTest extends TwoReplicas {
     SimDisk backup = new SimDisk(0);
     TableName table = TableName.of("t");
     a.engine().backupTable(table, table, backup);
+    assertThat(
+            refused(
+                ErrorCode.CANNOT_RESTORE_TABLE,
+                () -> b.engine().restoreTable(backup, table, TableName.of("old"), false)))
+        .contains("would join");
+    assertThat(
+            refused(
+                ErrorCode.CANNOT_RESTORE_TABLE,
+                () -> b.engine().restoreTable(backup, table, table, false)))
+        .contains("has 2 rows");
     b.sql("TRUNCATE TABLE t");
     b.engine().restoreTable(backup, table, table, false);
     endsWith(1, 2);
