@@ -310,6 +310,7 @@ final class Inserts {
           next.isPresent();
           next = reader.next()) {
         try (VectorSchemaRoot batch = next.get().batch()) {
+          context.read().refuseIfCancelled();
           to.add(batch, next.get().ends());
         }
       }

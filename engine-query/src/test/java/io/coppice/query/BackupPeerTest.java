@@ -71,6 +71,22 @@ class BackupPeerTest {
       assertThat(Texts.tsv(session, engine.allocator(), rows)).isEqualTo(expected);
       session.execute("ALTER TABLE d.back DROP COLUMN n").close();
       assertThatThrownBy(() -> session.execute(again)).hasMessageContaining("the backup has");
+      session
+          .execute(
+              "CREATE OR REPLACE TABLE d.back AS d.`a/ü` ENGINE = ReplacingMergeTree(v) PARTITION BY k % 2 ORDER BY k")
+          .close();
+      assertThatThrownBy(() -> session.execute(again)).hasMessageContaining("the backup has");
+
+      session.execute("SYSTEM STOP MERGES").close();
+      assertThatThrownBy(() -> session.execute("ALTER TABLE d.`a/ü` DELETE WHERE k = 1"))
+          .hasMessageContaining("waits");
+      assertThatThrownBy(() -> session.execute(backup.formatted("half")))
+          .hasMessageContaining("wait for system.mutations");
+      peer.run("SYSTEM STOP MERGES");
+      peer.run("ALTER TABLE d.`a/ü` RENAME COLUMN `s &` TO s SETTINGS alter_sync = 0");
+      peer.run(backup.formatted("renaming"));
+      assertThatThrownBy(() -> session.execute(restore.formatted("renaming")))
+          .hasMessageContaining("still following");
     }
   }
 }

@@ -115,10 +115,11 @@ class SystemTablesPeerTest {
   }
 
   private static List<String> tables() {
-    // A server makes part_log when it first writes to it, and chDB has no tables of ZooKeeper.
+    // A server makes its logs when it first writes to them, and chDB has no tables of ZooKeeper.
+    // Of processes the four aliases of subcolumns, as Settings.Names, are not served.
     return io.coppice.query.system.SystemTables.all().stream()
         .map(table -> table.name())
-        .filter(name -> !name.equals("part_log") && !name.startsWith("zookeeper"))
+        .filter(name -> !name.matches("(part|query)_log|zookeeper.*|processes"))
         .toList();
   }
 

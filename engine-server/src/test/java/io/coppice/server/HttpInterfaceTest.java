@@ -202,7 +202,11 @@ class HttpInterfaceTest {
     refused(ErrorCode.READONLY, () -> client.sql("TRUNCATE TABLE t", reader, "readonly=0"));
     try (Socket other = halfAnInsert("&" + writer)) {
       assertThat(client.sql("KILL QUERY WHERE 1 OR 1 TEST", reader)).isEmpty();
-      assertThat(client.sql("KILL QUERY WHERE 1 TEST", writer, "readonly=1")).hasLineCount(1);
+      assertThat(client.sql("KILL QUERY WHERE 1", writer, "readonly=1")).hasLineCount(1);
+      other.getOutputStream().write(bytes("b\n"));
+      assertThat(new String(other.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+          .contains("QUERY_WAS_CANCELLED");
+      assertThat(client.sql("SELECT s FROM t", reader)).isEmpty();
     }
     client.sql("USE system", writer, "session_id=1");
     assertThat(client.sql("SELECT currentDatabase()", writer, "session_id=1"))

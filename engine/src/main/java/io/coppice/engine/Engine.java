@@ -961,13 +961,12 @@ public final class Engine implements AutoCloseable {
 
   /**
    * Writes a backup of a table, which ClickHouse restores too; it is durable when this returns.
-   * Mutations of rows that are not done are not in it.
    *
    * @param as the table's name in the backup
    * @param to an empty directory
    * @return the backup's id
    * @throws EngineException BACKUP_ALREADY_EXISTS; BACKUP_DAMAGED when a file is not as its
-   *     checksum says; INCONSISTENT_METADATA_FOR_BACKUP while parts follow an ALTER of columns
+   *     checksum says; INCONSISTENT_METADATA_FOR_BACKUP while a mutation is not done
    */
   public UUID backupTable(TableName name, TableName as, Disk to) {
     Table table = table(name);

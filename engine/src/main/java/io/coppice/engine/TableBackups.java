@@ -1,5 +1,6 @@
 package io.coppice.engine;
 
+import io.coppice.backup.BackupFile;
 import io.coppice.backup.BackupReader;
 import io.coppice.backup.BackupWriter;
 import io.coppice.base.disk.Disk;
@@ -37,7 +38,10 @@ record TableBackups(Engine engine, PartitionCommands partitions) {
 
   /** Writes the parts that a table has at one moment; it takes inserts and merges meanwhile. */
   void backup(Table table, TableName as, Disk to, UUID id) throws IOException {
-    table.writePatches();
+    if (!engine.config().readOnly()) {
+      table.writePatches();
+    }
+    List<MutationInfo> before = table.mutations();
     CreateTable create = table.create();
     try (BackupWriter writer = new BackupWriter(to, id);
         PartSnapshot snapshot = table.partSet().snapshot()) {
@@ -46,7 +50,11 @@ record TableBackups(Engine engine, PartitionCommands partitions) {
           snapshot.parts().stream()
               .filter(part -> part.name().patch() || !table.changes(part).isEmpty())
               .toList();
-      if (!create.equals(table.create())
+      boolean mutating =
+          before.stream().anyMatch(mutation -> !mutation.toDo().isEmpty())
+              || !ids(before).containsAll(ids(table.mutations()));
+      if (mutating
+          || !create.equals(table.create())
           || behind.stream().anyMatch(part -> !written(part, snapshot))) {
         throw EngineException.of(
             ErrorCode.INCONSISTENT_METADATA_FOR_BACKUP,
@@ -64,6 +72,10 @@ record TableBackups(Engine engine, PartitionCommands partitions) {
       }
       writer.finish(Instant.ofEpochMilli(engine.config().time().wallMillis()));
     }
+  }
+
+  private static List<String> ids(List<MutationInfo> mutations) {
+    return mutations.stream().map(MutationInfo::id).toList();
   }
 
   /** Whether nothing is lost without it: it is empty, or a patch that all parts have in them. */
@@ -90,6 +102,16 @@ record TableBackups(Engine engine, PartitionCommands partitions) {
     if (!faults.isEmpty()) {
       throw faults.get(0).within("nothing of table " + name.text() + " was restored");
     }
+    for (BackupFile mutation : backup.files(data + "/mutations")) {
+      if (ByteText.of(backup.bytes(mutation.name()))
+          .matches("(?s).*(RENAME|DROP|MODIFY) COLUMN.*")) {
+        throw EngineException.of(
+            ErrorCode.NOT_IMPLEMENTED,
+            "can't restore %s: its parts were still following the ALTER in %s; make the backup when that is done",
+            name.text(),
+            mutation.name());
+      }
+    }
     if (Replication.of(create) && engine.findTable(as).isEmpty()) {
       throw EngineException.of(
           ErrorCode.CANNOT_RESTORE_TABLE,
@@ -99,20 +121,13 @@ record TableBackups(Engine engine, PartitionCommands partitions) {
     }
     Table table = engine.findTable(as).orElseGet(() -> engine.createTable(create));
     table.refuseIfReadOnly("restore");
-    if (!structure(table.create()).equals(structure(create))) {
-      throw EngineException.of(
-          ErrorCode.CANNOT_RESTORE_TABLE,
-          "can't restore into %s: the backup has %s; say AS and another name",
-          table.create().text(),
-          create.text());
-    }
     table
         .replica()
         .ifPresent(
             replica ->
                 replica.sync(
                     SyncMode.LIGHTWEIGHT, Awaited.DEFAULT.limit())); // it may only seem empty
-    table.using(() -> fill(table, backup, data, besideRows));
+    table.using(() -> fill(table, create, backup, data, besideRows));
   }
 
   /** All that says what parts hold; a replicated table may get those of a plain one. */
@@ -120,7 +135,10 @@ record TableBackups(Engine engine, PartitionCommands partitions) {
     return List.of(
         create.columns().stream().map(column -> List.of(column.name(), column.type())).toList(),
         create.engine().map(kind -> kind.name().replaceFirst("^Replicated", "")),
-        create.engine().filter(old -> create.orderBy().isEmpty() && create.primaryKey().isEmpty()),
+        create.engine().stream()
+            .flatMap(kind -> kind.arguments().stream())
+            .dropWhile(Literal.class::isInstance)
+            .toList(),
         create.indexes(),
         create.partitionBy(),
         create.primaryKey(),
@@ -128,10 +146,18 @@ record TableBackups(Engine engine, PartitionCommands partitions) {
         create.settings().getOrDefault("index_granularity", Literal.IntegerLiteral.of(8192)));
   }
 
-  private void fill(Table table, BackupReader backup, String data, boolean besideRows)
+  private void fill(
+      Table table, CreateTable create, BackupReader backup, String data, boolean besideRows)
       throws IOException {
     Runnable admit =
         () -> {
+          if (!structure(table.create()).equals(structure(create))) {
+            throw EngineException.of(
+                ErrorCode.CANNOT_RESTORE_TABLE,
+                "can't restore into %s: the backup has %s; say AS and another name",
+                table.create().text(),
+                create.text());
+          }
           if (!besideRows && table.rowCount() > 0) {
             throw EngineException.of(
                 ErrorCode.CANNOT_RESTORE_TABLE,
