@@ -281,13 +281,9 @@ class HttpInterfaceTest {
               "POST /?param_a=1&max_memory_usage=99999999&session_id=1&decompress=%d&query=SELECT+%%7Ba:Int8%%7D HTTP/1.1\r\nHost: x\r\nAuthorization: Basic ZGVmYXVsdDo=\r\nContent-Encoding: %s\r\nTransfer-Encoding: chunked\r\n\r\n6\r\nFROM t\r\n0\r\n\r\n"
                   .formatted(i % 7 / 6, i % 5 == 0 ? "gzip" : "identity"));
       request[random.nextInt(request.length)] = (byte) random.nextInt(i % 2 == 0 ? 128 : 256);
-      try (Socket socket = new Socket(client.address().getHost(), client.address().getPort())) {
-        socket.getOutputStream().write(request);
-        socket.shutdownOutput();
-        assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1))
-            .as("request %d", i)
-            .doesNotContain("LOGICAL_ERROR");
-      }
+      assertThat(answer(client.address().getPort(), request))
+          .as("request %d", i)
+          .doesNotContain("LOGICAL_ERROR");
     }
     assertThat(client.sql("SELECT 1")).isEqualTo("1\n");
   }
@@ -400,5 +396,58 @@ class HttpInterfaceTest {
             () -> client.sql("INSERT INTO u FORMAT TSV\n" + rows.replace("]\n19990\t", "\n?\t")))
         .hasMessageContaining("line 19990, ")
         .hasMessageContaining("a Array(Int8)");
+  }
+
+  @Test
+  void aQueryWithoutEndDoesNotKeepTheServerFromStopping() throws IOException {
+    start("shutdown_wait_unfinished: 1");
+    CompletableFuture<String> endless =
+        CompletableFuture.supplyAsync(
+            () -> client.sql("SELECT max(number) FROM numbers(9000000000000000)"),
+            task -> new Thread(task).start());
+    Shard.eventually(
+        () -> assertThat(client.sql("SELECT count() FROM system.processes")).isEqualTo("2\n"));
+    server.close();
+    assertThatThrownBy(endless::join).isInstanceOf(java.util.concurrent.CompletionException.class);
+  }
+
+  @Test
+  void damagedRequestsForAPartAreAnsweredOrHungUpOnAndHoldNothing() throws IOException {
+    System.out.println("seed: -Dcoppice.seed=" + SEED);
+    try (EmbeddedZooKeeper zookeeper = EmbeddedZooKeeper.start(directory.resolve("zookeeper"))) {
+      start(
+          "zookeeper: {hosts: '127.0.0.1:"
+              + zookeeper.port()
+              + "'}\ninterserver_http_port: 0\ninterserver_http_credentials: {user: a, password: b}");
+      client.sql("CREATE TABLE r (x Int8) ENGINE = ReplicatedMergeTree('/r', 'a') ORDER BY x");
+      client.sql("INSERT INTO r VALUES (1)");
+      int port = server.engine().config().replication().orElseThrow().network().port();
+      String good =
+          "POST /?endpoint=DataPartsExchange:%2Fr/replicas/a&part=all_0_0_0&client_protocol_version=9 HTTP/1.1\r\nHost: x\r\nAuthorization: Basic YTpi\r\nContent-Length: 0\r\n\r\n";
+      Random random = new Random(SEED);
+      for (int i = 0; i < 1000; i++) {
+        byte[] request = bytes(good);
+        request[random.nextInt(request.length)] = (byte) random.nextInt(i % 2 == 0 ? 128 : 256);
+        assertThat(answer(port, request)).matches("(?s)|HTTP/1.*").doesNotContain("\tat ");
+      }
+      assertThat(answer(port, bytes(good))).contains("checksums.txt");
+      for (String bad :
+          List.of(good.replace("YTpi", "YTpj"), good.replace("part=", "part=detached/../"))) {
+        assertThat(answer(port, bytes(bad)))
+            .doesNotStartWith("HTTP/1.1 200")
+            .doesNotContain("checksums.txt");
+      }
+      Path part = Path.of(client.sql("SELECT path FROM system.parts").strip());
+      client.sql("DROP TABLE r SYNC");
+      Shard.eventually(() -> assertThat(part).as("which a lease would keep").doesNotExist());
+    }
+  }
+
+  private static String answer(int port, byte[] request) throws IOException {
+    try (Socket socket = new Socket("127.0.0.1", port)) {
+      socket.getOutputStream().write(request);
+      socket.shutdownOutput();
+      return new String(socket.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1);
+    }
   }
 }
