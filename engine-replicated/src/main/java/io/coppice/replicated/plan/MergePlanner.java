@@ -94,9 +94,9 @@ public final class MergePlanner {
     if (merge(hoped).isEmpty() && others(hoped).isEmpty()) {
       return;
     }
-    Optional<Leader> leader = Leader.of(tenure).filter(one -> !one.name().equals(replica.name()));
-    if (leader.isPresent()) {
-      reason = "replica " + leader.get().name() + " plans them";
+    Leader leader = Leader.of(tenure);
+    if (!leader.name().equals(replica.name())) {
+      reason = "replica " + leader.name() + " plans them";
       return;
     }
     Outlook outlook = Outlook.read(tenure);
@@ -105,7 +105,7 @@ public final class MergePlanner {
     List<Action> actions =
         merge.map(one -> List.<Action>of(action(one, false, List.of(), false))).orElse(others);
     if (!actions.isEmpty()) {
-      if (outlook.commit(tenure, List.of(), actions).isPresent()) {
+      if (outlook.commit(tenure, leader.fence(), actions).isPresent()) {
         merge.ifPresent(replica.local()::planned);
       }
       tenure.log().pull();

@@ -1,5 +1,6 @@
 package io.coppice.replicated.plan;
 
+import io.coppice.coordination.Op;
 import io.coppice.merge.select.MergeDecision;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.queue.Activity;
@@ -41,7 +42,6 @@ public record Optimizing(
     List<Optional<String>> partitions =
         tenures.during(
             tenure -> {
-              Leader.requireNoServer(tenure, "optimize");
               tenure.session().sync();
               tenure.log().pull();
               return partition.isPresent() || !last
@@ -91,6 +91,7 @@ public record Optimizing(
       List<Waiting.Logged> entries,
       List<String> reasons)
       throws IOException {
+    List<Op> fence = Leader.requireNoServer(tenure, "optimize");
     Outlook outlook = Outlook.read(tenure);
     MergeDecision decision =
         tenure
@@ -117,7 +118,7 @@ public record Optimizing(
     Optional<Waiting.Logged> entry =
         outlook.commit(
             tenure,
-            List.of(),
+            fence,
             List.of(
                 MergePlanner.action(decision.merge().get(), deduplicate, deduplicateBy, cleanup)));
     if (entry.isPresent()) {

@@ -95,11 +95,12 @@ public final class Partitions {
               "change partition " + partition,
               tenure -> {
                 try (BlockLocks locks = new BlockLocks(tenure)) {
-                  PartName range = below(tenure, locks, partition);
                   List<Op> ops =
-                      dropping
-                          ? forgetting(tenure, range)
-                          : new ArrayList<>(List.of(Op.set(paths.log(), "")));
+                      new ArrayList<>(
+                          Leader.requireNoServer(tenure, "change partition " + partition));
+                  PartName range = below(tenure, locks, partition);
+                  ops.addAll(
+                      dropping ? forgetting(tenure, range) : List.of(Op.set(paths.log(), "")));
                   ops.addAll(locks.release());
                   ops.add(replica.append(entry.apply(range)));
                   if (!(tenure.multi(ops) instanceof Committed committed)) {
@@ -116,7 +117,6 @@ public final class Partitions {
 
   /** Takes a number, and names all that is below it. */
   private PartName below(Tenure tenure, BlockLocks locks, String partition) {
-    Leader.requireNoServer(tenure, "change partition " + partition);
     BlockLocks.Lock lock = locks.take(partition);
     locks.overtake(lock);
     long mutation = ANY_MUTATION;
@@ -153,7 +153,7 @@ public final class Partitions {
             tenures.insisting(
                 "drop part " + part,
                 tenure -> {
-                  Leader.requireNoServer(tenure, "drop a part");
+                  List<Op> ops = new ArrayList<>(Leader.requireNoServer(tenure, "drop a part"));
                   Outlook outlook = Outlook.read(tenure);
                   if (outlook.parts().stream().noneMatch(there -> there.name().equals(part))) {
                     throw replica.error(
@@ -166,10 +166,8 @@ public final class Partitions {
                         "can't drop it now: %s",
                         against.get());
                   }
-                  return outlook.commit(
-                      tenure,
-                      forgetting(tenure, part),
-                      List.of(new Action.DropRange(part, detach)));
+                  ops.addAll(forgetting(tenure, part));
+                  return outlook.commit(tenure, ops, List.of(new Action.DropRange(part, detach)));
                 }));
   }
 
@@ -249,10 +247,12 @@ public final class Partitions {
             "move partition " + partition,
             tenure -> {
               try (BlockLocks locks = new BlockLocks(tenure)) {
+                List<Op> ops =
+                    new ArrayList<>(Leader.requireNoServer(tenure, "move partition " + partition));
                 PartName range = below(tenure, locks, partition);
                 // From here on another drop, or a mutation that the copies would miss, is in the
                 // way.
-                List<Op> ops = forgetting(tenure, range);
+                ops.addAll(forgetting(tenure, range));
                 ops.add(
                     Op.check(
                         paths.mutations(), tenure.require(Read.data(paths.mutations())).version()));
@@ -334,7 +334,7 @@ public final class Partitions {
       long number = first.number();
       Optional<PartName> dropped = Optional.empty();
       if (replace && number > 0) {
-        Leader.requireNoServer(tenure, "replace a partition");
+        ops.addAll(Leader.requireNoServer(tenure, "replace a partition"));
         locks.overtake(first);
         dropped =
             Optional.of(

@@ -98,7 +98,7 @@ public final class ReplicatedTable {
             name(),
             Optional.empty(),
             false,
-            canLead && Leader.of(tenure).map(Leader::name).orElse(name()).equals(name()),
+            canLead && Leader.of(tenure).name().equals(name()),
             canLead,
             version,
             suspected,
