@@ -5,7 +5,7 @@ import io.coppice.query.system.ServerState;
 /**
  * A server's client, whose statement is carried out.
  *
- * @param readOnly whether only this user's statements may be killed
+ * @param readOnly whether nothing may be changed, and only this user's statements may be killed
  * @param queryId by which the server knows the statement
  * @param progress run on any thread for each batch that is read or given; what it throws ends the
  *     statement

@@ -2,7 +2,8 @@ package io.coppice.query;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import java.io.IOException;
+import io.coppice.engine.EngineStatistics;
+import io.coppice.engine.Event;
 import java.io.InterruptedIOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
@@ -43,11 +44,11 @@ final class Failures {
     return String.valueOf(e.getMessage());
   }
 
-  /** As {@link #told}, for what has a type that a method declares: others go on as they are. */
-  static IOException orItself(IOException e) {
-    if (e instanceof FileSystemException || e instanceof InterruptedIOException) {
-      throw told(e);
-    }
-    return e;
+  /** As {@link #told}, for a fault that ends a statement and is counted as such. */
+  static EngineException counted(EngineStatistics statistics, Exception e) {
+    EngineException told = told(e);
+    statistics.count(Event.FAILED_QUERY, 1);
+    statistics.failed(told);
+    return told;
   }
 }

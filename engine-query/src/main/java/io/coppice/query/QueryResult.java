@@ -1,9 +1,12 @@
 package io.coppice.query;
 
+import io.coppice.base.error.EngineException;
 import io.coppice.engine.InsertResult;
 import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.text.FormatSettings;
 import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.file.FileSystemException;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.List;
@@ -104,7 +107,7 @@ public final class QueryResult implements AutoCloseable {
   /**
    * Moves to the next batch, which has a row at least; false at the end.
    *
-   * @throws io.coppice.base.error.EngineException for what goes wrong while rows are computed
+   * @throws EngineException for what goes wrong while rows are computed
    */
   public boolean next() throws IOException {
     if (closed) {
@@ -118,9 +121,9 @@ public final class QueryResult implements AutoCloseable {
       }
       return false;
     } catch (OutOfMemoryException | OversizedAllocationException e) {
-      throw DirectMemory.lacking(e, "the query");
-    } catch (IOException e) {
-      throw Failures.orItself(e);
+      throw Failures.counted(context.engine().statistics(), DirectMemory.lacking(e, "the query"));
+    } catch (EngineException | FileSystemException | InterruptedIOException e) {
+      throw Failures.counted(context.engine().statistics(), e);
     }
   }
 

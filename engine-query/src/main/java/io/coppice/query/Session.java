@@ -44,6 +44,7 @@ import java.time.ZoneOffset;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.util.OversizedAllocationException;
@@ -63,6 +64,16 @@ import org.apache.arrow.vector.util.OversizedAllocationException;
  * threads the engine has. What ClickHouse has and this does not is refused by NOT_IMPLEMENTED.
  */
 public final class Session {
+  private static final Set<Class<? extends Statement>> READING =
+      Set.of(
+          Query.class,
+          Show.class,
+          Explain.class,
+          DescribeTable.class,
+          Exists.class,
+          SetSettings.class,
+          UseDatabase.class);
+
   private final Engine engine;
   private final Map<String, Literal> settings = new LinkedHashMap<>();
   private final Map<String, InputTable> inputs = new LinkedHashMap<>();
@@ -184,14 +195,37 @@ public final class Session {
     try {
       return carryOut(statement, data);
     } catch (EngineException | FileSystemException | InterruptedIOException e) {
-      EngineException told = Failures.told(e);
-      statistics.count(Event.FAILED_QUERY, 1);
-      statistics.failed(told);
-      throw told;
+      throw Failures.counted(statistics, e);
+    }
+  }
+
+  /** Whether the setting {@code readonly} is on, so that changes are refused by READONLY. */
+  public boolean readOnly() {
+    return Settings.readOnly(settings);
+  }
+
+  private void requireAllowed(Statement statement) {
+    if (readOnly()
+        && statement instanceof SetSettings set
+        && set.settings().containsKey(Settings.READONLY)
+        && !Settings.readOnly(set.settings())) {
+      throw EngineException.of(
+          ErrorCode.READONLY, "can't switch the setting readonly off; use another session or user");
+    }
+    boolean reads =
+        READING.contains(statement.getClass()) || statement instanceof Kill kill && kill.queries();
+    if (!reads
+        && (readOnly()
+            || Settings.readOnly(own(statement))
+            || client.filter(Caller::readOnly).isPresent())) {
+      throw EngineException.of(
+          ErrorCode.READONLY,
+          "only queries are allowed with the setting readonly, and by GET; send changes in a session without it, by POST");
     }
   }
 
   private QueryResult carryOut(Statement statement, Optional<InputStream> data) throws IOException {
+    requireAllowed(statement);
     if (statement instanceof UseDatabase use) {
       boolean system = use.database().equals(SystemTables.DATABASE);
       if (!system && !engine.databases().contains(use.database())) {

@@ -27,6 +27,9 @@ final class Settings {
   /** Seconds after which a statement ends when it next reads or gives rows; 0 for never. */
   static final String MAX_EXECUTION_TIME = "max_execution_time";
 
+  /** Allows only statements that read; a session can't take it back. */
+  static final String READONLY = "readonly";
+
   /** Those that change no result: how much is done at once is the engine's matter. */
   private static final Set<String> WITHOUT_EFFECT =
       Set.of(
@@ -105,6 +108,7 @@ final class Settings {
     return name.equals(TIMEZONE)
         || name.equals(MAX_MEMORY_USAGE)
         || name.equals(MAX_EXECUTION_TIME)
+        || name.equals(READONLY)
         || WITHOUT_EFFECT.contains(name)
         || ALLOWING.contains(name)
         || ReplicationSettings.NAMES.contains(name)
@@ -156,5 +160,11 @@ final class Settings {
     } catch (DateTimeException e) {
       throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "%s: unknown zone %s", TIMEZONE, name);
     }
+  }
+
+  /** Whether {@link #READONLY} is on. */
+  static boolean readOnly(Map<String, Literal> settings) {
+    Literal value = settings.get(READONLY);
+    return value != null && !text(value).matches("0|(?i)false");
   }
 }

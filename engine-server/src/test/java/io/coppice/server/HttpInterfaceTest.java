@@ -110,6 +110,11 @@ class HttpInterfaceTest {
     refused(ErrorCode.SYNTAX_ERROR, () -> client.sql("DROP TABLE t; SELECT 1"));
     refused(ErrorCode.UNKNOWN_SETTING, () -> client.sql("SELECT 1", "nonsense=1"));
     refused(ErrorCode.UNKNOWN_DATABASE, () -> client.sql("SELECT 1", "database=nowhere"));
+    String failed = "SELECT value FROM system.events WHERE event = 'FailedQuery'";
+    long before = Long.parseLong(client.sql(failed).strip());
+    refused(
+        ErrorCode.ILLEGAL_DIVISION, () -> client.sql("SELECT intDiv(1, number) FROM numbers(1)"));
+    assertThat(client.sql(failed)).isEqualTo((before + 1) + "\n");
     assertThat(Client.text(client.ask("ping", null))).isEqualTo("Ok.\n");
     assertThat(Client.text(client.ask("metrics", null)))
         .contains("\nClickHouseProfileEvents_InsertedRows 100007\n");
@@ -208,6 +213,15 @@ class HttpInterfaceTest {
           .contains("QUERY_WAS_CANCELLED");
       assertThat(client.sql("SELECT s FROM t", reader)).isEmpty();
     }
+    refused(ErrorCode.READONLY, () -> client.sql("SET readonly = 0", reader));
+    client.sql("SET readonly = 0", writer, "session_id=2");
+    client.sql("SET readonly = 1", writer, "session_id=2");
+    for (String change :
+        List.of("TRUNCATE TABLE t", "SET readonly = 0", "OPTIMIZE TABLE t SETTINGS readonly = 0")) {
+      refused(ErrorCode.READONLY, () -> client.sql(change, writer, "session_id=2"));
+    }
+    assertThat(client.sql("SELECT 1", writer, "session_id=2")).isEqualTo("1\n");
+    refused(ErrorCode.READONLY, () -> client.sql("OPTIMIZE TABLE t SETTINGS readonly = 1", writer));
     client.sql("USE system", writer, "session_id=1");
     assertThat(client.sql("SELECT currentDatabase()", writer, "session_id=1"))
         .isEqualTo("system\n");

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -316,6 +317,34 @@ class MixedShardPeerTest {
           clone
               + " has cloned bytes: "
               + clone.sql("SELECT sum(bytes_on_disk) FROM system.parts WHERE active"));
+    }
+  }
+
+  /** 18.16 refuses a part of the old type, and fetches it again when it has been rewritten. */
+  @Test
+  void insertsAndMergesThatMeetAChangeOfTypeKeepTheirValues() throws Exception {
+    Node ours = shard.add("a");
+    nodes.addAll(List.of(ours, shard.server));
+    ours.sql(CREATE + ", index_granularity_bytes = 0, replicated_format_version = 4");
+    shard.server.sql(CREATE);
+    for (int round = 0; round < 4; round++) {
+      Node altering = nodes.get(round / 2 % 2);
+      String alter = "ALTER TABLE t MODIFY COLUMN v " + (round % 2 == 0 ? "Float64" : "Int32");
+      CompletableFuture<Void> altered = CompletableFuture.completedFuture(null);
+      for (int i = 0; i < 8; i++) {
+        if (i == 4) {
+          altered = CompletableFuture.runAsync(() -> on(altering, alter));
+        }
+        String insert =
+            "INSERT INTO t (p, x, v) SELECT x % 3, number + "
+                + next
+                + " AS x, x % 50 FROM numbers(30)";
+        IntStream.range(next, next + 30).forEach(x -> model.put(x, x % 50));
+        next += 30;
+        Shard.eventually(() -> ours.sql(insert));
+      }
+      altered.get();
+      agree();
     }
   }
 }

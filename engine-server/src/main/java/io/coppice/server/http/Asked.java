@@ -45,8 +45,7 @@ final class Asked {
           "wait_end_of_query",
           "buffer_size",
           "send_progress_in_http_headers",
-          "http_headers_progress_interval_ms",
-          "readonly");
+          "http_headers_progress_interval_ms");
 
   private final Request request;
   private final Map<String, String> parameters = new LinkedHashMap<>();
@@ -168,11 +167,9 @@ final class Asked {
     return value != null && !value.equals("0") && !value.equals("false");
   }
 
-  /** Whether nothing may be changed; no request undoes what its user's profile says. */
+  /** Whether the request itself rules out changes. */
   boolean readOnly() {
-    return !request.getMethod().equals("POST")
-        || flag("readonly")
-        || on(user.settings().get("readonly"));
+    return !request.getMethod().equals("POST") || flag("readonly");
   }
 
   /** The values of {@code {name:Type}}, by name. */

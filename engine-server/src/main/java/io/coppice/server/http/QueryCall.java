@@ -1,16 +1,9 @@
 package io.coppice.server.http;
 
 import io.coppice.base.error.EngineException;
-import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.engine.InsertResult;
-import io.coppice.language.statement.DescribeTable;
-import io.coppice.language.statement.Exists;
-import io.coppice.language.statement.Explain;
-import io.coppice.language.statement.Kill;
-import io.coppice.language.statement.Query;
 import io.coppice.language.statement.SetSettings;
-import io.coppice.language.statement.Show;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.UseDatabase;
 import io.coppice.parts.text.BatchWriter;
@@ -38,15 +31,6 @@ import org.eclipse.jetty.server.Response;
  * One statement of a client, from its text to the last byte of its answer. For one thread, once.
  */
 final class QueryCall {
-  private static final List<Class<? extends Statement>> READING =
-      List.of(
-          Query.class,
-          Show.class,
-          Explain.class,
-          DescribeTable.class,
-          Exists.class,
-          SetSettings.class,
-          UseDatabase.class);
 
   private final Engine engine;
   private final Asked asked;
@@ -68,7 +52,11 @@ final class QueryCall {
     this.lasting = lasting;
     this.caller =
         new Caller(
-            server, asked.user().name(), asked.readOnly(), asked.queryId(), this::progressed);
+            server,
+            asked.user().name(),
+            asked.readOnly() || lasting.readOnly(),
+            asked.queryId(),
+            this::progressed);
     this.session = lasting.copyFor(caller);
     this.progress = asked.progress();
     this.begunNanos = engine.config().time().monotonicNanos();
@@ -145,13 +133,7 @@ final class QueryCall {
                           asked.address(),
                           session.database(),
                           text.item().text().strip())));
-      if (asked.readOnly()
-          && !(statement instanceof Kill kill && kill.queries())
-          && !READING.contains(statement.getClass())) {
-        throw EngineException.of(
-            ErrorCode.READONLY,
-            "only queries are allowed by GET, and with the setting readonly; send changes by POST, as a user who may");
-      }
+
       Session in =
           statement instanceof SetSettings || statement instanceof UseDatabase ? lasting : session;
       try (QueryResult result =
