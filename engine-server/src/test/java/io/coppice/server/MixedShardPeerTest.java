@@ -7,9 +7,11 @@ import io.coppice.server.Shard.Node;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
@@ -138,6 +140,33 @@ class MixedShardPeerTest {
         });
   }
 
+  /**
+   * While it starts, 18.16 may run an entry of its queue before it has read the mutations. That
+   * thread copies the part unchanged, finds that the others have something else, and fetches
+   * theirs.
+   */
+  private static List<String> unexplained(List<String> log) {
+    List<String> errors = new ArrayList<>();
+    Set<String> hasty = new HashSet<>();
+    boolean starting = false;
+    for (String line : log) {
+      if (line.contains("Starting ClickHouse")) {
+        starting = true;
+        hasty.clear();
+      } else if (line.contains("Ready for connections")) {
+        starting = false;
+      } else if (line.contains("<Error>") && !EXPLAINED.matcher(line).find()) {
+        String thread = line.replaceFirst("[^\\[]*\\[ (\\d+) ].*", "$1");
+        if (starting && line.contains("There are no mutations for partition")) {
+          hasty.add(thread);
+        } else if (!(line.contains("Data after mutation") && hasty.remove(thread))) {
+          errors.add(line);
+        }
+      }
+    }
+    return errors;
+  }
+
   private void mutate(int round) {
     int rest = random.nextInt(7);
     if (round % 2 == 0) {
@@ -220,11 +249,7 @@ class MixedShardPeerTest {
     }
     assertThat(shard.ourLog()).doesNotContain("came out other", "SEVERE");
     List<String> log = shard.log();
-    assertThat(
-            log.stream()
-                .filter(line -> line.contains("<Error>") && !EXPLAINED.matcher(line).find())
-                .toList())
-        .isEmpty();
+    assertThat(unexplained(log)).isEmpty();
     System.out.printf(
         "18.16.1: %d rounds, %d rows; it merged %d times and fetched %d parts%n",
         round,
