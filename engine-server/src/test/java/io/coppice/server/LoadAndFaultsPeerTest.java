@@ -55,7 +55,9 @@ class LoadAndFaultsPeerTest {
     try (Shard shard = new Shard(directory)) {
       String create =
           "CREATE TABLE t (batch UInt32, n UInt8) ENGINE = ReplicatedMergeTree('/t', '{replica}') ORDER BY batch SETTINGS replicated_deduplication_window = 10000, old_parts_lifetime = 1";
-      shard.server.sql(create + ", replicated_can_become_leader = 0");
+      // Killed between forgetting old parts and deleting them, 18.16 finds too many to start.
+      shard.server.sql(
+          create + ", replicated_can_become_leader = 0, replicated_max_ratio_of_wrong_parts = 1");
       ours.addAll(List.of(shard.add("a"), shard.add("b")));
       ours.forEach(node -> node.sql(create));
       long loadedNanos = 0;
