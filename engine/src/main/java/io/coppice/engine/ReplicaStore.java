@@ -133,6 +133,12 @@ final class ReplicaStore implements LocalTable {
   @Override
   public void deleteUnused() throws IOException {
     table.cleanNow();
+    if (!table.isOpen()) {
+      throw EngineException.of(
+          ErrorCode.ABORTED,
+          "table %s was closed; its old parts are deleted when it is opened again",
+          table.name().text());
+    }
   }
 
   @Override

@@ -1398,6 +1398,7 @@ public final class Table {
     }
   }
 
+  /** Deletes all that is due, unless the table is closed meanwhile. */
   void cleanNow() throws IOException {
     PartCleaner.Cleaned cleaned;
     do {
@@ -1480,11 +1481,20 @@ public final class Table {
 
   private PartCleaner.Cleaned cleanOnce() {
     synchronized (cleaner) {
-      return cleaner.run();
+      return cleaner.run(this::isOpen);
     }
   }
 
   // Being there, and going
+
+  boolean isOpen() {
+    lock.lock();
+    try {
+      return gone == null;
+    } finally {
+      lock.unlock();
+    }
+  }
 
   private void begin() {
     lock.lock();

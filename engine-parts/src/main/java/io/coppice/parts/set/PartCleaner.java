@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
 
 /**
  * Deletes outdated parts that no snapshot holds and that are old enough, a bounded number each time
@@ -43,6 +44,11 @@ public final class PartCleaner {
 
   /** Deletes what is due, at most so many parts as the constructor was told. */
   public Cleaned run() {
+    return run(() -> true);
+  }
+
+  /** The same while {@code wanted} holds. What is left goes by a later call, or after a restart. */
+  public Cleaned run(BooleanSupplier wanted) {
     List<Part> due = set.takeForDeletion(mostParts);
     List<IOException> failures = new ArrayList<>();
     List<Part> renamed = new ArrayList<>();
@@ -50,6 +56,9 @@ public final class PartCleaner {
     int deleted = 0;
     try {
       for (Part part : due) {
+        if (!wanted.getAsBoolean()) {
+          break;
+        }
         try {
           rename(part);
           renamed.add(part);
@@ -66,6 +75,9 @@ public final class PartCleaner {
         renamed.clear();
       }
       for (Part part : renamed) {
+        if (!wanted.getAsBoolean()) {
+          break;
+        }
         try {
           set.disk().deleteRecursively(deleting(part));
           left.remove(part);

@@ -48,7 +48,10 @@ public interface LocalTable {
   /** Whether files are synced before anybody is told of them. */
   boolean durable();
 
-  /** Deletes the files of parts that nothing keeps any more. */
+  /**
+   * Deletes the files of parts that nothing keeps any more; ABORTED if the table is closed, as some
+   * may be left then.
+   */
   void deleteUnused() throws IOException;
 
   /** Chooses a merge among parts, in the way that the caller says. */

@@ -188,7 +188,11 @@ public final class PartRegistry {
     return new TreeSet<>(registered);
   }
 
-  /** Deletes znodes, then files, of parts that are not active. */
+  /**
+   * Deletes znodes, then files, of parts that are not active. If active parts cover them all, their
+   * files are left to the table's own cleaning: no start takes them for rows, and there may be
+   * thousands, which neither the end nor the beginning of a tenure should wait for.
+   */
   public void forget(Tenure tenure, Collection<PartName> parts) throws IOException {
     List<String> paths =
         parts.stream().filter(registered::contains).map(tenure.replica().own()::part).toList();
@@ -203,6 +207,9 @@ public final class PartRegistry {
     for (PartName part : parts) {
       registered.remove(part);
       local.parts().expire(part);
+    }
+    if (parts.stream().allMatch(part -> local.parts().covering(part).isPresent())) {
+      return;
     }
     local.deleteUnused();
     for (PartName part : parts) {
