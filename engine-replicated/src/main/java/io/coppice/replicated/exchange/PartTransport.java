@@ -4,6 +4,7 @@ import io.coppice.parts.name.PartName;
 import io.coppice.replicated.znode.ReplicaAddress;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.concurrent.CompletionStage;
 
 /** The way by which parts get from one replica to another. Safe for many threads. */
 public interface PartTransport {
@@ -37,4 +38,18 @@ public interface PartTransport {
   PartStream fetch(
       ReplicaAddress address, String replicaPath, PartName part, Duration receiveTimeout)
       throws IOException;
+
+  /**
+   * The same, until {@code cancelled} completes: then who waits for the peer, here or in the
+   * stream, gets ABORTED. A transport that can't do that keeps them for the receive timeout.
+   */
+  default PartStream fetch(
+      ReplicaAddress address,
+      String replicaPath,
+      PartName part,
+      Duration receiveTimeout,
+      CompletionStage<Void> cancelled)
+      throws IOException {
+    return fetch(address, replicaPath, part, receiveTimeout);
+  }
 }

@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 
@@ -26,6 +27,9 @@ import java.util.concurrent.ConcurrentSkipListMap;
 public final class Downloads {
   private final Replica replica;
   private final Map<String, FetchInfo> running = new ConcurrentSkipListMap<>();
+
+  /** What cancels each running fetch, and what throws when it is not wanted any more. */
+  private final Map<CompletableFuture<Void>, Runnable> checks = new ConcurrentHashMap<>();
 
   /** Fetches that failed in a row, by the path of their source. */
   private final Map<String, Integer> failures = new ConcurrentHashMap<>();
@@ -78,7 +82,8 @@ public final class Downloads {
   /**
    * Fetches a part, and compares it with what its source has told the coordinator.
    *
-   * @param between run while bytes come; what it throws ends the fetch
+   * @param between run while bytes come, and by {@link #cancelUnwanted}; what it throws ends the
+   *     fetch
    */
   public Received fetch(Offer offer, boolean toDetached, Runnable between) throws IOException {
     PartName part = offer.part();
@@ -88,11 +93,14 @@ public final class Downloads {
     Disk disk = replica.local().directory();
     long started = replica.time().monotonicNanos();
     running.put(directory, new FetchInfo(part, source, address, toDetached, started, 0, 0));
+    CompletableFuture<Void> cancelled = new CompletableFuture<>();
+    checks.put(cancelled, between);
+    cancelIfUnwanted(cancelled, between);
     try (PartStream stream =
         replica
             .services()
             .transport()
-            .fetch(address, source, part, replica.services().receiveTimeout())) {
+            .fetch(address, source, part, replica.services().receiveTimeout(), cancelled)) {
       PartHeader header =
           PartReceiver.receive(
               stream,
@@ -116,10 +124,28 @@ public final class Downloads {
       failures.remove(source);
       return new Received(directory, part, header);
     } catch (IOException | EngineException e) {
-      failures.merge(source, 1, Integer::sum);
+      if (!cancelled.isDone()) {
+        failures.merge(source, 1, Integer::sum);
+      }
       throw e;
     } finally {
+      checks.remove(cancelled);
       running.remove(directory);
+    }
+  }
+
+  /**
+   * Ends the fetches that are not wanted any more, also if their peers are silent. Does not wait.
+   */
+  public void cancelUnwanted() {
+    checks.forEach(Downloads::cancelIfUnwanted);
+  }
+
+  private static void cancelIfUnwanted(CompletableFuture<Void> cancelled, Runnable check) {
+    try {
+      check.run();
+    } catch (EngineException e) {
+      cancelled.complete(null);
     }
   }
 }

@@ -112,7 +112,10 @@ public final class Tenure {
     return read.watched(news);
   }
 
-  /** Has something run, which must not wait, whenever queue, mutations or settings change. */
+  /**
+   * Has something run, which must not wait, whenever queue, mutations or settings change, and at
+   * the end.
+   */
   public void onChange(Runnable listener) {
     listeners.add(listener);
   }
@@ -159,7 +162,7 @@ public final class Tenure {
       empty = users == 0;
     }
     replica.log(Level.DEBUG, "read-only: %s", why);
-    replica.progress().raise();
+    changed();
     replica.news().raise();
     if (empty) {
       vacated.run();

@@ -493,7 +493,7 @@ public final class ReplicatedTable {
                                 "part %s went away meanwhile; try again",
                                 part)),
                 true,
-                () -> {}));
+                succession::requireOpen));
       }
       disk.createDirectories("detached");
       for (Downloads.Received part : received) {

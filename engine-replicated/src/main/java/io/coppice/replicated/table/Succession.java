@@ -133,6 +133,7 @@ final class Succession implements Tenures {
             Activation.begin(replica, session, address),
             () -> vacated(served.get()));
     last = Optional.of(tenure);
+    tenure.onChange(downloads::cancelUnwanted);
     try {
       stopServing.run();
       stopServing = replica.services().transport().serve(address, replica.own().root(), checks);
@@ -232,10 +233,18 @@ final class Succession implements Tenures {
     now().ifPresent(one -> one.tenure().end(why));
   }
 
+  /** Throws ABORTED once it is halted. */
+  void requireOpen() {
+    if (closed) {
+      throw replica.error(ErrorCode.ABORTED, "the table is closed");
+    }
+  }
+
   /** Begins nothing more. Does not wait. */
   void halt() {
     closed = true;
     last.ifPresent(tenure -> tenure.end("the table is closed"));
+    downloads.cancelUnwanted();
     replica.progress().raise();
     replica.news().raise();
   }

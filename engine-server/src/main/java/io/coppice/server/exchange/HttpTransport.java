@@ -14,7 +14,8 @@ import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.HttpURLConnection;
+import java.io.InterruptedIOException;
+import java.net.ConnectException;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -22,10 +23,26 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import javax.net.ssl.HttpsURLConnection;
+import org.apache.hc.client5.http.classic.methods.HttpGet;
+import org.apache.hc.client5.http.config.RequestConfig;
+import org.apache.hc.client5.http.impl.DefaultHttpRequestRetryStrategy;
+import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
+import org.apache.hc.client5.http.impl.classic.HttpClients;
+import org.apache.hc.client5.http.impl.io.ManagedHttpClientConnectionFactory;
+import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManagerBuilder;
+import org.apache.hc.client5.http.ssl.DefaultClientTlsStrategy;
+import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.HttpStatus;
+import org.apache.hc.core5.http.MessageConstraintException;
+import org.apache.hc.core5.http.config.Http1Config;
+import org.apache.hc.core5.io.CloseMode;
+import org.apache.hc.core5.util.TimeValue;
+import org.apache.hc.core5.util.Timeout;
 
 /**
  * Serves and fetches parts as ClickHouse's interserver port does, so that replicas may be in other
@@ -44,7 +61,13 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
   private static final int MOST_THREADS = 64;
   private static final int MOST_CONNECTIONS = 1024;
   private static final int MOST_ERROR_BYTES = 2000;
+  private static final int MOST_HEADERS = 100;
+  private static final int MOST_HEADER_BYTES = 1 << 14;
   private static final Duration IDLE = Duration.ofSeconds(60);
+
+  /** Less than the three seconds for which ClickHouse is usually told to keep a connection. */
+  private static final TimeValue KEEP_ALIVE = TimeValue.ofSeconds(2);
+
   private static final Pattern VERSION =
       Pattern.compile(PartRequests.VERSION_COOKIE + "\"?([0-9]{1,9})");
 
@@ -52,6 +75,9 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
   private final Throttle fetches;
   private final PartRequests requests;
   private final Listener listener;
+
+  /** Not HttpURLConnection, whose reads no other thread can end. */
+  private final CloseableHttpClient client;
 
   private HttpTransport(ExchangeSettings settings, TimeSource time) {
     this.settings = settings;
@@ -71,6 +97,49 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
             MOST_CONNECTIONS,
             IDLE,
             requests);
+    client = client(settings);
+  }
+
+  private static CloseableHttpClient client(ExchangeSettings settings) {
+    PoolingHttpClientConnectionManagerBuilder connections =
+        PoolingHttpClientConnectionManagerBuilder.create()
+            .setMaxConnTotal(MOST_CONNECTIONS)
+            .setMaxConnPerRoute(MOST_CONNECTIONS)
+            .setConnectionFactory(
+                ManagedHttpClientConnectionFactory.builder()
+                    .http1Config(
+                        Http1Config.custom()
+                            .setMaxHeaderCount(MOST_HEADERS)
+                            .setMaxLineLength(MOST_HEADER_BYTES)
+                            .build())
+                    .build());
+    settings
+        .tls()
+        .ifPresent(tls -> connections.setTlsSocketStrategy(new DefaultClientTlsStrategy(tls)));
+    return HttpClients.custom()
+        .setConnectionManager(connections.build())
+        .setRetryStrategy(new OnceMoreIfHungUp())
+        .setKeepAliveStrategy((response, context) -> KEEP_ALIVE)
+        .evictIdleConnections(KEEP_ALIVE)
+        .disableRedirectHandling()
+        .disableContentCompression()
+        .disableCookieManagement()
+        .disableConnectionState()
+        .build();
+  }
+
+  /** A peer may have closed a connection that was kept. All else is tried again by the queue. */
+  private static final class OnceMoreIfHungUp extends DefaultHttpRequestRetryStrategy {
+    OnceMoreIfHungUp() {
+      super(
+          1,
+          TimeValue.ZERO_MILLISECONDS,
+          List.of(
+              InterruptedIOException.class,
+              ConnectException.class,
+              MessageConstraintException.class),
+          List.of());
+    }
   }
 
   /**
@@ -101,6 +170,16 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
   @Override
   public PartStream fetch(
       ReplicaAddress address, String replicaPath, PartName part, Duration receiveTimeout) {
+    return fetch(address, replicaPath, part, receiveTimeout, new CompletableFuture<>());
+  }
+
+  @Override
+  public PartStream fetch(
+      ReplicaAddress address,
+      String replicaPath,
+      PartName part,
+      Duration receiveTimeout,
+      CompletionStage<Void> cancelled) {
     Answer answer =
         new Answer("fetching part %s from %s:%d".formatted(part, address.host(), address.port()));
     if (!address.scheme().equals(scheme())) {
@@ -125,7 +204,8 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
           answer.open(
               URI.create(
                   new URI(scheme(), null, address.host(), address.port(), "/", null, null) + query),
-              receiveTimeout);
+              receiveTimeout,
+              cancelled);
       return new PartWire.Reading(answer, version);
     } catch (IOException | URISyntaxException | RuntimeException e) {
       answer.close();
@@ -133,10 +213,23 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
     }
   }
 
+  @SuppressWarnings("deprecation") // the other way has one connect timeout for all requests
+  private static RequestConfig within(Duration timeout) {
+    Timeout limit =
+        Timeout.ofMilliseconds(Math.max(1, Math.min(timeout.toMillis(), Integer.MAX_VALUE)));
+    return RequestConfig.custom()
+        .setConnectTimeout(limit)
+        .setResponseTimeout(limit)
+        .setAuthenticationEnabled(false)
+        .setProtocolUpgradeEnabled(false)
+        .build();
+  }
+
   /** The answer to one request. Its faults are never IOExceptions, which are those of the disk. */
   private final class Answer implements PartWire.Bytes {
     private final String what;
-    private HttpURLConnection connection;
+    private volatile boolean wanted = true;
+    private HttpGet request;
     private InputStream body;
 
     Answer(String what) {
@@ -144,22 +237,25 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
     }
 
     /** Asks, and tells the version of the body. */
-    int open(URI uri, Duration timeout) throws IOException {
-      connection = (HttpURLConnection) uri.toURL().openConnection(java.net.Proxy.NO_PROXY);
-      if (connection instanceof HttpsURLConnection secure) {
-        secure.setSSLSocketFactory(settings.tls().orElseThrow().getSocketFactory());
+    int open(URI uri, Duration timeout, CompletionStage<Void> cancelled) throws IOException {
+      HttpGet asking = new HttpGet(uri);
+      request = asking;
+      asking.setConfig(within(timeout));
+      settings.authorization().ifPresent(value -> asking.setHeader("Authorization", value));
+      cancelled.thenRun(
+          () -> {
+            wanted = false;
+            asking.cancel();
+          });
+      ClassicHttpResponse response = client.executeOpen(null, asking, null);
+      body =
+          new BufferedInputStream(
+              response.getEntity() == null
+                  ? InputStream.nullInputStream()
+                  : response.getEntity().getContent());
+      if (response.getCode() != HttpStatus.SC_OK) {
+        throw refusal(response.getCode());
       }
-      int millis = (int) Math.max(1, Math.min(timeout.toMillis(), Integer.MAX_VALUE));
-      connection.setConnectTimeout(millis);
-      connection.setReadTimeout(millis);
-      connection.setInstanceFollowRedirects(false);
-      settings
-          .authorization()
-          .ifPresent(value -> connection.setRequestProperty("Authorization", value));
-      if (connection.getResponseCode() != HttpURLConnection.HTTP_OK) {
-        throw refusal();
-      }
-      body = new BufferedInputStream(connection.getInputStream());
       body.mark(1);
       if (body.read() < 0) {
         throw EngineException.of(
@@ -167,25 +263,24 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
             "the answer is empty, which is how 18.16 says that it has no such part");
       }
       body.reset();
-      Matcher version = VERSION.matcher(String.valueOf(connection.getHeaderFields()));
+      Matcher version = VERSION.matcher(String.valueOf(List.of(response.getHeaders("Set-Cookie"))));
       return version.find() ? Integer.parseInt(version.group(1)) : 0;
     }
 
-    private EngineException refusal() throws IOException {
-      InputStream error = connection.getErrorStream();
-      String text =
-          error == null
-              ? ""
-              : new String(error.readNBytes(MOST_ERROR_BYTES), StandardCharsets.UTF_8).strip();
+    private EngineException refusal(int status) throws IOException {
+      String text = new String(body.readNBytes(MOST_ERROR_BYTES), StandardCharsets.UTF_8).strip();
       ErrorCode code =
           Stream.of(ErrorCode.NO_SUCH_DATA_PART, ErrorCode.ABORTED, ErrorCode.CORRUPTED_DATA)
               .filter(known -> text.startsWith("Code: " + known.number()))
               .findFirst()
               .orElse(ErrorCode.NETWORK_ERROR);
-      return EngineException.of(code, "status %d: %s", connection.getResponseCode(), text);
+      return EngineException.of(code, "status %d: %s", status, text);
     }
 
     EngineException failed(Exception why) {
+      if (!wanted) {
+        return new EngineException(ErrorCode.ABORTED, what + ": cancelled", why);
+      }
       return why instanceof EngineException known
           ? known.within(what)
           : new EngineException(
@@ -198,7 +293,7 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
 
     @Override
     public void read(byte[] target, int sizeBytes) {
-      fetches.pass(sizeBytes);
+      fetches.pass(sizeBytes, () -> wanted);
       try {
         if (body.readNBytes(target, 0, sizeBytes) < sizeBytes) {
           throw new EOFException("the answer ends in the middle of the part");
@@ -212,9 +307,9 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
     @Override
     public void ended() {
       try {
-        if (connection != null && body.read() < 0) {
+        if (request != null && body.read() < 0) {
           body.close();
-          connection = null;
+          request = null;
         }
       } catch (IOException e) {
         throw failed(e);
@@ -223,8 +318,8 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
 
     @Override
     public void close() {
-      if (connection != null) {
-        connection.disconnect();
+      if (request != null) {
+        request.cancel(); // closing the body would read it to its end
       }
     }
   }
@@ -232,6 +327,7 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
   /** Closes the port, and cuts transfers that are under way. */
   @Override
   public void close() {
+    client.close(CloseMode.IMMEDIATE);
     listener.close();
   }
 }

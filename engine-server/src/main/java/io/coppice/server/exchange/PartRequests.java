@@ -112,7 +112,7 @@ final class PartRequests extends Handler.Abstract {
           version,
           out,
           bytes -> {
-            throttle.pass(bytes);
+            throttle.pass(bytes, () -> !served.ended().get());
             if (served.ended().get()) {
               throw EngineException.of(ErrorCode.ABORTED, "%s has stopped", endpoint);
             }

@@ -3,9 +3,12 @@ package io.coppice.server.exchange;
 import io.coppice.base.time.TimeSource;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 
 /** Keeps all who pass to so many bytes a second together. Thread-safe. */
 final class Throttle {
+  private static final long LOOK_AGAIN_NANOS = Duration.ofMillis(100).toNanos();
+
   private final TimeSource time;
   private final long bytesPerSecond;
   private final AtomicLong freeNanos;
@@ -17,13 +20,17 @@ final class Throttle {
     this.freeNanos = new AtomicLong(time.monotonicNanos());
   }
 
-  /** Waits until so many more bytes have had their time. */
-  void pass(int bytes) {
+  /** Waits until so many more bytes have had their time, or they are not wanted any more. */
+  void pass(int bytes, BooleanSupplier wanted) {
     if (bytesPerSecond > 0) {
       long now = time.monotonicNanos();
       long nanos = bytes * 1_000_000_000L / bytesPerSecond;
-      time.pause(
-          Duration.ofNanos(freeNanos.updateAndGet(free -> Math.max(free, now) + nanos) - now));
+      long untilNanos = freeNanos.updateAndGet(free -> Math.max(free, now) + nanos);
+      for (long left = untilNanos - now;
+          left > 0 && wanted.getAsBoolean() && !Thread.currentThread().isInterrupted();
+          left = untilNanos - time.monotonicNanos()) {
+        time.pause(Duration.ofNanos(Math.min(left, LOOK_AGAIN_NANOS)));
+      }
     }
   }
 }

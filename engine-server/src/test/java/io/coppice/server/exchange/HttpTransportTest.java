@@ -31,8 +31,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -175,6 +177,48 @@ class HttpTransportTest {
               fetchSaid(
                   Arrays.copyOf(golden("fetch_response.http"), length), Duration.ofMillis(100)));
       assertThat(disk.list("")).isEmpty();
+    }
+  }
+
+  @Test
+  void aThrottleKeepsNobodyWhoseBytesAreNotWantedAnyMore() {
+    new Throttle(time, 1).pass(86_400, () -> time.wallMillis() < 1000);
+    assertThat(time.wallMillis()).isEqualTo(1000);
+  }
+
+  @Test
+  void aPeerThatIsSilentInTheHandshakeIsGivenUpOrCancelled() throws Exception {
+    try (ServerSocket peer = new ServerSocket(0, 4, InetAddress.getLoopbackAddress());
+        HttpTransport ours =
+            HttpTransport.listen(PLAIN.withTls(Keys.make(directory.resolve("keys.p12"))), time)) {
+      ReplicaAddress address = address(peer.getLocalPort(), "https");
+      CompletableFuture<Void> cancelled = new CompletableFuture<>();
+      CompletableFuture<Void> fetched =
+          CompletableFuture.runAsync(
+              () ->
+                  refused(
+                      ErrorCode.ABORTED,
+                      () -> ours.fetch(address, REPLICA, PART, Duration.ofDays(1), cancelled)),
+              task -> new Thread(task).start());
+      try (Socket silent = peer.accept()) {
+        assertThat(silent.getInputStream().read()).isNotNegative();
+        cancelled.complete(null);
+        fetched.get();
+      }
+      refused(
+          ErrorCode.SOCKET_TIMEOUT,
+          () -> ours.fetch(address, REPLICA, PART, Duration.ofMillis(100)));
+    }
+  }
+
+  @Test
+  void headersWithoutEndAreRefused() {
+    for (String headers : List.of("a: b\r\n".repeat(1000), "a".repeat(100_000))) {
+      refused(
+          ErrorCode.NETWORK_ERROR,
+          () ->
+              fetchSaid(
+                  ("HTTP/1.1 200 OK\r\n" + headers).getBytes(StandardCharsets.US_ASCII), PATIENT));
     }
   }
 
