@@ -4,6 +4,7 @@ import io.coppice.server.CoppiceServer;
 import io.coppice.server.ServerConfig;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import picocli.CommandLine.Command;
@@ -48,11 +49,21 @@ final class ServerCommand implements Callable<Integer> {
     config =
         ReplicaOptions.with(ReplicaOptions.with(config, "listen_host", host), "http_port", port);
     try (CoppiceServer server = new CoppiceServer(config)) {
-      Runtime.getRuntime().addShutdownHook(new Thread(server::close, "coppice-stop"));
+      Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(server), "coppice-stop"));
       server.addresses().forEach(address -> shell.line("ready for statements at " + address));
       shell.flush();
       new CountDownLatch(1).await();
     }
     return 0;
+  }
+
+  /** The JVM is on its way out, and only a halt can give it another status than the signal's. */
+  private void stop(CoppiceServer server) {
+    try {
+      server.stop();
+    } catch (RuntimeException e) {
+      shell.error(Objects.toString(e.getMessage(), e.toString()));
+      Runtime.getRuntime().halt(Main.WRONG);
+    }
   }
 }

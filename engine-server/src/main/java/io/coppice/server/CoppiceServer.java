@@ -12,9 +12,7 @@ import io.coppice.server.listen.Port;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,8 +26,11 @@ import java.util.function.UnaryOperator;
 public final class CoppiceServer implements AutoCloseable {
   private static final String DEFAULT = "default";
 
-  /** What is open, the last first. */
-  private final Deque<Runnable> closers = new ArrayDeque<>();
+  /** What a stop has for ports and tables, beyond the time of running statements. */
+  private static final int CLOSING_SECONDS = 5;
+
+  private final Shutdown shutdown = new Shutdown();
+  private final Duration stopLimit;
 
   private final Engine engine;
   private final HttpInterface http;
@@ -47,6 +48,11 @@ public final class CoppiceServer implements AutoCloseable {
   /** The same with an engine that is told more than a configuration can say. */
   public CoppiceServer(ServerConfig config, UnaryOperator<EngineConfig> adjusted) {
     HttpSettings settings = http(config);
+    long grace = settings.grace().toSeconds();
+    stopLimit =
+        Duration.ofSeconds(
+            config.number(
+                "shutdown_timeout", grace + CLOSING_SECONDS, grace + 1, Integer.MAX_VALUE));
     EngineConfig local =
         EngineConfig.at(
             Path.of(
@@ -64,11 +70,11 @@ public final class CoppiceServer implements AutoCloseable {
     try {
       if (!config.below("zookeeper").isEmpty()) {
         ReplicaLinks links = new ReplicaLinks(config, 9009);
-        closers.push(links::close);
+        shutdown.before("leaving ZooKeeper and the other replicas", links::close);
         local = local.withReplication(links.replication());
       }
       engine = Engine.open(adjusted.apply(local));
-      closers.push(engine::close);
+      shutdown.before("closing the tables, which needs the disk and ZooKeeper", engine::close);
       http =
           new HttpInterface(
               engine,
@@ -78,7 +84,7 @@ public final class CoppiceServer implements AutoCloseable {
                       (int) config.number("query_log/max_size_rows", 10_000, 0, 10_000_000)),
                   clusters(config)),
               settings);
-      closers.push(http::close);
+      shutdown.before("ending the statements", http::close);
     } catch (RuntimeException e) {
       close();
       throw e;
@@ -102,7 +108,7 @@ public final class CoppiceServer implements AutoCloseable {
         config.count("max_concurrent_queries", 200),
         config.number("max_request_size", 64L << 30, 1, Long.MAX_VALUE),
         Duration.ofSeconds(config.count("keep_alive_timeout", 30)),
-        Duration.ofSeconds(config.count("shutdown_wait_unfinished", 5)));
+        Duration.ofSeconds(config.number("shutdown_wait_unfinished", 5, 0, Integer.MAX_VALUE / 2)));
   }
 
   private static List<ServerState.Host> clusters(ServerConfig config) {
@@ -169,13 +175,19 @@ public final class CoppiceServer implements AutoCloseable {
 
   /** Takes no more requests, gives those that run their time, and closes all. Twice is harmless. */
   @Override
-  public synchronized void close() {
-    if (!closers.isEmpty()) {
-      try {
-        closers.pop().run();
-      } finally {
-        close();
-      }
-    }
+  public void close() {
+    shutdown.run();
+  }
+
+  /**
+   * Closes it for a process that is to end: waits no longer than {@code shutdown_timeout} on the
+   * engine's clock.
+   *
+   * @throws EngineException TIMEOUT_EXCEEDED when it is not closed by then, ABORTED when the thread
+   *     is interrupted. Closing goes on in a daemon thread, and {@link #close} waits for it. If the
+   *     process ends instead, the next start recovers as after a crash
+   */
+  public void stop() {
+    shutdown.runWithin(stopLimit, engine.config().time());
   }
 }

@@ -53,6 +53,7 @@ public record ServerConfig(SortedMap<String, String> values) {
               "max_(connections|concurrent_queries|request_size|server_memory_usage)",
               "keep_alive_timeout",
               "shutdown_wait_unfinished",
+              "shutdown_timeout",
               "durability",
               "max_replicated_(sends|fetches)_network_bandwidth_for_server",
               "replicated_fetches_http_receive_timeout"));

@@ -103,8 +103,7 @@ class LoadAndFaultsPeerTest {
 
   private void faults(Shard shard, Ours victim) throws IOException, InterruptedException {
     await(acknowledged);
-    System.out.println(victim + " has stopped by itself in " + victim.stop().toMillis() + " ms");
-    victim.start();
+
     for (Node node : List.of(shard.server, ours.get(0), ours.get(1))) {
       node.kill();
       await(attempts);
@@ -119,6 +118,16 @@ class LoadAndFaultsPeerTest {
     }
     victim.cutConnections();
     await(acknowledged);
+    for (Trouble trouble :
+        Shard.LONG_RUN.isZero() ? List.of(Trouble.NONE) : List.of(Trouble.values())) {
+      victim.trouble(trouble);
+      await(attempts);
+      System.out.printf(
+          "%s has stopped by itself in %d ms; trouble: %s%n",
+          victim, victim.stop().toMillis(), trouble);
+      victim.start();
+      await(acknowledged);
+    }
   }
 
   private static void await(AtomicLong count) {

@@ -39,6 +39,9 @@ final class Shard implements AutoCloseable {
   /** How long tests go on that are short by themselves. */
   static final Duration LONG_RUN = Duration.ofMinutes(Long.getLong("coppice.minutes", 0));
 
+  /** A long run keeps to a server's default; in a short one the machine's speed must not count. */
+  private static final int STOP_SECONDS = LONG_RUN.isZero() ? 100 : 10;
+
   final ClickHousePeer peer;
   final Node server = new Server();
   private final Path directory;
@@ -246,7 +249,8 @@ final class Shard implements AutoCloseable {
                     TroubledServer.class.getName(),
                     directory.resolve(name).toString(),
                     way(zookeeper.port()),
-                    name)
+                    name,
+                    Integer.toString(STOP_SECONDS))
                 .redirectError(
                     ProcessBuilder.Redirect.appendTo(directory.resolve("ours.log").toFile()))
                 .start();

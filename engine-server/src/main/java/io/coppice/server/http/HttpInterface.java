@@ -213,7 +213,6 @@ public final class HttpInterface implements AutoCloseable {
    */
   @Override
   public void close() {
-
     try (listener) {
       if (!listener.awaitAnswers(settings.grace())) {
         server.processes().running().values().forEach(ProcessList.Running::kill);

@@ -5,6 +5,8 @@ import io.coppice.base.error.ErrorCode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -13,9 +15,12 @@ import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.NetworkConnectionLimit;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.server.handler.GracefulHandler;
+import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 
@@ -30,6 +35,7 @@ public final class Listener implements AutoCloseable {
   private final Server server;
   private final GracefulHandler requests;
   private final List<ServerConnector> connectors = new ArrayList<>();
+  private final Set<Thread> busy = ConcurrentHashMap.newKeySet();
 
   /**
    * Opens ports.
@@ -71,7 +77,19 @@ public final class Listener implements AutoCloseable {
       connectors.add(connector);
     }
     server.addBean(new NetworkConnectionLimit(mostConnections, server));
-    requests = new GracefulHandler(answering);
+    requests =
+        new GracefulHandler(answering) {
+          @Override
+          public boolean handle(Request request, Response response, Callback callback)
+              throws Exception {
+            busy.add(Thread.currentThread());
+            try {
+              return super.handle(request, response, callback);
+            } finally {
+              busy.remove(Thread.currentThread());
+            }
+          }
+        };
     server.setHandler(requests);
     try {
       server.start();
@@ -102,10 +120,17 @@ public final class Listener implements AutoCloseable {
     }
   }
 
-  /** Cuts all connections; threads that still answer after some seconds are interrupted. */
+  /**
+   * Cuts all connections, interrupts the threads that still answer, and waits some seconds for
+   * their end.
+   */
   @Override
   public void close() {
     try {
+      for (ServerConnector connector : connectors) {
+        connector.stop();
+      }
+      busy.forEach(Thread::interrupt);
       server.stop();
     } catch (Exception e) {
       throw new EngineException(ErrorCode.NETWORK_ERROR, "can't close " + connectors + ": " + e, e);
