@@ -54,7 +54,12 @@ final class RunStates implements GroupRows.States {
     Optional<GroupStates> next = runs.next();
     long rows = runs.report().rowsRead();
     long bytes = runs.report().uncompressedBytes();
-    counter.add(rows - rowsCounted, bytes - bytesCounted);
+    try {
+      counter.add(rows - rowsCounted, bytes - bytesCounted);
+    } catch (RuntimeException e) { // the statement was killed, or its time is over
+      next.ifPresent(GroupStates::close);
+      throw e;
+    }
     rowsCounted = rows;
     bytesCounted = bytes;
     return next;
