@@ -191,7 +191,9 @@ final class Shard implements AutoCloseable {
       process.getOutputStream().close();
       assertThat(
               process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS) && process.exitValue() == 0)
-          .as("%s has stopped well", name)
+          .as(
+              "%s has stopped well; %s",
+              name, ourLog().lines().filter(line -> line.startsWith("Exception")).toList())
           .isTrue();
       Duration taken = Duration.ofNanos(System.nanoTime() - begun);
       kill();

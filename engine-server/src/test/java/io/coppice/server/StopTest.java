@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -51,6 +52,7 @@ class StopTest {
   private final class Gate implements DiskHook {
     private final CompletableFuture<Void> reached = new CompletableFuture<>();
     private final CompletableFuture<Void> opened = new CompletableFuture<>();
+    private final AtomicInteger passed = new AtomicInteger();
     private volatile String kept;
 
     Gate(String kept) {
@@ -63,6 +65,7 @@ class StopTest {
       if ((operation + " " + path).matches(kept)) {
         reached.complete(null);
         opened.join();
+        passed.incrementAndGet();
       }
     }
 
@@ -132,21 +135,31 @@ class StopTest {
     }
   }
 
-  /** Has a statement outdate many parts, and stops the server while the first is being deleted. */
-  private void stopWhileDeleting(String engine, String statement) throws IOException {
-    Gate deleting = new Gate("deleteRecursively delete_tmp_.*");
-    CoppiceServer server = start("a", engine, deleting);
+  private CoppiceServer withManyParts(String engine, DiskHook hook) throws IOException {
+    CoppiceServer server = start("a", engine, hook);
     sql(server, "ALTER TABLE t MODIFY SETTING max_bytes_to_merge_at_max_space_in_pool = 1");
     for (int x = 0; x < PARTS; x++) {
       sql(server, "INSERT INTO t VALUES (" + x + ")");
     }
-    sql(server, statement, "alter_sync=0");
-    deleting.reached.join();
+    return server;
+  }
+
+  /** Stops a server while it is at a gate, which opens when the table has been told. */
+  private static void stopAt(Gate gate, CoppiceServer server) {
+    gate.reached.join();
     Table table = server.engine().table("t");
     CompletableFuture<Void> closed = aside(server::close);
     Shard.eventually(() -> assertThatThrownBy(table::rowCount).isInstanceOf(EngineException.class));
-    deleting.open();
+    gate.open();
     closed.join();
+  }
+
+  /** Has a statement outdate many parts, and stops the server while the first is being deleted. */
+  private void stopWhileDeleting(String engine, String statement) throws IOException {
+    Gate deleting = new Gate("deleteRecursively delete_tmp_.*");
+    CoppiceServer server = withManyParts(engine, deleting);
+    sql(server, statement, "alter_sync=0");
+    stopAt(deleting, server);
     assertThat(partsOnDisk()).isGreaterThanOrEqualTo(PARTS);
   }
 
@@ -174,6 +187,16 @@ class StopTest {
     assertThat(sql(server, "SELECT count() FROM t")).isEqualTo("0");
     server.close();
     assertThat(partsOnDisk()).as("not even detached").isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"MergeTree", REPLICATED})
+  void aMergeOfManyPartsOpensNoMoreOfThem(String engine) throws IOException {
+    Gate reading = new Gate("open .*data.bin");
+    CoppiceServer server = withManyParts(engine, reading);
+    sql(server, "ALTER TABLE t RESET SETTING max_bytes_to_merge_at_max_space_in_pool");
+    stopAt(reading, server);
+    assertThat(reading.passed).as("one for each merge").hasValueLessThan(10);
   }
 
   /** The peer falls silent before its headers for one row, and in the body for many. */

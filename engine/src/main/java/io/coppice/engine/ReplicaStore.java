@@ -209,16 +209,8 @@ final class ReplicaStore implements LocalTable {
               case 4 -> MergeKind.TTL_DROP;
               default -> MergeKind.REGULAR;
             };
-        MergeInfo info =
-            run(
-                kind,
-                held,
-                merge.part(),
-                task::progress,
-                () -> {
-                  between.run();
-                  return task.advance();
-                });
+        task.checkBy(between);
+        MergeInfo info = run(kind, held, merge.part(), task::progress, task::advance);
         merged.keySet().removeIf(part -> parts().covering(part).isPresent());
         merged.put(merge.part(), info);
         return stamped(task.take(), shape);

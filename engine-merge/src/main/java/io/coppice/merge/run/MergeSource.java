@@ -48,12 +48,16 @@ final class MergeSource implements AutoCloseable {
   private final StoredColumns stored;
   private final Map<String, ColumnExpression> defaults = new HashMap<>();
   private final boolean masked;
+  private final Runnable beforeRead;
 
+  /** A source whose reading ends by what {@code beforeRead} throws. */
   MergeSource(
       LoadedPart part,
       TableDefinition table,
       Surroundings surroundings,
-      BufferAllocator allocator) {
+      BufferAllocator allocator,
+      Runnable beforeRead) {
+    this.beforeRead = beforeRead;
     this.part = part;
     this.table = table;
     this.surroundings = surroundings;
@@ -98,6 +102,7 @@ final class MergeSource implements AutoCloseable {
     boolean done = false;
     try {
       for (ColumnDefinition column : columns) {
+        beforeRead.run();
         vectors.add(read(column, granule, kept));
       }
       done = true;

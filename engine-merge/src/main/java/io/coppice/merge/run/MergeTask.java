@@ -80,6 +80,7 @@ public final class MergeTask implements AutoCloseable {
   private Optional<OpenColumn> column = Optional.empty();
   private Optional<PartAppender.WrittenFiles> written = Optional.empty();
   private State state = State.NEW;
+  private Runnable check = () -> {};
 
   private volatile boolean cancelled;
   private volatile Progress progress;
@@ -184,9 +185,23 @@ public final class MergeTask implements AutoCloseable {
     return plan.rowCount();
   }
 
-  /** Ends the merge at its next step, which throws ABORTED. Any thread may call it. */
+  /** Ends the merge by ABORTED, at its next step or read of a source. Any thread may call it. */
   public void cancel() {
     cancelled = true;
+  }
+
+  /** Has a check run wherever {@link #cancel} is noticed; what it throws ends the merge. */
+  public void checkBy(Runnable wanted) {
+    check = wanted;
+  }
+
+  /** Asked within steps too: the first block opens every column of every source. */
+  private void requireWanted() {
+    check.run();
+    if (cancelled) {
+      throw EngineException.of(
+          ErrorCode.ABORTED, "table %s: merge to %s was cancelled", table.name(), directory);
+    }
   }
 
   /**
@@ -196,10 +211,7 @@ public final class MergeTask implements AutoCloseable {
    *     MEMORY_LIMIT_EXCEEDED. The merge cannot go on after any, and is to be closed
    */
   public boolean advance() throws IOException {
-    if (cancelled) {
-      throw EngineException.of(
-          ErrorCode.ABORTED, "table %s: merge to %s was cancelled", table.name(), directory);
-    }
+    requireWanted();
     try {
       step();
     } catch (OutOfMemoryException | OversizedAllocationException e) {
@@ -222,7 +234,8 @@ public final class MergeTask implements AutoCloseable {
     disk.createDirectories(directory);
     Disk inside = disk.within(directory);
     for (LoadedPart source : parts) {
-      sources.add(new MergeSource(source, scope.whole(), surroundings, allocator));
+      sources.add(
+          new MergeSource(source, scope.whole(), surroundings, allocator, this::requireWanted));
     }
     part = Optional.of(PartAppender.open(inside, table, plan.form(), surroundings, allocator));
     if (plan.vertical()) {
