@@ -6,6 +6,10 @@ import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
 import io.coppice.server.CoppiceServer;
 import io.coppice.server.ServerConfig;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -59,5 +63,44 @@ class ReplicaCommandsTest {
                   .err())
           .contains("is it in use");
     }
+  }
+
+  @Test
+  void aServerThatIsTerminatedWritesWhatWaits() throws Exception {
+    Path data = place.resolve("data");
+    Cli.run("local", "--path", data, "-q", "CREATE TABLE t (x Int8) ENGINE = MergeTree ORDER BY x");
+    Path config =
+        Files.writeString(place.resolve("config.yaml"), "{http_port: 0, shutdown_timeout: 600}");
+    Process server =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "--add-opens=java.base/java.nio=ALL-UNNAMED",
+                "-cp",
+                System.getProperty("java.class.path"),
+                Main.class.getName(),
+                "server",
+                "--path=" + data,
+                "--config=" + config)
+            .redirectError(place.resolve("log").toFile())
+            .start();
+    try {
+      URI waiting =
+          URI.create(
+              server.inputReader().readLine().replaceAll(".* ", "")
+                  + "?async_insert=1&wait_for_async_insert=0&async_insert_use_adaptive_busy_timeout=0&async_insert_busy_timeout_ms=86400000");
+      HttpRequest insert =
+          HttpRequest.newBuilder(waiting)
+              .POST(HttpRequest.BodyPublishers.ofString("INSERT INTO t VALUES (7)"))
+              .build();
+      assertThat(
+              HttpClient.newHttpClient().send(insert, HttpResponse.BodyHandlers.ofString()).body())
+          .isEmpty();
+      server.destroy();
+      assertThat(server.waitFor()).as("that of SIGTERM").isEqualTo(143);
+    } finally {
+      server.destroyForcibly();
+    }
+    assertThat(Cli.run("local", "--path", data, "-q", "SELECT x FROM t").lines())
+        .containsExactly("7");
   }
 }
