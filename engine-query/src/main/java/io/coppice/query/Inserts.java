@@ -310,7 +310,11 @@ final class Inserts {
           next.isPresent();
           next = reader.next()) {
         try (VectorSchemaRoot batch = next.get().batch()) {
-          context.read().refuseIfCancelled();
+          context
+              .read()
+              .add(
+                  batch.getRowCount(),
+                  batch.getFieldVectors().stream().mapToLong(FieldVector::getBufferSize).sum());
           to.add(batch, next.get().ends());
         }
       }

@@ -1,9 +1,8 @@
 package io.coppice.query;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.base.time.TimeSource;
-import java.time.Duration;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -13,28 +12,17 @@ import java.util.concurrent.atomic.LongAdder;
 public final class ReadCounter {
   private final LongAdder rows = new LongAdder();
   private final LongAdder bytes = new LongAdder();
-  private volatile boolean cancelled;
-  private volatile Runnable timeCheck = () -> {};
+  private final Cancellation cancellation;
   private final Runnable progress;
 
-  ReadCounter(Runnable progress) {
+  ReadCounter(Cancellation cancellation, Runnable progress) {
+    this.cancellation = cancellation;
     this.progress = progress;
   }
 
-  /**
-   * Lets the statement end by TIMEOUT_EXCEEDED where it would if cancelled, once a time has passed.
-   */
-  void limit(TimeSource time, Duration limit) {
-    long begun = time.monotonicNanos();
-    timeCheck =
-        () -> {
-          if (time.monotonicNanos() - begun > limit.toNanos()) {
-            throw EngineException.of(
-                ErrorCode.TIMEOUT_EXCEEDED,
-                "the statement has taken more than max_execution_time, %d ms",
-                limit.toMillis());
-          }
-        };
+  /** What ends the statement. */
+  Cancellation cancellation() {
+    return cancellation;
   }
 
   /**
@@ -48,26 +36,21 @@ public final class ReadCounter {
     bytes.add(moreBytes);
   }
 
-  /** Lets the statement end when it reads or gives its next batch; any thread may call it. */
-  void cancel() {
-    cancelled = true;
-  }
-
   /**
    * Ends the statement if it was cancelled, or the thread that asks was interrupted.
    *
    * @throws EngineException QUERY_WAS_CANCELLED
    */
   void refuseIfCancelled() {
-    timeCheck.run();
     progress.run();
-    if (cancelled || Thread.currentThread().isInterrupted()) {
+    cancellation.check();
+    if (Thread.currentThread().isInterrupted()) {
       throw new EngineException(
           ErrorCode.QUERY_WAS_CANCELLED, "the query was cancelled before its end");
     }
   }
 
-  /** Rows of tables, files and table functions. */
+  /** Rows of tables, files, table functions and the data of an INSERT. */
   public long rows() {
     return rows.sum();
   }

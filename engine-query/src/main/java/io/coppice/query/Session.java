@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
@@ -61,7 +62,8 @@ import org.apache.arrow.vector.util.OversizedAllocationException;
  * }</pre>
  *
  * <p>Confined to one thread; an engine may have many sessions. Results do not depend on how many
- * threads the engine has. What ClickHouse has and this does not is refused by NOT_IMPLEMENTED.
+ * threads the engine has. What ClickHouse has and this does not is refused by NOT_IMPLEMENTED. A
+ * statement ends by {@link #cancel}, or by the {@link Cancellation} to which its thread is bound.
  */
 public final class Session {
   private static final Set<Class<? extends Statement>> READING =
@@ -77,7 +79,7 @@ public final class Session {
   private final Engine engine;
   private final Map<String, Literal> settings = new LinkedHashMap<>();
   private final Map<String, InputTable> inputs = new LinkedHashMap<>();
-  private volatile ReadCounter read = new ReadCounter(() -> {});
+  private volatile ReadCounter read = new ReadCounter(new Cancellation(), () -> {});
   private final SecureRandom random;
   private final Optional<Caller> client;
   private String database = "default";
@@ -152,10 +154,11 @@ public final class Session {
 
   /**
    * Ends the statement that runs, if one does, from any thread: it fails by QUERY_WAS_CANCELLED
-   * when it reads its next batch of rows, be it in the midst of grouping or ordering them.
+   * when it reads its next batch of rows, be it in the midst of grouping or ordering them. One that
+   * waits for other replicas, a mutation or a merge waits no more; what it has begun goes on.
    */
   public void cancel() {
-    read.cancel();
+    read.cancellation().cancel("the query was cancelled before its end");
   }
 
   /** What the last statement begun has read; any thread may ask while it runs. */
@@ -191,8 +194,9 @@ public final class Session {
     } else if (statement instanceof Insert) {
       statistics.count(Event.INSERT_QUERY, 1);
     }
-    read = new ReadCounter(client.map(Caller::progress).orElse(() -> {}));
-    try {
+    Cancellation cancellation = Cancellation.current();
+    read = new ReadCounter(cancellation, client.map(Caller::progress).orElse(() -> {}));
+    try (Cancellation.Binding bound = cancellation.bind()) {
       return carryOut(statement, data);
     } catch (EngineException | FileSystemException | InterruptedIOException e) {
       throw Failures.counted(statistics, e);
@@ -244,7 +248,8 @@ public final class Session {
     Settings.check(own);
     Map<String, Literal> all = new LinkedHashMap<>(settings);
     all.putAll(own);
-    Settings.timeLimit(all).ifPresent(limit -> read.limit(engine.config().time(), limit));
+    Settings.timeLimit(all)
+        .ifPresent(limit -> read.cancellation().limit(engine.config().time(), limit));
     BufferAllocator allocator =
         engine.allocator().newChildAllocator("statement", 0, Settings.memoryBytes(all));
     boolean handedOver = false;

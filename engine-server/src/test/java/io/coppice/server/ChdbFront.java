@@ -5,6 +5,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.coppice.fixtures.RandomSchemas;
 import io.coppice.fixtures.peer.ChdbPeer;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.URLDecoder;
@@ -25,7 +26,7 @@ final class ChdbFront implements AutoCloseable {
     peer = ChdbPeer.start();
     peer.script(RandomSchemas.sessionSettings());
     rows = directory.resolve("rows");
-    http = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    http = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     http.createContext("/", this::answer);
     http.start();
   }

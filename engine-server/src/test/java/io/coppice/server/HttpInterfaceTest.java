@@ -11,6 +11,7 @@ import io.coppice.server.http.User;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -348,6 +349,39 @@ class HttpInterfaceTest {
   }
 
   @Test
+  void anInsertTellsOfItsProgress() throws IOException {
+    start("");
+    HttpResponse<byte[]> answer =
+        client.ask(
+            INSERT + "&send_progress_in_http_headers=1&http_headers_progress_interval_ms=0",
+            bytes("row\n".repeat(300_000)));
+    assertThat(answer.headers().allValues("X-ClickHouse-Progress"))
+        .hasSizeGreaterThan(2)
+        .last()
+        .asString()
+        .contains("\"read_rows\":\"300000\"", "\"written_rows\":\"300000\"");
+  }
+
+  @Test
+  void aQueryEndsWithItsClientIfThatIsAskedFor() throws IOException {
+    start("");
+    String endless =
+        "GET /?query=SELECT+max(number)+FROM+numbers(9000000000000000)&query_id=%d&cancel_http_readonly_queries_on_client_close=%1$d HTTP/1.1\r\nHost: x\r\n\r\n";
+    String running = "SELECT query_id FROM system.processes WHERE length(query_id) = 1";
+    for (int cancel = 0; cancel < 2; cancel++) {
+      try (Socket socket = new Socket(client.address().getHost(), client.address().getPort())) {
+        socket.getOutputStream().write(bytes(endless.formatted(cancel)));
+        int count = cancel + 1;
+        Shard.eventually(() -> assertThat(client.sql(running)).hasLineCount(count));
+      }
+    }
+    Shard.eventually(() -> assertThat(client.sql(running)).isEqualTo("0\n"));
+    assertThat(client.sql("SELECT exception FROM system.query_log WHERE query_id = '1'"))
+        .contains("has hung up");
+    client.sql("KILL QUERY WHERE 1 SYNC");
+  }
+
+  @Test
   void clustersAreAsConfigured() throws IOException {
     start(
         "remote_servers: {c: {shard: [{weight: 2, replica: [{host: a}, {host: b, port: 1}]}, {replica: {host: c}}]}}");
@@ -458,7 +492,7 @@ class HttpInterfaceTest {
   }
 
   private static String answer(int port, byte[] request) throws IOException {
-    try (Socket socket = new Socket("127.0.0.1", port)) {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       socket.getOutputStream().write(request);
       socket.shutdownOutput();
       return new String(socket.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1);

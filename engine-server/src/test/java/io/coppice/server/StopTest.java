@@ -199,6 +199,19 @@ class StopTest {
     assertThat(reading.passed).as("one for each merge").hasValueLessThan(10);
   }
 
+  @Test
+  void theCheckOfASuspectedPartOpensNoMoreFilesAndBreaksNothing() throws IOException {
+    Gate reading = new Gate("");
+    CoppiceServer server = start("a", REPLICATED, reading);
+    sql(server, "INSERT INTO t VALUES (1)");
+    reading.kept = "(open|readAll) .*";
+    Table table = server.engine().table("t");
+    table.replica().orElseThrow().check(table.parts().get(0).name());
+    stopAt(reading, server);
+    assertThat(reading.passed).hasValue(1);
+    assertThat(sql(start("a", REPLICATED), "SELECT x FROM t")).isEqualTo("1");
+  }
+
   /** The peer falls silent before its headers for one row, and in the body for many. */
   @ParameterizedTest
   @CsvSource({

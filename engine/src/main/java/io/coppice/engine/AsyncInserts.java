@@ -1,6 +1,7 @@
 package io.coppice.engine;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
@@ -320,7 +321,7 @@ public final class AsyncInserts {
                   + " says; its rows may be there later",
               most.toMillis());
         }
-        time.await(own, done, until);
+        Cancellation.current().await(time, own, done, until);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

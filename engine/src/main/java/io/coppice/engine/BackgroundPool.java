@@ -1,6 +1,7 @@
 package io.coppice.engine;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.time.TimeSource;
 import io.coppice.merge.select.MergePool;
 import java.io.IOException;
@@ -123,7 +124,7 @@ final class BackgroundPool implements AutoCloseable {
     }
   }
 
-  /** Carries a work out in the calling thread, and closes it. */
+  /** Carries a work out in the calling thread, whose statement ends it, and closes it. */
   void run(PartWork work) throws IOException {
     lock.lock();
     try {
@@ -134,14 +135,16 @@ final class BackgroundPool implements AutoCloseable {
     } finally {
       lock.unlock();
     }
+    Cancellation statement = Cancellation.current();
     try {
       while (work.advance()) {
-        if (Thread.currentThread().isInterrupted()) {
+        if (Thread.currentThread().isInterrupted() || statement.ended()) {
           work.cancel();
         }
       }
     } catch (IOException | RuntimeException | Error e) {
       work.failed(e);
+      statement.check();
       throw e;
     } finally {
       end(work);

@@ -1,6 +1,7 @@
 package io.coppice.engine;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.time.TimeSource;
 import io.coppice.parts.name.PartName;
 import java.time.Duration;
@@ -85,7 +86,7 @@ final class PartsInUse {
         if (time.monotonicNanos() >= until) {
           return false;
         }
-        time.await(lock, freed, until);
+        Cancellation.current().await(time, lock, freed, until);
       }
       return true;
     } finally {

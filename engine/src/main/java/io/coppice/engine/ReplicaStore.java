@@ -394,10 +394,10 @@ final class ReplicaStore implements LocalTable {
   }
 
   @Override
-  public Optional<String> damage(String directory, PartName part) {
+  public Optional<String> damage(String directory, PartName part, Runnable progress) {
     return PartInspector.of(directory().within(directory), part.text())
         .granularityOf(table.definition())
-        .inspect(table.backgroundAllocator())
+        .inspect(table.backgroundAllocator(), progress)
         .faults()
         .stream()
         .filter(fault -> fault.code().kind() != ErrorCode.Kind.WEATHER)

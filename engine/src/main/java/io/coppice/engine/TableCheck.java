@@ -1,5 +1,6 @@
 package io.coppice.engine;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.parts.inspect.InspectionReport;
 import io.coppice.parts.inspect.PartInspector;
@@ -60,7 +61,7 @@ public final class TableCheck {
     boolean asTable = !part.patch() && table.changes(held).isEmpty();
     InspectionReport report =
         (asTable ? inspector.table(definition) : inspector.granularityOf(definition))
-            .inspect(table.allocator());
+            .inspect(table.allocator(), Cancellation.current()::check);
     if (!report.faults().isEmpty()) {
       table.replica().ifPresent(replica -> replica.check(part));
     }

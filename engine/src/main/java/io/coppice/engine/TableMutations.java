@@ -1,6 +1,7 @@
 package io.coppice.engine;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
@@ -328,6 +329,7 @@ final class TableMutations {
       if (!mutations.has(List.of(mutation.number()))) {
         throw EngineException.of(ErrorCode.UNFINISHED, "%s was killed", mutation.file());
       }
+      Cancellation.current().checkWaiting();
       if (merges.stopped()) {
         throw EngineException.of(
             ErrorCode.ABORTED,

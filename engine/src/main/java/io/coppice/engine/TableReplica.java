@@ -3,6 +3,7 @@ package io.coppice.engine;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.SecondNames;
 import io.coppice.base.duty.Turn;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.alter.Alteration;
@@ -378,7 +379,10 @@ final class TableReplica {
     for (String detached : directories) {
       // All replicas would try to fetch it.
       Optional<String> damage =
-          store.damage("detached/" + detached, PartitionCommands.detachedPart(table, detached));
+          store.damage(
+              "detached/" + detached,
+              PartitionCommands.detachedPart(table, detached),
+              Cancellation.current()::check);
       if (damage.isPresent()) {
         throw replica.error(
             ErrorCode.CORRUPTED_DATA,

@@ -34,6 +34,7 @@ final class FileCheck implements AutoCloseable {
   private static final int MOST_FAULTS_PER_FILE = 20;
 
   private final BufferAllocator allocator;
+  private final Runnable progress;
   private final Decompressor decompressor;
   private final FileHash hash = new FileHash();
   private final FileHash contentHash = new FileHash();
@@ -45,7 +46,8 @@ final class FileCheck implements AutoCloseable {
   private long frames;
   private final Set<String> notes = new LinkedHashSet<>();
 
-  FileCheck(BufferAllocator allocator) {
+  FileCheck(BufferAllocator allocator, Runnable progress) {
+    this.progress = progress;
     this.allocator = allocator;
     this.decompressor = new Decompressor(allocator);
     this.plain = allocator.buffer(CHUNK_BYTES);
@@ -139,6 +141,7 @@ final class FileCheck implements AutoCloseable {
       int wrong = 0;
       boolean known = true;
       while (at < size) {
+        progress.run();
         int have = read(in, at, (int) Math.min(FrameHeader.SIZE_BYTES, size - at));
         FrameHeader header;
         try {
@@ -227,6 +230,7 @@ final class FileCheck implements AutoCloseable {
   private void hashRest(ReadableFile in, long from, long size) throws IOException {
     long at = from;
     while (at < size) {
+      progress.run();
       int have = read(in, at, 1);
       if (have == 0) {
         return;

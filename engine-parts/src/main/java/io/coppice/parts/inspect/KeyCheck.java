@@ -53,6 +53,7 @@ final class KeyCheck implements AutoCloseable {
   private final ZoneId zone;
   private final Decompressor decompressor;
   private final BufferAllocator allocator;
+  private final Runnable progress;
   private final Consumer<Fault> faults;
   private final List<String> notes = new ArrayList<>();
   private final List<FieldVector> owned = new ArrayList<>();
@@ -124,6 +125,7 @@ final class KeyCheck implements AutoCloseable {
       ZoneId zone,
       Decompressor decompressor,
       BufferAllocator allocator,
+      Runnable progress,
       Consumer<Fault> faults) {
     this.part = part;
     this.name = name;
@@ -131,6 +133,7 @@ final class KeyCheck implements AutoCloseable {
     this.zone = zone;
     this.decompressor = decompressor;
     this.allocator = allocator;
+    this.progress = progress;
     this.faults = faults;
     this.masked = part.columns().containsKey("_row_exists");
     this.sorting = compile(table.sortingKey(), "sorting key");
@@ -214,6 +217,7 @@ final class KeyCheck implements AutoCloseable {
     long row = 0;
     try (BatchStream batches = Scan.of(part).columns(List.copyOf(columns)).open(allocator)) {
       while (batches.next()) {
+        progress.run();
         row = batch(batches.batch(), row);
       }
     } finally {

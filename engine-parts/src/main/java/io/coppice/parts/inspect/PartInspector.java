@@ -137,15 +137,43 @@ public final class PartInspector {
 
   /** Looks through the part. Takes memory of {@code allocator} and gives it back. */
   public InspectionReport inspect(BufferAllocator allocator) {
+    return inspect(allocator, () -> {});
+  }
+
+  /**
+   * The same, for who may lose interest.
+   *
+   * @param progress run before each file, frame and batch; what it throws ends the inspection and
+   *     is thrown here, never taken for a fault of the part
+   */
+  public InspectionReport inspect(BufferAllocator allocator, Runnable progress) {
+    Runnable told =
+        () -> {
+          try {
+            progress.run();
+          } catch (RuntimeException e) {
+            throw new GivenUp(e);
+          }
+        };
     try (BufferAllocator child = allocator.newChildAllocator("inspect", 0, Long.MAX_VALUE);
-        Run run = new Run(child)) {
+        Run run = new Run(child, told)) {
       return run.run();
+    } catch (GivenUp e) {
+      throw (RuntimeException) e.getCause();
+    }
+  }
+
+  /** Carries a failure past all that would make a fault of it. */
+  private static final class GivenUp extends RuntimeException {
+    GivenUp(RuntimeException cause) {
+      super(cause);
     }
   }
 
   /** One inspection. */
   private final class Run implements AutoCloseable {
     private final BufferAllocator allocator;
+    private final Runnable progress;
     private final FileCheck check;
     private final List<Fault> faults = new ArrayList<>();
     private final Set<String> said = new HashSet<>();
@@ -162,9 +190,10 @@ public final class PartInspector {
     private long sizeBytes;
     private long rowCount;
 
-    Run(BufferAllocator allocator) {
+    Run(BufferAllocator allocator, Runnable progress) {
       this.allocator = allocator;
-      this.check = new FileCheck(allocator);
+      this.progress = progress;
+      this.check = new FileCheck(allocator, progress);
     }
 
     private void fault(Fault fault) {
@@ -195,6 +224,7 @@ public final class PartInspector {
      *     fault
      */
     private boolean attempt(String file, boolean excused, Step step) {
+      progress.run();
       Fault fault;
       try {
         step.run();
@@ -670,6 +700,7 @@ public final class PartInspector {
                 try (BatchStream batches = Scan.of(part).columns(column).open(allocator);
                     StreamSizes encoded = StreamSizes.of(part, column, allocator)) {
                   while (batches.next()) {
+                    progress.run();
                     encoded.add(batches.batch().getVector(0), batches.batch().getRowCount());
                     rows += batches.batch().getRowCount();
                   }
@@ -823,6 +854,7 @@ public final class PartInspector {
                         zone,
                         check.decompressor(),
                         allocator,
+                        progress,
                         this::keyFault)) {
                   keys.run();
                   notes.addAll(keys.notes());

@@ -1,9 +1,11 @@
 package io.coppice.parts.inspect;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.fixtures.Golden;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings.Profile;
@@ -15,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
@@ -42,6 +45,31 @@ class PartInspectorTest {
       Path part, Optional<TableDefinition> table, BufferAllocator allocator) {
     PartInspector inspector = PartInspector.of(new LocalDisk(part), part.getFileName().toString());
     return table.map(inspector::table).orElse(inspector).inspect(allocator);
+  }
+
+  @Test
+  void whoGivesUpAnywhereGetsTheirOwnErrorAndNoReport() {
+    Golden golden = Golden.of(Golden.Engine.V18_16_1, "key_multi");
+    Path part = golden.unpackParts(directory).get(0);
+    PartInspector inspector =
+        PartInspector.of(new LocalDisk(part), part.getFileName().toString())
+            .table(table(golden).orElseThrow());
+    EngineException own = new EngineException(ErrorCode.QUERY_WAS_CANCELLED, "given up");
+    try (BufferAllocator allocator = new RootAllocator()) {
+      AtomicInteger points = new AtomicInteger();
+      InspectionReport whole = inspector.inspect(allocator, points::incrementAndGet);
+      assertThat(points).hasValueGreaterThan((int) whole.frameCount());
+      while (points.get() > 0) {
+        AtomicInteger left = new AtomicInteger(points.getAndDecrement());
+        Runnable progress =
+            () -> {
+              if (left.decrementAndGet() == 0) {
+                throw own;
+              }
+            };
+        assertThatThrownBy(() -> inspector.inspect(allocator, progress)).isSameAs(own);
+      }
+    }
   }
 
   @Test

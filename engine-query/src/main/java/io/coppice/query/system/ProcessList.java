@@ -1,6 +1,7 @@
 package io.coppice.query.system;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
@@ -57,27 +58,25 @@ public final class ProcessList {
   /** A statement; who began it ends it. */
   public final class Running {
     private final Origin origin;
+    private final Cancellation cancellation;
     private final long begunMillis = time.wallMillis();
     private final long begunNanos = time.monotonicNanos();
     private volatile Counts counts = new Counts(0, 0, 0, 0, 0);
-    private volatile boolean killed;
     private volatile End end;
 
-    private Running(Origin origin) {
+    private Running(Origin origin, Cancellation cancellation) {
       this.origin = origin;
+      this.cancellation = cancellation;
     }
 
-    /** Tells how far it is; QUERY_WAS_CANCELLED if it was killed. */
+    /** Tells how far it is. */
     public void progress(Counts now) {
       counts = now;
-      if (killed) {
-        throw EngineException.of(ErrorCode.QUERY_WAS_CANCELLED, "query %s was killed", origin.id());
-      }
     }
 
-    /** Has it fail when it next tells how far it is. */
+    /** Has it fail at its next batch, or at once if it waits. */
     public void kill() {
-      killed = true;
+      cancellation.cancel("query " + origin.id() + " was killed");
     }
 
     /** Whose it is. */
@@ -150,12 +149,12 @@ public final class ProcessList {
   private record End(long millis, int code, String exception) {}
 
   /**
-   * Notes a statement.
+   * Notes a statement, and what kills it.
    *
    * @throws EngineException QUERY_WITH_SAME_ID_IS_ALREADY_RUNNING
    */
-  public synchronized Running begin(Origin origin) {
-    Running statement = new Running(origin);
+  public synchronized Running begin(Origin origin, Cancellation cancellation) {
+    Running statement = new Running(origin, cancellation);
     if (running.putIfAbsent(origin.id(), statement) != null) {
       throw EngineException.of(
           ErrorCode.QUERY_WITH_SAME_ID_IS_ALREADY_RUNNING,
@@ -174,7 +173,9 @@ public final class ProcessList {
     return running().values().stream()
         .map(
             one ->
-                one.row().set("elapsed", one.elapsedMillis() / 1e3).set("is_cancelled", one.killed))
+                one.row()
+                    .set("elapsed", one.elapsedMillis() / 1e3)
+                    .set("is_cancelled", one.cancellation.cancelled()))
         .toList();
   }
 

@@ -29,7 +29,7 @@ public final class Downloads {
   private final Map<String, FetchInfo> running = new ConcurrentSkipListMap<>();
 
   /** What cancels each running fetch, and what throws when it is not wanted any more. */
-  private final Map<CompletableFuture<Void>, Runnable> checks = new ConcurrentHashMap<>();
+  private final Map<String, Runnable> checks = new ConcurrentHashMap<>();
 
   /** Fetches that failed in a row, by the path of their source. */
   private final Map<String, Integer> failures = new ConcurrentHashMap<>();
@@ -94,8 +94,9 @@ public final class Downloads {
     long started = replica.time().monotonicNanos();
     running.put(directory, new FetchInfo(part, source, address, toDetached, started, 0, 0));
     CompletableFuture<Void> cancelled = new CompletableFuture<>();
-    checks.put(cancelled, between);
-    cancelIfUnwanted(cancelled, between);
+    Runnable check = () -> cancelIfUnwanted(cancelled, between);
+    checks.put(directory, check);
+    check.run();
     try (PartStream stream =
         replica
             .services()
@@ -129,7 +130,7 @@ public final class Downloads {
       }
       throw e;
     } finally {
-      checks.remove(cancelled);
+      checks.remove(directory);
       running.remove(directory);
     }
   }
@@ -138,7 +139,7 @@ public final class Downloads {
    * Ends the fetches that are not wanted any more, also if their peers are silent. Does not wait.
    */
   public void cancelUnwanted() {
-    checks.forEach(Downloads::cancelIfUnwanted);
+    checks.values().forEach(Runnable::run);
   }
 
   private static void cancelIfUnwanted(CompletableFuture<Void> cancelled, Runnable check) {

@@ -56,7 +56,10 @@ final class Fetching {
         entry.action() instanceof Action.AttachPart attach ? detached(attach) : Optional.empty();
     boolean attached =
         twin.isPresent()
-            && replica.local().damage("detached/" + twin.get(), part).isEmpty()
+            && replica
+                .local()
+                .damage("detached/" + twin.get(), part, tenure::requireGoing)
+                .isEmpty()
             && attach(entry, twin.get());
     if (!attached && !fetch(entry)) {
       lost.judge(entry, part);

@@ -6,6 +6,7 @@ import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.MultiResult.Refused;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
+import io.coppice.coordination.SessionLostException;
 import io.coppice.coordination.Znode;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
@@ -227,7 +228,7 @@ public final class Recovery {
       // A mutation shares files with its source, of which the same damage would be made for ever.
       Optional<String> damage =
           broken.stream().anyMatch(made -> made.covers(part))
-              ? replica.local().damage(part.text(), part)
+              ? replica.local().damage(part.text(), part, tenure::requireGoing)
               : Optional.empty();
       if (damage.isPresent()) {
         replica.log(Level.WARNING, "part %s is broken: %s", part, damage.get());
@@ -238,6 +239,8 @@ public final class Recovery {
         replica.hit(Probe.PART_REVIVED);
       }
       return revived;
+    } catch (SessionLostException e) {
+      throw e; // says nothing of the part
     } catch (EngineException | IOException e) {
       replica.log(Level.WARNING, "part %s is broken: %s", part, e.getMessage());
       return false;

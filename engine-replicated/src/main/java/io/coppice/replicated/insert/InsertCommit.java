@@ -98,15 +98,29 @@ public final class InsertCommit {
    *
    * @throws EngineException TABLE_IS_READ_ONLY; TOO_FEW_LIVE_REPLICAS and
    *     UNSATISFIED_QUORUM_FOR_PREVIOUS_WRITE; UNKNOWN_STATUS_OF_INSERT when the coordinator stays
-   *     away or the quorum does not come: the same insert may be sent again
+   *     away, the quorum does not come or the statement is cancelled meanwhile: the same insert may
+   *     be sent again
    */
   public Result run(List<NewPart> parts) {
     List<Slice> slices = parts.stream().map(Slice::new).toList();
-    for (List<Slice> together :
-        quorum.inLine() ? slices.stream().map(List::of).toList() : List.of(slices)) {
-      commit(together);
-      together.forEach(slice -> slice.taken().ifPresent(part -> quorum.expect(part, 0)));
-      quorum.await();
+    try {
+      for (List<Slice> together :
+          quorum.inLine() ? slices.stream().map(List::of).toList() : List.of(slices)) {
+        commit(together);
+        together.forEach(slice -> slice.taken().ifPresent(part -> quorum.expect(part, 0)));
+        quorum.await();
+      }
+    } catch (EngineException e) {
+      boolean givenUp =
+          e.code() == ErrorCode.QUERY_WAS_CANCELLED || e.code() == ErrorCode.TIMEOUT_EXCEEDED;
+      if (givenUp && slices.stream().anyMatch(slice -> !slice.open() || slice.inDoubt())) {
+        throw new EngineException(
+            ErrorCode.UNKNOWN_STATUS_OF_INSERT,
+            "%s: the insert may have counted; send the same again, it counts once: %s"
+                .formatted(replica, e.getMessage()),
+            e);
+      }
+      throw e;
     }
     return new Result(
         slices.stream().map(slice -> new Outcome(slice.taken(), slice.known)).toList(), roundTrips);

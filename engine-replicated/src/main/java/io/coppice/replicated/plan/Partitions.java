@@ -1,5 +1,6 @@
 package io.coppice.replicated.plan;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Coordinator;
@@ -287,9 +288,9 @@ public final class Partitions {
 
   private void awaitWhole(Tenure tenure, PartName range, Duration limit) {
     boolean whole =
-        replica
-            .progress()
+        Cancellation.current()
             .await(
+                replica.progress(),
                 limit,
                 () -> {
                   tenure.requireGoing();

@@ -86,6 +86,10 @@ public interface LocalTable {
   /** Detaches all parts as they read now, runs something, and attaches them again. */
   void attachAnew(Runnable between) throws IOException;
 
-  /** Looks through all files of the part in a directory, and says what is wrong with them. */
-  Optional<String> damage(String directory, PartName part);
+  /**
+   * Looks through all files of the part in a directory, and says what is wrong with them.
+   *
+   * @param progress run again and again; what it throws is thrown here
+   */
+  Optional<String> damage(String directory, PartName part, Runnable progress);
 }

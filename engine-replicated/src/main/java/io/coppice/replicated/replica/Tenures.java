@@ -41,6 +41,7 @@ public interface Tenures {
    *
    * @param signal one of the replica's two, after which the condition is asked again
    * @return false if it did not within the limit, or the table was closed
+   * @throws io.coppice.base.error.EngineException when the thread's statement is cancelled
    */
   boolean await(Signal signal, Duration limit, Predicate<Tenure> condition);
 }

@@ -3,6 +3,7 @@ package io.coppice.replicated.table;
 import io.coppice.base.duty.Duty;
 import io.coppice.base.duty.Scheduler.Lane;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.SessionLostException;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.exchange.PartSource;
 import io.coppice.replicated.queue.Activity;
@@ -79,7 +80,9 @@ final class PartChecks implements PartSource {
                 .flatMap(
                     lent -> {
                       try (lent) {
-                        return replica.local().damage(part.text(), part);
+                        return replica
+                            .local()
+                            .damage(part.text(), part, tenure.get()::requireGoing);
                       }
                     });
         if (damage.isPresent()) {
@@ -89,6 +92,8 @@ final class PartChecks implements PartSource {
         }
         suspected.remove(part);
       }
+    } catch (SessionLostException e) {
+      replica.log(Level.DEBUG, "a part stays suspected until the next tenure: %s", e.getMessage());
     } finally {
       tenure.ifPresent(Tenure::leave);
       replica.progress().raise();

@@ -1,5 +1,6 @@
 package io.coppice.replicated.table;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.duty.Duty;
 import io.coppice.base.duty.Scheduler.Lane;
 import io.coppice.base.duty.Signal;
@@ -213,7 +214,7 @@ final class Succession implements Tenures {
 
   @Override
   public boolean await(Signal signal, Duration limit, Predicate<Tenure> condition) {
-    return signal.await(limit, () -> closed || holds(condition)) && !closed;
+    return Cancellation.current().await(signal, limit, () -> closed || holds(condition)) && !closed;
   }
 
   private boolean holds(Predicate<Tenure> condition) {

@@ -24,6 +24,7 @@ import org.eclipse.jetty.server.Request;
 /** What a request says in its URL and headers. For the request's thread. */
 final class Asked {
   private static final String VALUE_PREFIX = "param_";
+  private static final String CANCEL_ON_CLOSE = "cancel_http_readonly_queries_on_client_close";
   private static final int MOST_ID_CHARS = 500;
 
   /** Parameters that are no settings of statements. */
@@ -44,6 +45,7 @@ final class Asked {
           "enable_http_compression",
           "wait_end_of_query",
           "buffer_size",
+          CANCEL_ON_CLOSE,
           "send_progress_in_http_headers",
           "http_headers_progress_interval_ms");
 
@@ -145,6 +147,11 @@ final class Asked {
         new ProgressHeaders(
             request.getConnectionMetaData().getConnection().getEndPoint(),
             Duration.ofMillis(Long.parseLong(millis))));
+  }
+
+  /** What tells that the client is gone, if a query is to end then. */
+  Optional<HangUp> hangUp() {
+    return flag(CANCEL_ON_CLOSE) ? Optional.of(new HangUp(request)) : Optional.empty();
   }
 
   Optional<String> header(String name) {

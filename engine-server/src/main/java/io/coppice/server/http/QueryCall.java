@@ -1,8 +1,10 @@
 package io.coppice.server.http;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.Engine;
 import io.coppice.engine.InsertResult;
+import io.coppice.language.statement.Query;
 import io.coppice.language.statement.SetSettings;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.UseDatabase;
@@ -40,6 +42,8 @@ final class QueryCall {
   private final long begunNanos;
   private final Caller caller;
   private final Optional<ProgressHeaders> progress;
+  private final Cancellation cancellation = new Cancellation();
+  private volatile Optional<HangUp> hangUp = Optional.empty();
   private volatile Optional<ProcessList.Running> listed = Optional.empty();
   private final LongAdder resultRows = new LongAdder();
   private volatile Optional<InsertResult> inserted = Optional.empty();
@@ -65,7 +69,7 @@ final class QueryCall {
   /** Carries it out and sends the answer, but for its last bytes. */
   ByteBuffer run(InputStream body, long mostBytes) throws IOException {
     response.getHeaders().put("X-ClickHouse-Query-Id", caller.queryId());
-    try {
+    try (Cancellation.Binding bound = cancellation.bind()) {
       ByteBuffer last = carryOut(body, mostBytes);
       listed.orElseThrow().end(counts(), Optional.empty());
       return last;
@@ -83,6 +87,9 @@ final class QueryCall {
 
   private void progressed() {
     listed.ifPresent(running -> running.progress(counts()));
+    if (hangUp.isPresent() && hangUp.get().seen(elapsedNanos())) {
+      cancellation.cancel("the client of query " + caller.queryId() + " has hung up");
+    }
     if (progress.isPresent() && session.read().rows() > 0) { // so "100 Continue" is out
       progress.get().tell(elapsedNanos(), this::summary);
     }
@@ -132,8 +139,11 @@ final class QueryCall {
                           caller.user(),
                           asked.address(),
                           session.database(),
-                          text.item().text().strip())));
-
+                          text.item().text().strip()),
+                      cancellation));
+      if (statement instanceof Query) {
+        hangUp = asked.hangUp();
+      }
       Session in =
           statement instanceof SetSettings || statement instanceof UseDatabase ? lasting : session;
       try (QueryResult result =
