@@ -1,5 +1,7 @@
 package io.coppice.cli;
 
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.EngineException;
 import io.coppice.engine.InsertResult;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.CreateTable;
@@ -9,9 +11,13 @@ import io.coppice.server.ReplicaLinks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -23,6 +29,8 @@ import picocli.CommandLine.Parameters;
         "Builds parts of files here, and has the servers of a replicated table fetch them. The same load again adds only what is missing.",
     mixinStandardHelpOptions = true)
 final class LoadCommand implements Callable<Integer> {
+  private static final int LEAVING_SECONDS = 30;
+
   private final Shell shell;
 
   @Mixin private ReplicaOptions links = new ReplicaOptions();
@@ -61,6 +69,13 @@ final class LoadCommand implements Callable<Integer> {
       description = "The table's CREATE, for settings and for what ZooKeeper does not tell.")
   private Path schema;
 
+  @Option(
+      names = "--setting",
+      paramLabel = "NAME=VALUE",
+      description =
+          "Of formats and inserts, as format_csv_delimiter=; or insert_quorum_timeout=60000; also several.")
+  private Map<String, String> settings = new LinkedHashMap<>();
+
   LoadCommand(Shell shell) {
     this.shell = shell;
   }
@@ -72,13 +87,43 @@ final class LoadCommand implements Callable<Integer> {
         schema == null
             ? Optional.empty()
             : Optional.of(Parser.createTable(Files.readString(schema)));
+    Cancellation cancellation = new Cancellation();
+    CountDownLatch left = new CountDownLatch(1);
     try (Temporary scratch = new Temporary("coppice-load");
-        ReplicaLinks open = new ReplicaLinks(links.read(), 0);
-        BulkLoad load =
-            new BulkLoad(
-                open.replication(),
-                new BulkLoad.Target(path, replica, definition, quorum),
-                scratch.directory())) {
+        Cancellation.Binding bound = cancellation.bind()) {
+      scratch.beforeEnd(() -> stop(cancellation, left));
+      load(
+          new BulkLoad.Target(path, replica, definition, quorum, settings),
+          named,
+          scratch.directory());
+    } catch (EngineException e) {
+      if (!cancellation.cancelled()) {
+        throw e;
+      }
+    } finally {
+      left.countDown();
+    }
+    return 0;
+  }
+
+  /** After SIGTERM or Ctrl-C, which decide the exit status: lets the loader leave the table. */
+  private void stop(Cancellation cancellation, CountDownLatch left) {
+    cancellation.cancel("the load was stopped");
+    try {
+      shell.error(
+          (left.await(LEAVING_SECONDS, TimeUnit.SECONDS)
+                  ? "stopped"
+                  : "stopped, and the replica " + replica + " may be left")
+              + "; the same load again adds what is missing");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void load(BulkLoad.Target target, Optional<DataFormat> named, Path scratch)
+      throws IOException {
+    try (ReplicaLinks open = new ReplicaLinks(links.read(), 0);
+        BulkLoad load = new BulkLoad(open.replication(), target, scratch)) {
       for (String file : files) {
         InsertResult result = load.add(file, named);
         shell.line(
@@ -91,6 +136,5 @@ final class LoadCommand implements Callable<Integer> {
         shell.flush();
       }
     }
-    return 0;
   }
 }

@@ -1,51 +1,123 @@
 package io.coppice.cli;
 
+import io.coppice.base.disk.LocalDisk;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.util.Comparator;
-import java.util.List;
-import java.util.stream.Stream;
+import java.nio.file.StandardOpenOption;
+import java.util.HashSet;
+import java.util.Set;
 
-/** A directory that is deleted with all below it when closed, or when the process is ended. */
+/**
+ * A directory that is deleted with all below it when closed, or when the process is ended. That of
+ * a process that was killed is deleted when the same user next makes one with its prefix: each has
+ * a file that is locked for as long as its process lives.
+ */
 final class Temporary implements AutoCloseable {
-  private final Path directory;
-  private final Thread hook = new Thread(this::deleteQuietly);
+  private static final String LOCK = "in-use";
+  private static final String CONTENT = "files";
+
+  /** Guarded by itself. To close a file gives up all locks that this process has on it. */
+  private static final Set<Path> OWN = new HashSet<>();
+
+  private final Path root;
+  private final FileChannel lock;
+  private final Thread hook = new Thread(this::end, "coppice-temporary");
+  private volatile Runnable beforeEnd = () -> {};
 
   Temporary(String prefix) throws IOException {
-    this.directory = Files.createTempDirectory(prefix);
+    synchronized (OWN) {
+      root = Files.createTempDirectory(prefix);
+      OWN.add(root);
+      sweep(prefix);
+    }
     Runtime.getRuntime().addShutdownHook(hook);
+    lock =
+        FileChannel.open(
+            root.resolve(LOCK), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+    try {
+      lock.lock();
+      lock.write(ByteBuffer.allocate(1)); // one that is empty may not be locked yet
+    } catch (IOException e) {
+      lock.close(); // a file system without locks: nobody will take this one for left
+    }
+    Files.createDirectory(directory());
+  }
+
+  private void sweep(String prefix) {
+    try (DirectoryStream<Path> others =
+        Files.newDirectoryStream(
+            root.getParent(),
+            path -> path.getFileName().toString().startsWith(prefix) && !OWN.contains(path))) {
+      for (Path other : others) {
+        if (left(other)) {
+          deleteQuietly(other);
+        }
+      }
+    } catch (IOException | DirectoryIteratorException e) {
+      return; // a temporary directory need not let itself be listed
+    }
+  }
+
+  private boolean left(Path other) {
+    try {
+      if (!Files.isDirectory(other, LinkOption.NOFOLLOW_LINKS)
+          || !Files.getOwner(other, LinkOption.NOFOLLOW_LINKS).equals(Files.getOwner(root))) {
+        return false;
+      }
+      try (FileChannel file = FileChannel.open(other.resolve(LOCK), StandardOpenOption.WRITE)) {
+        return file.size() > 0 && file.tryLock() != null;
+      }
+    } catch (IOException e) {
+      return false; // not of this kind, or being deleted
+    }
   }
 
   Path directory() {
-    return directory;
+    return root.resolve(CONTENT);
   }
 
-  private void deleteQuietly() {
+  /** What is done, while the directory is still there, when a signal ends the process. */
+  void beforeEnd(Runnable work) {
+    beforeEnd = work;
+  }
+
+  private void end() {
     try {
-      delete();
-    } catch (IOException e) {
-      // The process ends; what is left lies in the system's temporary directory.
-      System.err.println("coppice: left behind: " + directory);
+      beforeEnd.run();
+    } finally {
+      deleteQuietly(root);
     }
   }
 
-  private void delete() throws IOException {
-    if (!Files.exists(directory)) {
-      return;
+  private static void deleteQuietly(Path root) {
+    try {
+      delete(root);
+    } catch (IOException e) {
+      System.err.println("coppice: left behind: " + root);
     }
-    List<Path> all;
-    try (Stream<Path> walk = Files.walk(directory)) {
-      all = walk.sorted(Comparator.reverseOrder()).toList();
-    }
-    for (Path path : all) {
-      Files.deleteIfExists(path);
-    }
+  }
+
+  /** The lock goes last, so that what a kill leaves of it is still known. */
+  private static void delete(Path root) throws IOException {
+    LocalDisk parent = new LocalDisk(root.getParent());
+    parent.deleteRecursively(root.getFileName() + "/" + CONTENT);
+    parent.deleteRecursively(root.getFileName().toString());
   }
 
   @Override
   public void close() throws IOException {
-    delete();
+    try (lock) {
+      delete(root);
+    }
+    synchronized (OWN) {
+      OWN.remove(root);
+    }
     try {
       Runtime.getRuntime().removeShutdownHook(hook);
     } catch (IllegalStateException e) {

@@ -38,6 +38,17 @@ class ReplicaCommandsTest {
       server.engine().createTable(create);
       assertThat(Cli.run("load", hosts, "--table-path=/t", "--replica=a", rows).err())
           .contains("REPLICA_ALREADY_EXISTS");
+      assertThat(Cli.run("load", hosts, "--table-path=/t", "--setting=insert_quorum=0", rows).err())
+          .contains("the loader sets insert_quorum itself");
+      assertThat(
+              Cli.run(
+                      "load",
+                      hosts,
+                      "--table-path=/t",
+                      "--setting=max_partitions_per_insert_block=1",
+                      rows)
+                  .err())
+          .contains("expected at most 1");
       assertThat(Cli.run("load", hosts, "--table-path=/t", rows).text())
           .contains("2 rows in 2 parts, 0 rows there already");
       assertThat(Cli.run("load", hosts, "--table-path=/t", rows).text())
@@ -72,15 +83,7 @@ class ReplicaCommandsTest {
     Path config =
         Files.writeString(place.resolve("config.yaml"), "{http_port: 0, shutdown_timeout: 600}");
     Process server =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "--add-opens=java.base/java.nio=ALL-UNNAMED",
-                "-cp",
-                System.getProperty("java.class.path"),
-                Main.class.getName(),
-                "server",
-                "--path=" + data,
-                "--config=" + config)
+        Cli.process(place, "server", "--path=" + data, "--config=" + config)
             .redirectError(place.resolve("log").toFile())
             .start();
     try {
@@ -102,5 +105,32 @@ class ReplicaCommandsTest {
     }
     assertThat(Cli.run("local", "--path", data, "-q", "SELECT x FROM t").lines())
         .containsExactly("7");
+  }
+
+  @Test
+  void theTemporaryDirectoryOfAKilledProcessIsDeletedAndThatOfALivingOneIsNot() throws Exception {
+    Path temporary = Files.createDirectory(place.resolve("tmp"));
+    Path stranger = Files.createDirectory(temporary.resolve("coppice-local-notes"));
+    ProcessBuilder quick = Cli.process(temporary, "local", "-q", "SELECT 1");
+    Process reading =
+        Cli.process(
+                temporary,
+                "local",
+                "-q",
+                "SELECT 1; SELECT * FROM table",
+                "--structure=x Int8",
+                "--input-format=TSV")
+            .start();
+    try {
+      assertThat(reading.inputReader().readLine()).isEqualTo("1");
+      assertThat(quick.start().waitFor()).isZero();
+      assertThat(temporary.toFile().list((any, name) -> name.startsWith("coppice-local")))
+          .hasSize(2);
+    } finally {
+      reading.destroyForcibly().waitFor();
+    }
+    assertThat(quick.start().waitFor()).isZero();
+    assertThat(temporary.toFile().list((any, name) -> name.startsWith("coppice-local")))
+        .containsExactly(stranger.getFileName().toString());
   }
 }

@@ -1,5 +1,6 @@
 package io.coppice.server;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Coordinator;
@@ -13,6 +14,7 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
+import io.coppice.language.statement.SetSettings;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.text.DataFormat;
@@ -44,7 +46,8 @@ import java.util.Optional;
  *
  * <p>Every part is committed with a quorum. If the loader dies, a part is on another replica
  * already, or those give it up as one whose quorum has failed; the same load again adds what is
- * missing, and deletes the replica that was left. Confined to one thread; its owner closes it.
+ * missing, and deletes the replica that was left. Confined to one thread, whose {@link
+ * Cancellation} ends what it does; its owner closes it, also then.
  */
 public final class BulkLoad implements AutoCloseable {
   /** Its table's name, which its address tells: by that a loader's replica is known from others. */
@@ -62,8 +65,14 @@ public final class BulkLoad implements AutoCloseable {
    * @param replica the name that the loader has among the replicas
    * @param definition where the znodes do not tell all of it
    * @param copies replicas that must have a part before it counts as loaded, 1 or more
+   * @param settings of its inserts, values without quotes
    */
-  public record Target(String path, String replica, Optional<CreateTable> definition, int copies) {}
+  public record Target(
+      String path,
+      String replica,
+      Optional<CreateTable> definition,
+      int copies,
+      Map<String, String> settings) {}
 
   /** Serves parts and fetches none. */
   private record OneWay(PartTransport serving) implements PartTransport {
@@ -110,10 +119,7 @@ public final class BulkLoad implements AutoCloseable {
                     replication.withTransport(new OneWay(replication.network().transport()))));
     session = new Session(engine);
     try {
-      // Rows are folded by merges: 18.16 does not tell by which columns.
-      session
-          .execute("SET optimize_on_insert = 0, insert_quorum = " + (target.copies() + 1L))
-          .close();
+      session.execute(settings(target)).close();
       ReplicatedTable replica = engine.createTable(definition(target)).replica().orElseThrow();
       replica.stop(Activity.REPLICATION_QUEUES, true);
       replica.stop(Activity.CLEANUP, true);
@@ -121,6 +127,23 @@ public final class BulkLoad implements AutoCloseable {
       close();
       throw e;
     }
+  }
+
+  private static SetSettings settings(Target target) {
+    Map<String, Literal> all = new LinkedHashMap<>();
+    // Rows are folded by merges: 18.16 does not tell by which columns.
+    all.put("optimize_on_insert", Literal.IntegerLiteral.of(0));
+    all.put("insert_quorum", Literal.IntegerLiteral.of(target.copies() + 1L));
+    target
+        .settings()
+        .forEach(
+            (name, value) -> {
+              if (all.putIfAbsent(name, Session.settingValue(name, value)) != null) {
+                throw EngineException.of(
+                    ErrorCode.BAD_ARGUMENTS, "the loader sets %s itself; leave it out", name);
+              }
+            });
+    return new SetSettings(all);
   }
 
   /** A loader that was killed counts as active until its session has timed out. */
@@ -138,6 +161,7 @@ public final class BulkLoad implements AutoCloseable {
             "another loader holds %s; wait for it, or give this one another name",
             active);
       }
+      Cancellation.current().check();
       engine.config().time().pause(Duration.ofSeconds(1));
     }
   }

@@ -21,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.ZoneOffset;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import org.apache.arrow.memory.BufferAllocator;
@@ -45,7 +46,7 @@ class BulkLoadPeerTest {
         BulkLoad load =
             new BulkLoad(
                 links.replication(),
-                new BulkLoad.Target("/t", "loader", Optional.empty(), 1),
+                new BulkLoad.Target("/t", "loader", Optional.empty(), 1, Map.of()),
                 Files.createTempDirectory(directory, "scratch"))) {
       return load.add(file.toString(), Optional.empty());
     }
@@ -108,7 +109,7 @@ class BulkLoadPeerTest {
         BulkLoad dying =
             new BulkLoad(
                 links.replication(),
-                new BulkLoad.Target("/t", "loader", Optional.empty(), 1),
+                new BulkLoad.Target("/t", "loader", Optional.empty(), 1, Map.of()),
                 directory.resolve("dying"));
         FutureTask<InsertResult> adding =
             new FutureTask<>(() -> dying.add(file.toString(), Optional.empty()));
