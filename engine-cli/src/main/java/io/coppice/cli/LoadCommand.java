@@ -2,6 +2,7 @@ package io.coppice.cli;
 
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.InsertResult;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.CreateTable;
@@ -26,7 +27,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "load",
     description =
-        "Builds parts of files here, and has the servers of a replicated table fetch them. The same load again adds only what is missing.",
+        "Builds parts of files here, and has the servers of a replicated table fetch them. The same load again, within a week, adds only what is missing.",
     mixinStandardHelpOptions = true)
 final class LoadCommand implements Callable<Integer> {
   private static final int LEAVING_SECONDS = 30;
@@ -35,8 +36,11 @@ final class LoadCommand implements Callable<Integer> {
 
   @Mixin private ReplicaOptions links = new ReplicaOptions();
 
-  @Parameters(paramLabel = "FILE", arity = "1..*", description = "Rows, compressed or not.")
-  private List<String> files;
+  @Parameters(
+      paramLabel = "FILE",
+      arity = "1..*",
+      description = "Rows, compressed or not; /dev/stdin for a pipe.")
+  private List<Path> files;
 
   @Option(
       names = "--table-path",
@@ -87,6 +91,14 @@ final class LoadCommand implements Callable<Integer> {
         schema == null
             ? Optional.empty()
             : Optional.of(Parser.createTable(Files.readString(schema)));
+    for (Path file : files) {
+      if (!Files.isReadable(file) || Files.isDirectory(file)) {
+        throw EngineException.of(
+            ErrorCode.FILE_DOESNT_EXIST,
+            "%s is no file that can be read; nothing was loaded",
+            file);
+      }
+    }
     Cancellation cancellation = new Cancellation();
     CountDownLatch left = new CountDownLatch(1);
     try (Temporary scratch = new Temporary("coppice-load");
@@ -124,7 +136,7 @@ final class LoadCommand implements Callable<Integer> {
       throws IOException {
     try (ReplicaLinks open = new ReplicaLinks(links.read(), 0);
         BulkLoad load = new BulkLoad(open.replication(), target, scratch)) {
-      for (String file : files) {
+      for (Path file : files) {
         InsertResult result = load.add(file, named);
         shell.line(
             "%s: %s in %s, %s there already"

@@ -11,6 +11,8 @@ import picocli.CommandLine.Option;
 
 /** How a process is one replica among others; options stand above the file. */
 final class ReplicaOptions {
+  private static final String SECURE_PORT = "interserver_https_port";
+
   @Option(
       names = "--config",
       paramLabel = "FILE",
@@ -53,7 +55,7 @@ final class ReplicaOptions {
     }
     return with(
         with(with(all, "zookeeper/hosts", zookeeper), "interserver_http_host", host),
-        "interserver_http_port",
+        all.values().containsKey(SECURE_PORT) ? SECURE_PORT : "interserver_http_port",
         port);
   }
 

@@ -6,6 +6,7 @@ import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
 import io.coppice.server.CoppiceServer;
 import io.coppice.server.ServerConfig;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -49,10 +50,27 @@ class ReplicaCommandsTest {
                       rows)
                   .err())
           .contains("expected at most 1");
+      assertThat(Cli.run("load", hosts, "--table-path=/t", rows, place.resolve("none.csv")).err())
+          .contains("none.csv is no file", "nothing was loaded");
+      Path empty = Files.createFile(place.resolve("empty.csv"));
+      assertThat(Cli.run("load", hosts, "--table-path=/t", empty).text())
+          .contains("0 rows in 0 parts");
+      Path cut = Files.write(place.resolve("cut.csv.gz"), new byte[] {31, -117, 8});
+      assertThat(Cli.run("load", hosts, "--table-path=/t", cut).err())
+          .contains("cut.csv.gz is cut");
       assertThat(Cli.run("load", hosts, "--table-path=/t", rows).text())
           .contains("2 rows in 2 parts, 0 rows there already");
       assertThat(Cli.run("load", hosts, "--table-path=/t", rows).text())
           .contains("0 rows in 0 parts, 2 rows there already");
+      Process piped =
+          Cli.process(place, "load", hosts, "--table-path=/t", "--format=JSONEachRow", "/dev/stdin")
+              .redirectErrorStream(true)
+              .start();
+      try (OutputStream pipe = piped.getOutputStream()) {
+        Files.copy(rows, pipe);
+      }
+      assertThat(piped.inputReader().lines())
+          .anyMatch(line -> line.endsWith("2 rows there already"));
       assertThat(
               Cli.run(
                       "local",

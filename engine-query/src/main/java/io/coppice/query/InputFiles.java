@@ -111,12 +111,10 @@ final class InputFiles {
     if (FileCompression.of(compression, file.toString()) == FileCompression.NONE) {
       return FileStream.open(file);
     }
-    InputStream raw = Files.newInputStream(file);
+    InputStream raw = FileStream.open(file);
     boolean done = false;
     try {
-      InputStream in =
-          FileCompression.of(compression, file.toString())
-              .open(new BufferedInputStream(raw, BUFFER_BYTES));
+      InputStream in = FileCompression.of(compression, file.toString()).open(raw);
       done = true;
       return new BufferedInputStream(in, BUFFER_BYTES);
     } finally {

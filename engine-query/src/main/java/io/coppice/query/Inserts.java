@@ -19,6 +19,7 @@ import io.coppice.parts.text.BlockReader;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.write.BlockLimits;
 import java.io.ByteArrayInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
@@ -28,6 +29,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.zip.ZipException;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
@@ -281,6 +283,12 @@ final class Inserts {
         try (InputStream in = InputFiles.open(file, insert.compression().orElse("auto"))) {
           BlockLimits blocks = InsertSetting.fileBlocks(context.settings());
           read(format, in, file.toString(), table, columns, blocks, to);
+        } catch (EOFException | ZipException e) {
+          throw new EngineException(
+              ErrorCode.CANNOT_READ_ALL_DATA,
+              "%s is cut or damaged, and nothing of it was inserted: %s"
+                  .formatted(file, e.getMessage()),
+              e);
         }
       }
       return;

@@ -24,21 +24,35 @@ import io.coppice.replicated.exchange.PartSource;
 import io.coppice.replicated.exchange.PartStream;
 import io.coppice.replicated.exchange.PartTransport;
 import io.coppice.replicated.health.Membership;
+import io.coppice.replicated.insert.LoadIds;
 import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.ReplicaSettings;
+import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.table.ReplicatedTable;
 import io.coppice.replicated.znode.ReplicaAddress;
 import io.coppice.replicated.znode.TableSchema;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.DigestOutputStream;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
 
 /**
  * Builds parts here and has the replicas of a table fetch them, so that these neither parse, sort
@@ -53,10 +67,21 @@ public final class BulkLoad implements AutoCloseable {
   /** Its table's name, which its address tells: by that a loader's replica is known from others. */
   private static final String TABLE = "coppice_bulk_load";
 
+  private static final String TOKEN = "insert_deduplication_token";
+
+  /** Settings that only decide whether a load comes to its end. */
+  private static final Pattern LIMITS =
+      Pattern.compile(".*timeout.*|max_(execution_time|memory_usage|partitions_per_insert_block)");
+
   private static final int PATIENCE_SECONDS = 60;
 
   private final Engine engine;
   private final Session session;
+  private final Replication.Place place;
+  private final Path scratch;
+
+  /** The settings that may decide which rows a block has. */
+  private final SortedMap<String, String> shaping;
 
   /**
    * What is loaded into.
@@ -112,15 +137,23 @@ public final class BulkLoad implements AutoCloseable {
     }
     engine =
         Engine.open(
-            EngineConfig.at(scratch)
+            EngineConfig.at(scratch.resolve("data"))
                 .withDurability(Durability.FAST)
                 .withBackgroundThreads(0)
                 .withReplication(
                     replication.withTransport(new OneWay(replication.network().transport()))));
     session = new Session(engine);
+    this.scratch = scratch;
+    shaping = new TreeMap<>(target.settings());
+    shaping.keySet().removeIf(LIMITS.asMatchPredicate());
     try {
+      place = engine.requireReplication("load").place(target.path());
       session.execute(settings(target)).close();
-      ReplicatedTable replica = engine.createTable(definition(target)).replica().orElseThrow();
+      ReplicatedTable replica =
+          engine
+              .createTable(definition(target, replication.network().transport().scheme()))
+              .replica()
+              .orElseThrow();
       replica.stop(Activity.REPLICATION_QUEUES, true);
       replica.stop(Activity.CLEANUP, true);
     } catch (IOException | RuntimeException e) {
@@ -138,7 +171,8 @@ public final class BulkLoad implements AutoCloseable {
         .settings()
         .forEach(
             (name, value) -> {
-              if (all.putIfAbsent(name, Session.settingValue(name, value)) != null) {
+              if (name.equals(TOKEN)
+                  || all.putIfAbsent(name, Session.settingValue(name, value)) != null) {
                 throw EngineException.of(
                     ErrorCode.BAD_ARGUMENTS, "the loader sets %s itself; leave it out", name);
               }
@@ -146,29 +180,54 @@ public final class BulkLoad implements AutoCloseable {
     return new SetSettings(all);
   }
 
-  /** A loader that was killed counts as active until its session has timed out. */
-  private void awaitGone(Coordinator zookeeper, String active) {
-    for (int seconds = 0; zookeeper.get(active).isPresent(); seconds++) {
+  /** Asks until nothing is in the way any more. */
+  private void awaitCleared(ErrorCode code, String otherwise, Supplier<Optional<String>> obstacle) {
+    int seconds = 0;
+    for (Optional<String> found = obstacle.get(); found.isPresent(); found = obstacle.get()) {
       if (seconds == 0) {
         System.getLogger(BulkLoad.class.getName())
-            .log(
-                Level.WARNING,
-                "waiting up to {0} s for the session of an earlier loader to end",
-                PATIENCE_SECONDS);
-      } else if (seconds == PATIENCE_SECONDS) {
-        throw EngineException.of(
-            ErrorCode.REPLICA_ALREADY_EXISTS,
-            "another loader holds %s; wait for it, or give this one another name",
-            active);
+            .log(Level.WARNING, "waiting up to {0} s: {1}", PATIENCE_SECONDS, found.get());
+      }
+      if (seconds++ == PATIENCE_SECONDS) {
+        throw EngineException.of(code, "%s; %s", found.get(), otherwise);
       }
       Cancellation.current().check();
       engine.config().time().pause(Duration.ofSeconds(1));
     }
   }
 
-  private CreateTable definition(Target target) {
+  private static boolean loader(String host) {
+    return !host.isEmpty() && ReplicaAddress.parse(host).table().equals(TABLE);
+  }
+
+  private void requireServers(Coordinator zookeeper, Target target, String scheme) {
+    List<Peer> servers =
+        Peer.all(zookeeper, place.paths()).stream()
+            .filter(peer -> peer.serving() && !loader(peer.host()))
+            .toList();
+    if (servers.size() < target.copies()) {
+      throw EngineException.of(
+          ErrorCode.TOO_FEW_LIVE_REPLICAS,
+          "%d replicas of %s are to have each part, and %d are active; start more, or lower the quorum",
+          target.copies(),
+          target.path(),
+          servers.size());
+    }
+    for (Peer server : servers) {
+      String spoken = ReplicaAddress.parse(server.host()).scheme();
+      if (!spoken.equals(scheme)) {
+        throw EngineException.of(
+            ErrorCode.BAD_ARGUMENTS,
+            "replica %s fetches parts by %s, and the loader would serve them by %s; configure its interserver port as the servers'",
+            server.name(),
+            spoken,
+            scheme);
+      }
+    }
+  }
+
+  private CreateTable definition(Target target, String scheme) {
     Replication replication = engine.requireReplication("load");
-    Replication.Place place = replication.place(target.path());
     Coordinator zookeeper = place.ensemble().session();
     TableSchema schema =
         Membership.find(zookeeper, place.paths())
@@ -179,24 +238,16 @@ public final class BulkLoad implements AutoCloseable {
                         "there is no table at %s; see zookeeper_path in system.replicas of a server",
                         target.path()))
             .schema();
-    if (zookeeper
-        .get(place.paths().replica(target.replica()).host())
-        .filter(
-            host ->
-                !host.text().isEmpty() && ReplicaAddress.parse(host.text()).table().equals(TABLE))
-        .isPresent()) {
-      awaitGone(zookeeper, place.paths().replica(target.replica()).of("is_active"));
+    TablePaths.OfReplica own = place.paths().replica(target.replica());
+    if (zookeeper.get(own.host()).filter(host -> loader(host.text())).isPresent()) {
+      // One that was killed counts as active until its session has timed out.
+      awaitCleared(
+          ErrorCode.REPLICA_ALREADY_EXISTS,
+          "wait for it, or give this one another name",
+          () -> zookeeper.get(own.active()).map(node -> "an earlier loader holds " + own.active()));
       replication.dropReplica(target.path(), target.replica());
     }
-    long active = Peer.all(zookeeper, place.paths()).stream().filter(Peer::serving).count();
-    if (active < target.copies()) {
-      throw EngineException.of(
-          ErrorCode.TOO_FEW_LIVE_REPLICAS,
-          "%d replicas of %s are to have each part, and %d are active; start more, or lower the quorum",
-          target.copies(),
-          target.path(),
-          active);
-    }
+    requireServers(zookeeper, target, scheme);
     CreateTable given = target.definition().orElseGet(schema::definition);
     Definition kind =
         given
@@ -219,21 +270,77 @@ public final class BulkLoad implements AutoCloseable {
   }
 
   /**
-   * Loads a file, or all that a pattern matches, and returns when the replicas have its parts.
+   * Loads a file, and returns when the replicas have its parts. Those are left out that a load of
+   * the same bytes has brought within a week, unless they were dropped since.
    *
+   * @param file which may be a pipe
    * @param format unless the name tells it
-   * @throws EngineException as an INSERT with a quorum does
+   * @throws EngineException as an INSERT with a quorum does; UNKNOWN_STATUS_OF_INSERT too when the
+   *     replicas do not agree on what an earlier load has brought
    */
-  public InsertResult add(String file, Optional<DataFormat> format) throws IOException {
+  public InsertResult add(Path file, Optional<DataFormat> format) throws IOException {
+    DataFormat read = format.orElseGet(() -> DataFormat.ofFileName(file.toString()));
+    if (Files.isRegularFile(file)) {
+      return insert(file, read);
+    }
+    Path copy = Files.createTempFile(scratch, "input", "-" + file.getFileName());
+    try (InputStream in = Files.newInputStream(file)) {
+      try (OutputStream out = Files.newOutputStream(copy)) {
+        pour(in, out);
+      }
+      return insert(copy, read);
+    } finally {
+      Files.delete(copy);
+    }
+  }
+
+  private InsertResult insert(Path file, DataFormat format) throws IOException {
+    String token = token(file, format);
+    LoadIds.open(place.ensemble().session(), place.paths(), token);
+    awaitCleared(
+        ErrorCode.UNKNOWN_STATUS_OF_INSERT,
+        "load again when the queues of the replicas are worked off",
+        () ->
+            LoadIds.settle(
+                place.ensemble().session(), place.paths(), token, peer -> !loader(peer.host())));
+    session.execute(new SetSettings(Map.of(TOKEN, new Literal.StringLiteral(token)))).close();
     try (QueryResult result =
         session.execute(
-            "INSERT INTO "
-                + TABLE
-                + " FROM INFILE "
-                + new Literal.StringLiteral(file).text()
-                + " FORMAT "
-                + format.orElseGet(() -> DataFormat.ofFileName(file)).text())) {
+            "INSERT INTO %s FROM INFILE %s FORMAT %s"
+                .formatted(
+                    TABLE, new Literal.StringLiteral(file.toString()).text(), format.text()))) {
       return result.inserted().orElseThrow();
+    }
+  }
+
+  /**
+   * Blocks are known by their numbers in a file, so its name among the ids is made of all that
+   * decides which rows a block has. The parts' own bytes would not do: a default may be now().
+   */
+  private String token(Path file, DataFormat format) throws IOException {
+    MessageDigest digest;
+    try {
+      digest = MessageDigest.getInstance("SHA-256");
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JVM has it", e);
+    }
+    List<String> columns =
+        engine.table(TABLE).definition().columns().stream()
+            .map(column -> column.name() + " " + column.type().text())
+            .toList();
+    digest.update(
+        List.of(format.text(), columns, shaping).toString().getBytes(StandardCharsets.UTF_8));
+    try (InputStream in = Files.newInputStream(file)) {
+      pour(in, new DigestOutputStream(OutputStream.nullOutputStream(), digest));
+    }
+    return HexFormat.of().formatHex(digest.digest(), 0, 16);
+  }
+
+  private static void pour(InputStream in, OutputStream out) throws IOException {
+    byte[] buffer = new byte[1 << 16];
+    for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
+      Cancellation.current().check();
+      out.write(buffer, 0, count);
     }
   }
 

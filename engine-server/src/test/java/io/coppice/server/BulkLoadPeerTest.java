@@ -48,7 +48,7 @@ class BulkLoadPeerTest {
                 links.replication(),
                 new BulkLoad.Target("/t", "loader", Optional.empty(), 1, Map.of()),
                 Files.createTempDirectory(directory, "scratch"))) {
-      return load.add(file.toString(), Optional.empty());
+      return load.add(file, Optional.empty());
     }
   }
 
@@ -96,13 +96,44 @@ class BulkLoadPeerTest {
     }
   }
 
+  private List<Long> newAndKnown(Shard shard, Path file) throws IOException {
+    InsertResult result = load(shard, file);
+    return List.of(result.rows(), result.duplicateRows());
+  }
+
+  @Test
+  void aFileIsKnownAgainBeyondTheServersWindowUntilItsRowsAreDropped() throws IOException {
+    Path file = Files.writeString(directory.resolve("rows.csv"), "1\n2\n3\n4\n");
+    try (Shard shard = new Shard(directory)) {
+      shard.server.sql(
+          "CREATE TABLE t (x Int8, chance UInt32 MATERIALIZED rand()) ENGINE = ReplicatedMergeTree('/t', 'r1') PARTITION BY x ORDER BY x"
+              + " SETTINGS replicated_deduplication_window = 1, cleanup_delay_period = 1, cleanup_delay_period_random_add = 0");
+      assertThat(newAndKnown(shard, file)).containsExactly(4L, 0L);
+      assertThat(newAndKnown(shard, Files.writeString(directory.resolve("other.csv"), "4\n5\n")))
+          .as("another file with one of its rows")
+          .containsExactly(2L, 0L);
+      Shard.eventually(
+          () ->
+              assertThat(
+                      shard.server.sql(
+                          "SELECT name FROM system.zookeeper WHERE path = '/t/blocks'"))
+                  .hasSize(1));
+      assertThat(newAndKnown(shard, file)).containsExactly(0L, 4L);
+      shard.server.sql("ALTER TABLE t DROP PARTITION 2");
+      assertThat(newAndKnown(shard, file)).containsExactly(1L, 3L);
+      assertThat(shard.server.sql("SELECT x FROM t ORDER BY x"))
+          .containsExactly("1", "2", "3", "4", "4", "5");
+      shard.server.sql("DROP TABLE t");
+      assertThat(shard.children("/")).doesNotContain("t");
+    }
+  }
+
   @Test
   void whatALoaderThatDiedHasNotDeliveredIsGivenUpAndTheSameLoadAddsIt() throws Exception {
     Path file = Files.writeString(directory.resolve("rows.csv"), "1,1\n2,1\n3,-1\n");
     try (Shard shard = new Shard(directory)) {
       shard.server.sql(
           "CREATE TABLE t (x Int8, sign Int8) ENGINE = ReplicatedCollapsingMergeTree('/t', 'r1', sign) PARTITION BY x ORDER BY x");
-      shard.server.sql("INSERT INTO t VALUES (1, 1)");
       shard.server.sql("SYSTEM STOP FETCHES");
       try (ReplicaLinks links =
           new ReplicaLinks(ServerConfig.NONE.with("zookeeper/hosts", shard.hosts()), 0)) {
@@ -111,14 +142,13 @@ class BulkLoadPeerTest {
                 links.replication(),
                 new BulkLoad.Target("/t", "loader", Optional.empty(), 1, Map.of()),
                 directory.resolve("dying"));
-        FutureTask<InsertResult> adding =
-            new FutureTask<>(() -> dying.add(file.toString(), Optional.empty()));
+        FutureTask<InsertResult> adding = new FutureTask<>(() -> dying.add(file, Optional.empty()));
         Thread thread = new Thread(adding);
         thread.start();
         Shard.eventually(
             () ->
                 assertThat(shard.server.sql("SELECT new_part_name FROM system.replication_queue"))
-                    .containsExactly("2_0_0_0"));
+                    .containsExactly("1_0_0_0"));
         links.close();
         thread.interrupt();
         assertThatThrownBy(adding::get).hasCauseInstanceOf(EngineException.class);
@@ -141,10 +171,10 @@ class BulkLoadPeerTest {
         Shard.eventually(
             () ->
                 assertThat(loader.getStackTrace())
-                    .anyMatch(frame -> frame.getMethodName().equals("awaitGone")));
+                    .anyMatch(frame -> frame.getMethodName().equals("awaitCleared")));
       }
       InsertResult again = next.get();
-      assertThat(List.of(again.rows(), again.duplicateRows())).containsExactly(2L, 1L);
+      assertThat(List.of(again.rows(), again.duplicateRows())).containsExactly(3L, 0L);
       assertThat(shard.server.sql("SELECT x FROM t ORDER BY x")).containsExactly("1", "2", "3");
       assertThat(shard.server.sql("SELECT total_replicas FROM system.replicas"))
           .containsExactly("1");

@@ -104,6 +104,11 @@ final class Shard implements AutoCloseable {
         .orElseThrow(() -> new AssertionError(node + " has no znode for " + part));
   }
 
+  /** The names below a znode. */
+  List<String> children(String path) {
+    return looking.session().children(path);
+  }
+
   /** What ClickHouse has logged. */
   List<String> log() throws IOException {
     return Files.readAllLines(

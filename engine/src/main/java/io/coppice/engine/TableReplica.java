@@ -2,8 +2,8 @@ package io.coppice.engine;
 
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.SecondNames;
-import io.coppice.base.duty.Turn;
 import io.coppice.base.duty.Cancellation;
+import io.coppice.base.duty.Turn;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.alter.Alteration;
@@ -22,6 +22,7 @@ import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.write.WrittenPart;
 import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.insert.InsertCommit;
+import io.coppice.replicated.insert.LoadIds;
 import io.coppice.replicated.insert.NewPart;
 import io.coppice.replicated.insert.ReplicatedInsert;
 import io.coppice.replicated.log.Action;
@@ -129,29 +130,39 @@ final class TableReplica {
       String partition = part.name().partition();
       parts.add(
           written(
-              temporary,
-              part,
-              history,
-              header ->
-                  blocks.ids().isEmpty()
-                      ? List.of()
-                      : DedupIds.of(
-                          store.settings(),
-                          asked.version(),
-                          false,
-                          blocks
-                              .token()
-                              .map(
-                                  token ->
-                                      PartHeader.tokenBlockId(
-                                          partition, token, blocks.blocks().get(index).number()))
-                              .orElseGet(() -> header.blockId(partition)),
-                          blocks.ids().get(index))));
+              temporary, part, history, header -> ids(blocks, index, partition, header, asked)));
     }
     InsertCommit.Result result = new InsertCommit(protocol.tenures(), asked).run(parts);
     return new TableInsert.Committed(
         result.outcomes().stream().map(outcome -> outcome.part().orElse(null)).toList(),
         result.roundTrips());
+  }
+
+  private List<String> ids(
+      TableInsert.Blocks blocks,
+      int index,
+      String partition,
+      PartHeader header,
+      ReplicatedInsert asked) {
+    if (blocks.ids().isEmpty()) {
+      return List.of();
+    }
+    long number = blocks.blocks().get(index).number();
+    List<String> ids =
+        new ArrayList<>(
+            DedupIds.of(
+                store.settings(),
+                asked.version(),
+                false,
+                blocks
+                    .token()
+                    .map(token -> PartHeader.tokenBlockId(partition, token, number))
+                    .orElseGet(() -> header.blockId(partition)),
+                blocks.ids().get(index)));
+    if (protocol.tenures().replica().loader()) {
+      blocks.token().ifPresent(file -> ids.add(LoadIds.of(file, partition, number)));
+    }
+    return ids;
   }
 
   /** A part that an insert has written, ready to be committed. */

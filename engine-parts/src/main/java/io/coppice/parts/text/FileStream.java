@@ -25,9 +25,14 @@ public final class FileStream extends BufferedInputStream {
     this.temporary = temporary;
   }
 
-  /** Opens a file. */
+  /** Opens a file, or reads a pipe to its end. */
   public static FileStream open(Path path) throws IOException {
-    return new FileStream(path, false);
+    if (Files.isRegularFile(path) || Files.isDirectory(path)) {
+      return new FileStream(path, false);
+    }
+    try (InputStream pipe = Files.newInputStream(path)) {
+      return of(pipe);
+    }
   }
 
   /** The bytes that a stream, which stays open, still has; the stream itself when it is one. */

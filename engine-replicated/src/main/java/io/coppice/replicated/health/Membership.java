@@ -247,6 +247,7 @@ public final class Membership {
               List.of(
                   paths.metadata(),
                   paths.columns(),
+                  paths.of(TablePaths.LOADS),
                   paths.of("zero_copy_s3"),
                   paths.of("zero_copy_hdfs")));
       layout(paths, false, new UUID(0, 0)).forEach(op -> own.add(op.path()));

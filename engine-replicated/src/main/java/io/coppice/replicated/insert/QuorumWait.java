@@ -13,6 +13,7 @@ import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Tenures;
 import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.znode.QuorumEntry;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -20,12 +21,16 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /**
  * The quorum of one insert. It is reached when so many replicas say that they have the part, not
  * when a node has gone: that happens when it fails, too. Confined to one thread.
  */
 final class QuorumWait {
+  /** Longer than the ten seconds for which the queue of 18.16 may sleep. */
+  private static final Duration UNUSUAL = Duration.ofSeconds(20);
+
   private final Tenures tenures;
   private final Replica replica;
   private final ReplicatedInsert asked;
@@ -123,7 +128,18 @@ final class QuorumWait {
   void await() {
     expected.forEach(
         (part, count) -> {
-          if (!tenures.await(replica.news(), left(), tenure -> reached(tenure, part, count))) {
+          Predicate<Tenure> done = tenure -> reached(tenure, part, count);
+          if (replica.loader() && left().compareTo(UNUSUAL) > 0) {
+            if (tenures.await(replica.news(), UNUSUAL, done)) {
+              return;
+            }
+            replica.log(
+                Level.WARNING,
+                "part %s is not fetched after %d s; system.replication_queue of the servers says why, which may be the interserver host, port or credentials",
+                part,
+                UNUSUAL.toSeconds());
+          }
+          if (!tenures.await(replica.news(), left(), done)) {
             replica.hit(Probe.QUORUM_TIMED_OUT);
             throw unknown(
                 part, "has not got its quorum within " + asked.quorumTimeout().toMillis() + " ms");
@@ -153,8 +169,7 @@ final class QuorumWait {
     if (holders == 0) {
       throw unknown(part, "was dropped meanwhile");
     }
-    boolean excused =
-        !replica.services().transport().fetches() && replica.parts().covering(part).isEmpty();
+    boolean excused = replica.loader() && replica.parts().covering(part).isEmpty();
     return holders + (excused ? 1 : 0) >= count;
   }
 

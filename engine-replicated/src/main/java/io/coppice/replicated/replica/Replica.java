@@ -177,4 +177,9 @@ public record Replica(
   public String toString() {
     return "replica " + name + " of " + paths.root();
   }
+
+  /** Whether it only brings parts, and fetches none. The tokens of its inserts name files. */
+  public boolean loader() {
+    return !services().transport().fetches();
+  }
 }

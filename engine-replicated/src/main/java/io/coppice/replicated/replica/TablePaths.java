@@ -10,6 +10,9 @@ import java.util.List;
  * @param root the table's path, without a slash at its end
  */
 public record TablePaths(String root) {
+  /** Where loaders keep their ids; ClickHouse has no such node. */
+  public static final String LOADS = "coppice_loads";
+
   /** Where the ids of blocks are kept: those by files, of gathered inserts, and by rows. */
   public static final List<String> ID_DIRECTORIES =
       List.of("blocks", "async_blocks", "deduplication_hashes");
