@@ -8,9 +8,11 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.SimTime;
+import io.coppice.coordination.Ensemble;
 import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
 import io.coppice.engine.Durability;
 import io.coppice.engine.EngineConfig;
+import io.coppice.replicated.replica.Znodes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -208,6 +210,25 @@ class WaitingStatementsTest {
         "INSERT INTO t VALUES (1, 1)",
         "async_insert=1&async_insert_use_adaptive_busy_timeout=0&async_insert_busy_timeout_ms=5000");
     until(a, "SELECT count() FROM t", "1");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aReplicaIsRestoredToTheEndOnceItsPartsAreDetached(End end) throws IOException {
+    Client a = start("a", REPLICATED);
+    a.sql("INSERT INTO t VALUES (1, 1)");
+    a.sql("DETACH TABLE t SYNC");
+    try (Ensemble ensemble = zookeeper.connect()) {
+      Znodes.each(ensemble.session(), Znodes.deletion(ensemble.session(), List.of("/t")));
+    }
+    a.sql("ATTACH TABLE t");
+    kept = "rename all_0_0_0";
+    CompletableFuture<String> statement = send(a, "SYSTEM RESTORE REPLICA t");
+    reached.join();
+    finish(a, end);
+    opened.complete(null);
+    assertThat(statement.join()).isEmpty();
+    assertThat(a.sql("SELECT count() FROM t")).isEqualTo("1\n");
   }
 
   private void endAtTheDisk(End end, String operation, String sql) throws IOException {

@@ -1,6 +1,7 @@
 package io.coppice.engine;
 
 import io.coppice.base.disk.Disk;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.SimTime;
@@ -386,11 +387,14 @@ final class ReplicaStore implements LocalTable {
             part.name());
       }
     }
-    for (Part part : parts().active()) {
-      detached.add(parts().detach(part.name(), Optional.empty()).text());
+    // Killed from here on, the statement would leave the table empty and its rows detached.
+    try (Cancellation.Binding shielded = new Cancellation().bind()) {
+      for (Part part : parts().active()) {
+        detached.add(parts().detach(part.name(), Optional.empty()).text());
+      }
+      between.run();
+      table.replicated().orElseThrow().attach(() -> detached);
     }
-    between.run();
-    table.replicated().orElseThrow().attach(() -> detached);
   }
 
   @Override
