@@ -98,9 +98,11 @@ final class Descriptions {
               "SELECT name, type, value FROM (SELECT * FROM system.settings WHERE changed)",
               "name",
               show.filter());
-      default ->
-          throw EngineException.of(
-              ErrorCode.NOT_IMPLEMENTED, "SHOW %s is not served yet", show.kind().text());
+      case PROCESSLIST ->
+          system(
+              "SELECT * FROM (SELECT * FROM system.processes ORDER BY elapsed DESC)",
+              "query",
+              show.filter());
     };
   }
 

@@ -334,7 +334,7 @@ public final class Session {
   /** The rows that a statement gives, if it gives rows. */
   private Optional<Rows> rows(Statement statement, Context context) throws IOException {
     if (statement instanceof Query query) {
-      return Optional.of(QueryPlanner.of(context).plan(query.body()));
+      return Optional.of(BoundedRows.of(QueryPlanner.of(context).plan(query.body()), context));
     }
     if (statement instanceof Explain explain) {
       return Optional.of(new Explanations(context).explain(explain));

@@ -24,8 +24,11 @@ final class Settings {
   /** The most memory of one statement, bytes; 0 for as much as the engine has. */
   static final String MAX_MEMORY_USAGE = "max_memory_usage";
 
-  /** Seconds after which a statement ends when it next reads or gives rows; 0 for never. */
+  /** Seconds after which a statement ends as if it were killed; 0 for never. */
   static final String MAX_EXECUTION_TIME = "max_execution_time";
+
+  private static final String MAX_RESULT_ROWS = "max_result_rows";
+  private static final String RESULT_OVERFLOW_MODE = "result_overflow_mode";
 
   /** Allows only statements that read; a session can't take it back. */
   static final String READONLY = "readonly";
@@ -98,6 +101,8 @@ final class Settings {
           }
         });
     formats(settings);
+    resultRows(settings);
+    breaksResult(settings);
     ReplicationSettings.check(settings);
     for (InsertSetting setting : InsertSetting.values()) {
       setting.of(settings); // refuses what it cannot be
@@ -108,6 +113,8 @@ final class Settings {
     return name.equals(TIMEZONE)
         || name.equals(MAX_MEMORY_USAGE)
         || name.equals(MAX_EXECUTION_TIME)
+        || name.equals(MAX_RESULT_ROWS)
+        || name.equals(RESULT_OVERFLOW_MODE)
         || name.equals(READONLY)
         || WITHOUT_EFFECT.contains(name)
         || ALLOWING.contains(name)
@@ -137,6 +144,26 @@ final class Settings {
     BigInteger bytes = new BigDecimal(text(value)).toBigInteger();
     boolean limited = bytes.signum() > 0 && bytes.bitLength() < 64;
     return limited ? bytes.longValue() : Long.MAX_VALUE;
+  }
+
+  /** The most rows of a result; 0 for any number. */
+  static long resultRows(Map<String, Literal> settings) {
+    Literal value = settings.get(MAX_RESULT_ROWS);
+    return value == null ? 0 : (long) new SettingValue(MAX_RESULT_ROWS, value).decimal();
+  }
+
+  /** Whether a result that has too many rows ends, instead of failing. */
+  static boolean breaksResult(Map<String, Literal> settings) {
+    String mode =
+        Optional.ofNullable(settings.get(RESULT_OVERFLOW_MODE)).map(Settings::text).orElse("throw");
+    if (!mode.matches("throw|break")) {
+      throw EngineException.of(
+          ErrorCode.UNKNOWN_OVERFLOW_MODE,
+          "setting %s is '%s', expected 'throw' or 'break'",
+          RESULT_OVERFLOW_MODE,
+          mode);
+    }
+    return mode.equals("break");
   }
 
   /** How long a statement may take. */

@@ -1,5 +1,7 @@
 package io.coppice.server;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
@@ -146,9 +148,12 @@ public final class CoppiceServer implements AutoCloseable {
               .filter(hex -> hex.matches("\\p{XDigit}{64}"))
               .orElseThrow(
                   () ->
-                      config.wrong(
-                          key + "password_sha256_hex",
-                          "64 hexadecimal digits, or a password instead"));
+                      config.text(key + "password_sha256_hex").isPresent()
+                          ? config.wrong(key + "password_sha256_hex", "64 hexadecimal digits")
+                          : EngineException.of(
+                              ErrorCode.INVALID_CONFIG_PARAMETER,
+                              "user %s has neither password nor password_sha256_hex; for none say password: ''",
+                              name));
       String profile = config.text(key + "profile").orElse(DEFAULT);
       if (!profile.equals(DEFAULT) && !config.names("profiles").contains(profile)) {
         throw config.wrong(key + "profile", "one of " + config.names("profiles"));

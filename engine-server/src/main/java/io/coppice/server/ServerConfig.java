@@ -102,6 +102,9 @@ public record ServerConfig(SortedMap<String, String> values) {
       throw new YamlEngineException("it is nested too deeply");
     }
     if (node instanceof MappingNode map) {
+      if (map.getValue().isEmpty() && path.startsWith("users/")) {
+        throw blank(path);
+      }
       map.getValue()
           .forEach(
               pair ->
@@ -115,8 +118,18 @@ public record ServerConfig(SortedMap<String, String> values) {
         flatten(prefix + i, list.get(i), into);
       }
     } else if (node instanceof ScalarNode value) {
+      if (value.isPlain() && value.getValue().matches("|~|null|Null|NULL")) {
+        throw blank(path); // as a template leaves it: no password is not to be had by mistake
+      }
       into.put(path, value.getValue());
     }
+  }
+
+  private static EngineException blank(String key) {
+    return EngineException.of(
+        ErrorCode.INVALID_CONFIG_PARAMETER,
+        "the configuration's %s has no value; an empty text, as for no password, is written ''",
+        key);
   }
 
   /** The same with one more value, or another. */

@@ -229,6 +229,10 @@ class HttpInterfaceTest {
     refused(
         ErrorCode.SESSION_NOT_FOUND,
         () -> client.sql("SELECT 1", reader, "session_id=1", "session_check=1"));
+    client.sql("SELECT 1", writer, "session_id=1", "close_session=1");
+    refused(
+        ErrorCode.SESSION_NOT_FOUND,
+        () -> client.sql("SELECT 1", writer, "session_id=1", "session_check=1"));
     String file = "'" + directory.resolve("config.yaml") + "'";
     for (String statement :
         List.of(
@@ -246,6 +250,9 @@ class HttpInterfaceTest {
         ErrorCode.UNKNOWN_ELEMENT_IN_CONFIG,
         () -> start("users: {a: {password: b, networks: {ip: '::1'}}}"));
     refused(ErrorCode.INVALID_CONFIG_PARAMETER, () -> start("users: {a: {profile: default}}"));
+    for (String blank : List.of("{password: }", "{password: ~}", "{password: null}", "{}")) {
+      refused(ErrorCode.INVALID_CONFIG_PARAMETER, () -> start("users: {a: " + blank + "}"));
+    }
   }
 
   @Test
@@ -255,10 +262,14 @@ class HttpInterfaceTest {
       refused(ErrorCode.SESSION_IS_LOCKED, () -> client.sql("SELECT 1", "session_id=1"));
       try (Socket cut = halfAnInsert("")) {
         refused(ErrorCode.TOO_MANY_SIMULTANEOUS_QUERIES, () -> client.sql("SELECT 1"));
+        assertThat(client.sql("SELECT count() FROM processes", "database=system")).isEqualTo("3\n");
+        assertThat(client.sql("SHOW PROCESSLIST")).hasLineCount(3);
+        assertThat(client.sql("KILL QUERY WHERE 1 TEST")).hasLineCount(2);
       }
       CompletableFuture<Void> stopped =
           CompletableFuture.runAsync(server::close, task -> new Thread(task).start());
       Shard.eventually(() -> assertThat(client.ask("ping", null).statusCode()).isEqualTo(503));
+      refused(ErrorCode.ABORTED, () -> client.sql("SELECT 1"));
       slow.getOutputStream().write(bytes("b\n"));
       assertThat(slow.getInputStream().readAllBytes()).startsWith(bytes("HTTP/1.1 200"));
       stopped.join();
@@ -348,6 +359,72 @@ class HttpInterfaceTest {
             "ExceptionWhileProcessing\t394\t0\t0", "QueryFinish\t0\t0\t0", "QueryFinish\t0\t1\t0");
   }
 
+  private String form(String target, String parts) {
+    return Client.text(
+        client.ask(
+            target,
+            bytes(
+                parts
+                        .replace("@", "--B\r\nContent-Disposition: form-data; name=")
+                        .replace("|", "\r\n")
+                    + "--B--\r\n"),
+            "Content-Type",
+            "multipart/form-data; boundary=B"));
+  }
+
+  @Test
+  void theFieldsOfAFormAreParametersAndNoBodyIsDroppedOrTakenForRows() throws IOException {
+    start("");
+    assertThat(form("?param_b=2", "@query||SELECT {a:String}, {b:Int8}|@param_a||€|"))
+        .isEqualTo("€\t2\n");
+    refused(ErrorCode.NOT_IMPLEMENTED, () -> form(INSERT, "@e; filename=e.tsv||row|"));
+    refused(ErrorCode.UNKNOWN_SETTING, () -> form(INSERT, "@e||row|"));
+    refused(ErrorCode.BAD_ARGUMENTS, () -> form(INSERT, "@e||" + "x".repeat(1_100_000) + "|"));
+    refused(
+        ErrorCode.BAD_ARGUMENTS,
+        () -> Client.text(client.ask(INSERT, bytes("row"), "Content-Type", "multipart/form-data")));
+    assertThat(
+            answer(
+                client.address().getPort(),
+                bytes(
+                    "PUT / HTTP/1.1\r\nHost: x\r\nContent-Length: 25\r\n\r\nINSERT INTO t VALUES ('')")))
+        .startsWith("HTTP/1.1 501");
+    assertThat(client.sql("SELECT count() FROM t")).isEqualTo("0\n");
+  }
+
+  @Test
+  void aRequestHasItsOwnTimeoutAndAnIdleConnectionAnother() throws IOException {
+    start("keep_alive_timeout: 1");
+    try (Socket slow = halfAnInsert("&http_receive_timeout=170");
+        Socket idle = new Socket(client.address().getHost(), client.address().getPort())) {
+      idle.getOutputStream()
+          .write(bytes("GET /?query=SELECT+7&http_send_timeout=999 HTTP/1.1\r\nHost: x\r\n\r\n"));
+      assertThat(idle.getInputStream().readAllBytes())
+          .as("until it is hung up on")
+          .endsWith(bytes("7\n"));
+      slow.getOutputStream().write(bytes("b\n"));
+      assertThat(slow.getInputStream().readAllBytes()).startsWith(bytes("HTTP/1.1 200"));
+    }
+    try (Socket silent = halfAnInsert("&http_receive_timeout=1&http_send_timeout=1")) {
+      assertThat(new String(silent.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+          .contains("CANNOT_READ_ALL_DATA");
+    }
+    assertThat(client.sql("SELECT s FROM t")).isEqualTo("a\nb\n");
+  }
+
+  @Test
+  void aResultWithTooManyRowsFailsOrEnds() throws IOException {
+    start("");
+    String three = "SELECT * FROM numbers(3)";
+    assertThat(client.sql(three, "max_result_rows=3")).hasLineCount(3);
+    refused(ErrorCode.TOO_MANY_ROWS_OR_BYTES, () -> client.sql(three, "max_result_rows=2"));
+    assertThat(
+            client.sql(
+                "SELECT * FROM system.numbers", "max_result_rows=2&result_overflow_mode=break"))
+        .isEqualTo("0\n1\n");
+    refused(ErrorCode.UNKNOWN_OVERFLOW_MODE, () -> client.sql(three, "result_overflow_mode=any"));
+  }
+
   @Test
   void anInsertTellsOfItsProgress() throws IOException {
     start("");
@@ -413,6 +490,15 @@ class HttpInterfaceTest {
                 .send(request, HttpResponse.BodyHandlers.ofString())
                 .body())
         .isEqualTo("6\n");
+    try (Socket socket =
+        tls.getSocketFactory()
+            .createSocket(InetAddress.getLoopbackAddress(), request.uri().getPort())) {
+      socket
+          .getOutputStream()
+          .write(
+              bytes("GET /ping HTTP/1.1\r\nHost: balancer.example\r\nConnection: close\r\n\r\n"));
+      assertThat(socket.getInputStream().readAllBytes()).endsWith(bytes("Ok.\n"));
+    }
     assertThatThrownBy(() -> new Client(server.addresses().get(1)).sql("SELECT 1"))
         .hasCauseInstanceOf(IOException.class);
   }

@@ -61,6 +61,11 @@ class JdbcClientTest {
               .isEqualTo(value.getValue());
         }
       }
+      statement.setMaxRows(1);
+      try (ResultSet rows = statement.executeQuery("SELECT * FROM numbers(5)")) {
+        assertThat(rows.next()).isTrue();
+        assertThat(rows.next()).isFalse();
+      }
       assertThatThrownBy(() -> statement.execute("SELECT * FROM nowhere"))
           .isInstanceOfSatisfying(
               SQLException.class, e -> assertThat(e.getErrorCode()).isEqualTo(60));

@@ -7,6 +7,7 @@ import io.coppice.language.statement.SetSettings;
 import io.coppice.language.text.ByteText;
 import io.coppice.query.Session;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -19,6 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Request;
 
 /** What a request says in its URL and headers. For the request's thread. */
@@ -45,6 +47,8 @@ final class Asked {
           "enable_http_compression",
           "wait_end_of_query",
           "buffer_size",
+          "close_session",
+          "stacktrace",
           CANCEL_ON_CLOSE,
           "send_progress_in_http_headers",
           "http_headers_progress_interval_ms");
@@ -108,6 +112,31 @@ final class Asked {
             .getBytes(StandardCharsets.ISO_8859_1));
   }
 
+  /** The body, once. A form is read here: its fields are parameters, and nothing is left. */
+  InputStream body() {
+    if (!Form.sent(request)) {
+      return Content.Source.asInputStream(request);
+    }
+    Form.fields(request).forEach(parameters::putIfAbsent);
+    return InputStream.nullInputStream();
+  }
+
+  /** How long the client may neither send nor take a byte of this request that is waited for. */
+  Duration patience() {
+    return Duration.ofSeconds(
+        Math.max(1, Math.max(number("http_receive_timeout", 30), number("http_send_timeout", 30))));
+  }
+
+  private long number(String name, long otherwise) {
+    String text =
+        parameter(name).orElse(user.settings().getOrDefault(name, Long.toString(otherwise)));
+    if (!text.matches("[0-9]{1,9}")) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS, "%s = %s, expected a whole number", name, text);
+    }
+    return Long.parseLong(text);
+  }
+
   User user() {
     return user;
   }
@@ -137,16 +166,10 @@ final class Asked {
     if (!flag("send_progress_in_http_headers")) {
       return Optional.empty();
     }
-    String name = "http_headers_progress_interval_ms";
-    String millis = parameter(name).orElse(user.settings().getOrDefault(name, "100"));
-    if (!millis.matches("[0-9]{1,9}")) {
-      throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "%s = %s, expected milliseconds", name, millis);
-    }
     return Optional.of(
         new ProgressHeaders(
             request.getConnectionMetaData().getConnection().getEndPoint(),
-            Duration.ofMillis(Long.parseLong(millis))));
+            Duration.ofMillis(number("http_headers_progress_interval_ms", 100))));
   }
 
   /** What tells that the client is gone, if a query is to end then. */

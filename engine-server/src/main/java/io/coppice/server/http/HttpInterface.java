@@ -8,15 +8,16 @@ import io.coppice.query.system.ServerState;
 import io.coppice.server.listen.Listener;
 import io.coppice.server.listen.Port;
 import java.io.IOException;
+import java.io.InputStream;
 import java.lang.System.Logger.Level;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.Semaphore;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -31,12 +32,13 @@ import org.eclipse.jetty.util.Callback;
  */
 public final class HttpInterface implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(HttpInterface.class.getName());
+  private static final List<String> METHODS = List.of("GET", "HEAD", "OPTIONS", "POST");
   private static final String OK = "Ok.\n";
 
   private final Engine engine;
   private final HttpSettings settings;
   private final Sessions sessions;
-  private final Semaphore places;
+  private final Places places;
   private final ServerState server;
   private final Listener listener;
 
@@ -50,12 +52,12 @@ public final class HttpInterface implements AutoCloseable {
     this.engine = engine;
     this.settings = settings;
     sessions = new Sessions(engine, settings.users().values());
-    places = new Semaphore(settings.mostQueries());
+    places = new Places(settings.mostQueries());
     listener =
         new Listener(
             "coppice-http",
             settings.ports(),
-            settings.mostQueries(),
+            settings.mostQueries() + Places.SPARE,
             settings.mostConnections(),
             settings.idle(),
             new Handler.Abstract() {
@@ -86,6 +88,13 @@ public final class HttpInterface implements AutoCloseable {
     boolean bare = request.getHttpURI().getQuery() == null && !request.getMethod().equals("POST");
     String path = Objects.toString(request.getHttpURI().getPath(), "");
     try {
+      if (!METHODS.contains(request.getMethod())) {
+        response.getHeaders().put("Allow", String.join(", ", METHODS));
+        throw EngineException.of(
+            ErrorCode.NOT_IMPLEMENTED,
+            "the method %s is not served; send queries by GET, and all statements by POST",
+            request.getMethod());
+      }
       switch (path.equals("/") && bare ? "/ping" : path) {
         case "/" -> query(request, response, callback);
         case "/ping" -> say(response, HttpStatus.OK_200, OK, callback);
@@ -117,21 +126,19 @@ public final class HttpInterface implements AutoCloseable {
 
   private void query(Request request, Response response, Callback callback) throws IOException {
     Asked asked = new Asked(request, settings.users());
-
     request.addIdleTimeoutListener(timeout -> false); // a statement that works is not idle
-    if (!places.tryAcquire()) {
-      throw EngineException.of(
-          ErrorCode.TOO_MANY_SIMULTANEOUS_QUERIES,
-          "%d statements are running; try again, or another replica",
-          settings.mostQueries());
-    }
+    EndPoint connection = request.getConnectionMetaData().getConnection().getEndPoint();
+    connection.setIdleTimeout(asked.patience().toMillis());
+    Request.addCompletionListener(
+        request, failure -> connection.setIdleTimeout(settings.idle().toMillis()));
     ByteBuffer last;
-    try (Sessions.Lease lease = sessions.take(asked)) {
-      last =
-          new QueryCall(engine, server, asked, response, lease.session())
-              .run(Content.Source.asInputStream(request), settings.mostRequestBytes());
-    } finally {
-      places.release();
+    try (Places.Place place = places.take()) {
+      InputStream body = asked.body();
+      try (Sessions.Lease lease = sessions.take(asked)) {
+        last =
+            new QueryCall(engine, server, asked, response, lease.session(), place)
+                .run(body, settings.mostRequestBytes());
+      }
     }
     response.write(
         true, last, callback); // only now: the client's next request may want the session
@@ -157,9 +164,7 @@ public final class HttpInterface implements AutoCloseable {
   }
 
   private static void fail(Response response, EngineException error, Callback callback) {
-    String text =
-        "Code: %s. DB::Exception: %s. (%s)\n"
-            .formatted(error.code().number(), error.getMessage(), error.code());
+    String text = Listener.errorText(error.code(), error.getMessage());
     if (response.isCommitted()) {
       Content.Sink.write(response, false, text, Callback.from(() -> callback.failed(error)));
       return;

@@ -10,7 +10,7 @@ import java.util.Map;
  *
  * @param users by name
  * @param mostRequestBytes of a body, once it is decompressed
- * @param idle how long a client may be silent while it is waited for
+ * @param idle how long a connection is kept between requests
  * @param grace how long statements may go on when the server is closed
  */
 public record HttpSettings(

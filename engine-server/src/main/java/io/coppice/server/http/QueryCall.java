@@ -37,6 +37,7 @@ final class QueryCall {
   private final Engine engine;
   private final Asked asked;
   private final Response response;
+  private final Places.Place place;
   private final Session lasting;
   private final Session session;
   private final long begunNanos;
@@ -49,7 +50,14 @@ final class QueryCall {
   private volatile Optional<InsertResult> inserted = Optional.empty();
 
   /** A call in a session, of which only SET and USE change anything. */
-  QueryCall(Engine engine, ServerState server, Asked asked, Response response, Session lasting) {
+  QueryCall(
+      Engine engine,
+      ServerState server,
+      Asked asked,
+      Response response,
+      Session lasting,
+      Places.Place place) {
+    this.place = place;
     this.engine = engine;
     this.asked = asked;
     this.response = response;
@@ -128,6 +136,7 @@ final class QueryCall {
                   : bounded,
               asked.values());
       Statement statement = text.item().statement();
+      place.admit(statement, session.database());
       listed =
           Optional.of(
               caller

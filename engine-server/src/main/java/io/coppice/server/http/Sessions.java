@@ -89,8 +89,9 @@ final class Sessions {
     }
     Session session = known == null ? first : known.session();
     kept.put(key, new Kept(session, true, 0));
-    return new Lease(
-        session, () -> release(key, session, Duration.ofSeconds(Integer.parseInt(seconds))));
+    Duration timeout =
+        Duration.ofSeconds(asked.flag("close_session") ? 0 : Integer.parseInt(seconds));
+    return new Lease(session, () -> release(key, session, timeout));
   }
 
   private synchronized void release(List<String> key, Session session, Duration timeout) {

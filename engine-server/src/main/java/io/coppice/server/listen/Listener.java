@@ -5,11 +5,14 @@ import io.coppice.base.error.ErrorCode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.AbstractConnectionFactory;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
@@ -17,8 +20,10 @@ import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.NetworkConnectionLimit;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.server.SecureRequestCustomizer;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.server.handler.ErrorHandler;
 import org.eclipse.jetty.server.handler.GracefulHandler;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
@@ -60,6 +65,9 @@ public final class Listener implements AutoCloseable {
       http.setSendServerVersion(false);
       http.setInputBufferSize(1 << 16);
       http.setRequestHeaderSize(HEADER_BYTES);
+      // Behind a balancer the Host is not the certificate's; to compare them is the client's
+      // matter.
+      http.addCustomizer(new SecureRequestCustomizer(false));
       SslContextFactory.Server tls = new SslContextFactory.Server();
       port.tls().ifPresent(tls::setSslContext);
       ServerConnector connector =
@@ -91,6 +99,7 @@ public final class Listener implements AutoCloseable {
           }
         };
     server.setHandler(requests);
+    server.setErrorHandler(Listener::refuse);
     try {
       server.start();
     } catch (Exception e) {
@@ -100,6 +109,31 @@ public final class Listener implements AutoCloseable {
           "can't listen on " + ports + "; is it in use, and of this machine? " + e.getMessage(),
           e);
     }
+  }
+
+  /** What Jetty refuses by itself is told as plain text too. */
+  private static boolean refuse(Request request, Response response, Callback callback) {
+    int status = response.getStatus();
+    ErrorCode code =
+        status == HttpStatus.SERVICE_UNAVAILABLE_503 ? ErrorCode.ABORTED : ErrorCode.BAD_ARGUMENTS;
+    String why =
+        code == ErrorCode.ABORTED
+            ? "the server is stopping; ask another replica"
+            : "the request is refused: "
+                + Objects.toString(
+                    request.getAttribute(ErrorHandler.ERROR_MESSAGE),
+                    HttpStatus.getMessage(status));
+    response
+        .getHeaders()
+        .put("Content-Type", "text/plain; charset=UTF-8")
+        .put("X-ClickHouse-Exception-Code", code.number());
+    Content.Sink.write(response, true, errorText(code, why), callback);
+    return true;
+  }
+
+  /** An error as the body of an answer. */
+  public static String errorText(ErrorCode code, String message) {
+    return "Code: %s. DB::Exception: %s. (%s)\n".formatted(code.number(), message, code);
   }
 
   /** The number that one of the ports has got. */

@@ -1,0 +1,79 @@
+package io.coppice.server.http;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.statement.Kill;
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Select;
+import io.coppice.language.statement.Show;
+import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.TableName;
+import java.util.concurrent.Semaphore;
+
+/**
+ * How many statements run at once. A few places more are for those that list and kill the others,
+ * as a full server is where they are needed. Thread-safe.
+ */
+final class Places {
+  /** How many more there are. */
+  static final int SPARE = 4;
+
+  private static final TableName PROCESSES = TableName.of("system", "processes");
+
+  private final int most;
+  private final Semaphore usual;
+  private final Semaphore spare = new Semaphore(SPARE);
+
+  Places(int most) {
+    this.most = most;
+    usual = new Semaphore(most);
+  }
+
+  /** That of one request, until it is closed. */
+  final class Place implements AutoCloseable {
+    private final Semaphore taken;
+
+    private Place(Semaphore taken) {
+      this.taken = taken;
+    }
+
+    /** Refuses a statement that the place is not for, by TOO_MANY_SIMULTANEOUS_QUERIES. */
+    void admit(Statement statement, String database) {
+      if (taken.equals(spare) && !aboutOthers(statement, database)) {
+        throw full();
+      }
+    }
+
+    @Override
+    public void close() {
+      taken.release();
+    }
+  }
+
+  /** A place; TOO_MANY_SIMULTANEOUS_QUERIES when there is none. Never waits. */
+  Place take() {
+    if (usual.tryAcquire()) {
+      return new Place(usual);
+    }
+    if (spare.tryAcquire()) {
+      return new Place(spare);
+    }
+    throw full();
+  }
+
+  private static boolean aboutOthers(Statement statement, String database) {
+    return statement instanceof Kill kill && kill.queries()
+        || statement instanceof Show show && show.kind() == Show.Kind.PROCESSLIST
+        || statement instanceof Query query
+            && query.body() instanceof Select select
+            && select.from().orElse(null) instanceof Select.Source.Table table
+            && table.name().in(database).equals(PROCESSES);
+  }
+
+  private EngineException full() {
+    return EngineException.of(
+        ErrorCode.TOO_MANY_SIMULTANEOUS_QUERIES,
+        "%d statements are running; try again, or another replica",
+        most);
+  }
+}
