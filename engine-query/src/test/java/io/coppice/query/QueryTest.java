@@ -157,6 +157,7 @@ class QueryTest {
     {"SELECT id, count() FROM t", ErrorCode.NOT_AN_AGGREGATE},
     {"SELECT id FROM t WHERE sum(id) > 1", ErrorCode.ILLEGAL_AGGREGATION},
     {"SELECT sum(sum(id)) FROM t", ErrorCode.ILLEGAL_AGGREGATION},
+    {"SELECT materialize(toDate(1)) % 'a'", ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT},
     {"SELECT sum(s) FROM t", ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT},
     {"SELECT sum(INTERVAL 1 DAY)", ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT},
     {"SELECT sumIf(id, s) FROM t", ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT},

@@ -111,7 +111,9 @@ final class ArithmeticFunctions {
     if (sum && a == PlainType.TIME && Types.integer(b) && !Types.big(b)) {
       return secondsLater(operation == Operation.MINUS);
     }
-    if (operation.modulo() && (a == PlainType.DATE || a instanceof DataType.DateTimeType)) {
+    if (operation.modulo()
+        && Types.number(b)
+        && (a == PlainType.DATE || a instanceof DataType.DateTimeType)) {
       a = a == PlainType.DATE ? PlainType.UINT16 : PlainType.UINT32;
       DataType result =
           Types.integer(b) ? Types.integerOf(Types.signed(b), b.widthBytes()) : PlainType.FLOAT64;
