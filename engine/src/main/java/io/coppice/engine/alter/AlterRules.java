@@ -415,7 +415,8 @@ final class AlterRules {
     List<Expression> before = new ArrayList<>(table.sortingKey());
     List<Expression> after = draft.orderBy.map(CreateTable.SortingKey::elements).orElse(before);
     for (int i = 0; i < after.size(); i++) {
-      boolean same = i < before.size() && before.get(i).text().equals(after.get(i).text());
+      boolean same =
+          i < before.size() && before.get(i).bare().text().equals(after.get(i).bare().text());
       if (same) {
         continue;
       }
