@@ -24,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -107,6 +108,17 @@ final class Shard implements AutoCloseable {
   /** The names below a znode. */
   List<String> children(String path) {
     return looking.session().children(path);
+  }
+
+  /** What ALTERs and mutations of /t are committed to. */
+  List<String> altered() {
+    List<String> state = new ArrayList<>(looking.session().children("/t/mutations"));
+    Collections.sort(state);
+    for (String name : List.of("/t/columns", "/t/metadata")) {
+      state.add(
+          looking.session().get(name).map(node -> node.version() + node.text()).orElseThrow());
+    }
+    return state;
   }
 
   /** What ClickHouse has logged. */

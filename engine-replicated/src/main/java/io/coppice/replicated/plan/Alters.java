@@ -22,6 +22,7 @@ import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Tenures;
 import io.coppice.replicated.replica.Znodes;
+import io.coppice.replicated.znode.ClassicGaps;
 import io.coppice.replicated.znode.TableSchema;
 import java.io.IOException;
 import java.time.Duration;
@@ -193,12 +194,16 @@ public final class Alters {
     SchemaFollower.Versioned before = followers.apply(tenure).follow();
     Change change = plan.of(tenure.log().unfinished());
     boolean classic = classic(tenure);
-    TableSchema after =
+    TableSchema own =
         TableSchema.of(change.create(), replica.local().profile(), replica.settings().format());
     boolean altered =
-        !after.equals(replica.schema())
-            || change.mutation().stream().anyMatch(SchemaHistory::keeps);
+        !own.equals(replica.schema()) || change.mutation().stream().anyMatch(SchemaHistory::keeps);
     List<Command> mutation = classic && altered ? unlogged(change.mutation()) : change.mutation();
+    TableSchema after = classic ? own.withKeysSpelledAs(before.schema()) : own;
+    if (classic) {
+      refuse(altered ? ClassicGaps.ofAlter(before.schema(), after) : List.of());
+      refuse(ClassicGaps.ofMutation(change.create().columns(), mutation));
+    }
     int alterVersion = altered && !classic ? before.metadataVersion() + 1 : -1;
     boolean keys = altered && (!classic || !after.metadata().equals(before.schema().metadata()));
     List<Op> ops = new ArrayList<>();
@@ -242,6 +247,16 @@ public final class Alters {
               mutation.isEmpty()
                   ? Optional.empty()
                   : Optional.of(TablePaths.name(committed.paths().get(ops.size() - 1)))));
+    }
+  }
+
+  /** No znode tells 18.16 from a Coppice that keeps to its forms, and one may join at any time. */
+  private void refuse(List<String> gaps) {
+    if (!gaps.isEmpty()) {
+      throw replica.error(
+          ErrorCode.SUPPORT_IS_DISABLED,
+          "can't alter the table so while a replica keeps to the forms of 18.16, which lacks %s; raise replicated_format_version on all replicas once no 18.16 is among them",
+          String.join(", and ", gaps));
     }
   }
 

@@ -47,7 +47,10 @@ final class ColumnsText {
       Optional<Expression> value =
           value(column)
               .map(
-                  e -> classic ? cast(e, types.get(column.name()), types) : Spelling.WRITTEN.of(e));
+                  e ->
+                      classic
+                          ? cast(Spelling.CLASSIC.of(e), types.get(column.name()), types)
+                          : Spelling.WRITTEN.of(e));
       out.append(Identifiers.backQuote(column.name())).append(' ');
       out.append(
           fields(column, value, !classic, Spelling.WRITTEN).stream()

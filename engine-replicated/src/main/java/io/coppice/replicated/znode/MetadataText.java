@@ -69,7 +69,7 @@ final class MetadataText {
   }
 
   MetadataText(CreateTable create, TableDefinition table, boolean classic) {
-    Spelling spelling = Spelling.WRITTEN;
+    Spelling spelling = classic ? Spelling.CLASSIC : Spelling.WRITTEN;
     if (table.oldSyntax()) {
       // path, replica, date, [sampling,] key, granularity, those of the kind
       List<Expression> arguments = create.engine().orElseThrow().arguments();
@@ -200,6 +200,14 @@ final class MetadataText {
     StringBuilder out = new StringBuilder(HEAD);
     lines.forEach((line, value) -> out.append(line.label() + ": " + value + "\n"));
     return out.toString();
+  }
+
+  /** The text, with the other's spelling of each line in which both say the same. */
+  String textSpelledAs(MetadataText other) {
+    MetadataText spelled = new MetadataText(text());
+    spelled.lines.replaceAll(
+        (line, value) -> other.has(line) && same(line, other) ? other.value(line) : value);
+    return spelled.text();
   }
 
   boolean has(Line line) {

@@ -13,10 +13,12 @@ import java.util.StringJoiner;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** The two ways in which the expressions of a table's definition are printed. */
+/** The ways in which the expressions of a table's definition are printed. */
 enum Spelling {
   /** As a server writes them: functions by their own names. */
   WRITTEN,
+  /** The same, but functions that have been renamed go by the names that 18.16.1 knows. */
+  CLASSIC,
   /** For comparing: besides, without brackets and operators, which differ between versions. */
   COMPARED;
 
@@ -30,11 +32,12 @@ enum Spelling {
       return new Expression.Lambda(lambda.parameters(), of(lambda.body()));
     }
     if (expression instanceof FunctionCall call) {
+      String name = ExpressionCompiler.canonicalName(call.name());
       return new FunctionCall(
-          ExpressionCompiler.canonicalName(call.name()),
+          this == CLASSIC ? ClassicFunctions.oldName(name) : name,
           call.parameters(),
           call.arguments().stream().map(this::of).toList(),
-          call.operator() && this == WRITTEN);
+          call.operator() && this != COMPARED);
     }
     if (expression instanceof Expression.Identifier name && this == COMPARED) {
       return Expression.Identifier.of(name.name());

@@ -38,6 +38,15 @@ public record TableSchema(String metadata, String columns) {
         ColumnsText.write(create.columns(), classic));
   }
 
+  /**
+   * The same, with the keys that have not changed spelled as they are stored: 18.16.1 compares them
+   * as texts.
+   */
+  public TableSchema withKeysSpelledAs(TableSchema stored) {
+    return new TableSchema(
+        new MetadataText(metadata).textSpelledAs(new MetadataText(stored.metadata)), columns);
+  }
+
   /** Whether granules are limited in bytes too; if not, every replica must write classic marks. */
   public boolean adaptive() {
     return new MetadataText(metadata).has(Line.GRANULARITY_BYTES);

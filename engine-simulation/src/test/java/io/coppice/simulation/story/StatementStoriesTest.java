@@ -9,6 +9,8 @@ import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.probe.Probe;
+import io.coppice.simulation.SimReplica;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -150,6 +152,23 @@ class StatementStoriesTest extends TwoReplicas {
     assertThat(a.parts("t").contains("0_0_0_0"))
         .as("18.16 keeps the names")
         .isEqualTo(form.endsWith("0"));
+    world.check();
+  }
+
+  @Test
+  void whatAnOldServerLacksMayStayAndGoButNotComeUntilAllReplicasAreRaised() {
+    world.everywhere(
+        "CREATE TABLE t (x Int32, b Bool, s String DEFAULT repeat('a', 2) CODEC(ZSTD), CONSTRAINT c CHECK x > 0) ENGINE = ReplicatedMergeTree('/t', '{replica}') ORDER BY x SETTINGS index_granularity_bytes = 0");
+    a.sql("ALTER TABLE t ADD COLUMN n UInt8");
+    a.sql("ALTER TABLE t MODIFY COLUMN s REMOVE CODEC");
+    a.sql("ALTER TABLE t DROP COLUMN b, DROP CONSTRAINT c");
+    String add = "ALTER TABLE t ADD COLUMN b Bool";
+    for (SimReplica next : List.of(a, b)) {
+      refused(ErrorCode.SUPPORT_IS_DISABLED, () -> a.sql(add));
+      next.sql("ALTER TABLE t MODIFY SETTING replicated_format_version = 8");
+      world.settle();
+    }
+    a.sql(add);
     world.check();
   }
 
