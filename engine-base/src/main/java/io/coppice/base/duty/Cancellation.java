@@ -21,14 +21,13 @@ import java.util.function.BooleanSupplier;
  */
 public final class Cancellation {
   private static final ThreadLocal<Cancellation> BOUND = new ThreadLocal<>();
-  private static final Runnable NOBODY = () -> {};
 
   /** Stands for any longer time, so that sums of nanoseconds do not overflow. */
   private static final Duration FOR_EVER = Duration.ofDays(36_500);
 
   private final AtomicReference<String> reason = new AtomicReference<>();
   private volatile Optional<Limit> limit = Optional.empty();
-  private volatile Runnable wake = NOBODY;
+  private volatile Runnable wake = () -> {};
 
   private record Limit(TimeSource time, Duration length, long untilNanos) {
     long leftNanos() {
