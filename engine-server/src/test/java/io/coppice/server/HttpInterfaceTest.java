@@ -21,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
@@ -393,6 +394,32 @@ class HttpInterfaceTest {
   }
 
   @Test
+  void aClientThatSendsAllBeforeItReadsGetsTheErrorOfItsFirstRow() throws IOException {
+    start("");
+    byte[] rows = bytes("too\tmany\n".repeat(4_000_000));
+    Map<String, String> errors =
+        Map.of(
+            "t+FORMAT+TSV",
+            "line 1",
+            "nowhere+FORMAT+TSV",
+            "UNKNOWN_TABLE",
+            "t+FORMAT+TSV&password=x",
+            "AUTHENTICATION_FAILED");
+    for (String target : errors.keySet()) {
+      String head =
+          "POST /?query=INSERT+INTO+%s HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n"
+              .formatted(target, rows.length);
+      assertThat(answer(client.address().getPort(), bytes(head + "\r\n"), rows))
+          .contains(errors.get(target));
+      if (!target.endsWith("t+FORMAT+TSV")) {
+        assertThat(answer(client.address().getPort(), bytes(head + "Expect: 100-continue\r\n\r\n")))
+            .contains(errors.get(target))
+            .doesNotContain("100 Continue");
+      }
+    }
+  }
+
+  @Test
   void aRequestHasItsOwnTimeoutAndAnIdleConnectionAnother() throws IOException {
     start("keep_alive_timeout: 1");
     try (Socket slow = halfAnInsert("&http_receive_timeout=170");
@@ -577,9 +604,11 @@ class HttpInterfaceTest {
     }
   }
 
-  private static String answer(int port, byte[] request) throws IOException {
+  private static String answer(int port, byte[]... request) throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-      socket.getOutputStream().write(request);
+      for (byte[] piece : request) {
+        socket.getOutputStream().write(piece);
+      }
       socket.shutdownOutput();
       return new String(socket.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1);
     }

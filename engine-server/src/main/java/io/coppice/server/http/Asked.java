@@ -113,7 +113,7 @@ final class Asked {
   }
 
   /** The body, once. A form is read here: its fields are parameters, and nothing is left. */
-  InputStream body() {
+  InputStream body() throws IOException {
     if (!Form.sent(request)) {
       return Content.Source.asInputStream(request);
     }

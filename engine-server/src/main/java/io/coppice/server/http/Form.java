@@ -3,6 +3,8 @@ package io.coppice.server.http;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.text.ByteText;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Locale;
@@ -12,6 +14,7 @@ import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.MultiPart;
 import org.eclipse.jetty.http.MultiPartConfig;
 import org.eclipse.jetty.http.MultiPartFormData;
+import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Request;
 
 /** A body of {@code multipart/form-data}, whose fields count as those of the URL. Stateless. */
@@ -38,11 +41,16 @@ final class Form {
    * @throws EngineException NOT_IMPLEMENTED for a file, which is an external table to ClickHouse;
    *     BAD_ARGUMENTS
    */
-  static Map<String, String> fields(Request request) {
+  static Map<String, String> fields(Request request) throws IOException {
+    // Jetty's parser would fail the request with the form, and nobody could read the rest.
+    byte[] body = Content.Source.asInputStream(request).readNBytes(MOST_BYTES + 1);
     Map<String, String> fields = new LinkedHashMap<>();
     try (MultiPartFormData.Parts parts =
         MultiPartFormData.getParts(
-            request, request, request.getHeaders().get(HttpHeader.CONTENT_TYPE), IN_MEMORY)) {
+            Content.Source.from(ByteBuffer.wrap(body)),
+            request,
+            request.getHeaders().get(HttpHeader.CONTENT_TYPE),
+            IN_MEMORY)) {
       for (MultiPart.Part part : parts) {
         if (part.getFileName() != null) {
           throw EngineException.of(

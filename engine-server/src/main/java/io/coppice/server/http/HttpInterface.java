@@ -15,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.io.EndPoint;
@@ -120,7 +121,7 @@ public final class HttpInterface implements AutoCloseable {
                 callback);
       }
     } catch (IOException | RuntimeException | StackOverflowError | OutOfMemoryError e) {
-      fail(response, typed(e), callback);
+      fail(request, response, typed(e), callback);
     }
   }
 
@@ -163,14 +164,42 @@ public final class HttpInterface implements AutoCloseable {
     return new EngineException(code, failure.toString(), failure);
   }
 
-  private static void fail(Response response, EngineException error, Callback callback) {
+  private void fail(Request request, Response response, EngineException error, Callback callback) {
     String text = Listener.errorText(error.code(), error.getMessage());
     if (response.isCommitted()) {
       Content.Sink.write(response, false, text, Callback.from(() -> callback.failed(error)));
       return;
     }
     mark(response, error);
-    say(response, response.getStatus(), text, callback);
+    boolean sending =
+        Request.getContentBytesRead(request) > 0
+            || !request.getHeaders().contains(HttpHeader.EXPECT);
+    say(
+        response,
+        response.getStatus(),
+        text,
+        sending ? Callback.from(() -> discard(request, callback), callback::failed) : callback);
+  }
+
+  /**
+   * Reads the rest of a body that is of no use, without a thread that waits. Closed with bytes
+   * unread, a connection is reset, and a client that is still sending never sees the error.
+   */
+  private void discard(Request request, Callback callback) {
+    while (true) {
+      Content.Chunk chunk = request.read();
+      if (chunk == null) {
+        request.demand(() -> discard(request, callback));
+        return;
+      }
+      chunk.release();
+      if (chunk.isLast()
+          || Content.Chunk.isFailure(chunk)
+          || Request.getContentBytesRead(request) > settings.mostRequestBytes()) {
+        callback.succeeded();
+        return;
+      }
+    }
   }
 
   /** Gives an answer the status and the headers of an error. */
