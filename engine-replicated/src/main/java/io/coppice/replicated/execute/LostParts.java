@@ -51,11 +51,20 @@ final class LostParts {
    * @throws EngineException NO_REPLICA_HAS_PART saying what is waited for
    */
   void judge(QueueEntry entry, PartName part) throws IOException {
+    for (int attempt = 1; !judged(entry, part); attempt++) {
+      if (attempt == Znodes.MOST_ATTEMPTS) {
+        throw waiting(part, "the table kept changing while it was looked for");
+      }
+    }
+  }
+
+  /** False if it was overtaken in giving up a quorum, as by those that give up the others. */
+  private boolean judged(QueueEntry entry, PartName part) throws IOException {
     Coordinator session = tenure.session();
     session.sync();
     Quorums quorums = Quorums.read(tenure);
     if (session.get(Quorums.failure(paths, part)).isPresent()) {
-      return;
+      return true;
     }
     int logVersion = tenure.log().pull();
     long logEnd = tenure.log().pointer();
@@ -63,7 +72,7 @@ final class LostParts {
     List<Op> ops = new ArrayList<>(List.of(Op.set(paths.log(), "", logVersion)));
     others.forEach(peer -> ops.add(peer.unchanged()));
     if (replica.parts().covering(part).isPresent()) {
-      return;
+      return true;
     }
     if (tenure.queue().drops(part)) {
       throw waiting(part, "it is being dropped");
@@ -73,14 +82,16 @@ final class LostParts {
       ops.addAll(quorums.ending(part));
       ops.addAll(DedupIds.forgetting(tenure, part));
       ops.add(Op.create(Quorums.failure(paths, part), ""));
-      commit(part, ops);
+      if (tenure.multi(ops) instanceof Refused) {
+        return false;
+      }
       replica.hit(Probe.QUORUM_FAILED);
       replica.log(
           Level.WARNING, "part %s will never have its quorum: no active replica has it", part);
-      return;
+      return true;
     }
     if (makeAgain(part)) {
-      return;
+      return true;
     }
     Optional<List<PartName>> pieces =
         allPieces(PartRegistry.within(replica.parts().active(), part), part);
@@ -109,6 +120,7 @@ final class LostParts {
     } else {
       giveUp(entry, part, others, ops);
     }
+    return true;
   }
 
   /**

@@ -10,6 +10,7 @@ import io.coppice.engine.InsertResult;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.simulation.SimReplica;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -210,6 +211,22 @@ class DedupStoriesTest extends TwoReplicas {
     }
     assertThat(world.hits(Probe.QUORUM_FAILED)).isPositive();
     endsWith(sent.toArray(Integer[]::new));
+  }
+
+  @Test
+  void partsWhoseQuorumsFailTogetherAreGivenUpTogether() {
+    world.everywhere(
+        "CREATE TABLE many (x UInt8) ENGINE = ReplicatedMergeTree('/many', '{replica}') PARTITION BY x ORDER BY x");
+    b.sql("SYSTEM STOP FETCHES many");
+    refused(
+        ErrorCode.UNKNOWN_STATUS_OF_INSERT,
+        () ->
+            a.insert(
+                "INSERT INTO many SELECT number FROM numbers(40) SETTINGS insert_quorum = 2, insert_quorum_timeout = 1000"));
+    a.stop();
+    b.sql("SYSTEM START FETCHES many");
+    world.run(Duration.ofSeconds(1));
+    assertThat(world.keeper().children("/many/quorum/failed_parts")).hasSize(40);
   }
 
   @Test
