@@ -80,6 +80,12 @@ final class LoadCommand implements Callable<Integer> {
           "Of formats and inserts, as format_csv_delimiter=; or insert_quorum_timeout=60000; also several.")
   private Map<String, String> settings = new LinkedHashMap<>();
 
+  @Option(
+      names = "--reload",
+      description =
+          "Brings parts of an earlier load again that are not in the table any more. Without it that is an error, unless their partition is empty.")
+  private boolean reload;
+
   LoadCommand(Shell shell) {
     this.shell = shell;
   }
@@ -137,7 +143,7 @@ final class LoadCommand implements Callable<Integer> {
     try (ReplicaLinks open = new ReplicaLinks(links.read(), 0);
         BulkLoad load = new BulkLoad(open.replication(), target, scratch)) {
       for (Path file : files) {
-        InsertResult result = load.add(file, named);
+        InsertResult result = load.add(file, named, reload);
         shell.line(
             "%s: %s in %s, %s there already"
                 .formatted(

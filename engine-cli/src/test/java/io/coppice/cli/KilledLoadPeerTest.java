@@ -63,7 +63,7 @@ class KilledLoadPeerTest {
             ClickHousePeer.up(place.resolve("server"), 1, "--zk", zookeeper.settings().hosts())) {
       server = peer;
       server.run(
-          "CREATE TABLE t (x UInt32) ENGINE = ReplicatedMergeTree('/t', 'r1') PARTITION BY intDiv(x, %d) ORDER BY x SETTINGS replicated_deduplication_window = 1, cleanup_delay_period = 1"
+          "CREATE TABLE t (x UInt32) ENGINE = ReplicatedMergeTree('/t', 'r1') PARTITION BY intDiv(x, %d) ORDER BY x"
               .formatted(ROWS_OF_A_PART));
       ProcessBuilder load =
           Cli.process(

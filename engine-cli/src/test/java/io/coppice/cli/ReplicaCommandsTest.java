@@ -62,6 +62,10 @@ class ReplicaCommandsTest {
           .contains("2 rows in 2 parts, 0 rows there already");
       assertThat(Cli.run("load", hosts, "--table-path=/t", rows).text())
           .contains("0 rows in 0 parts, 2 rows there already");
+      assertThat(
+              Cli.run("load", hosts, "--table-path=/t", "--setting=insert_deduplicate=0", rows)
+                  .text())
+          .contains("2 rows in 2 parts");
       Process piped =
           Cli.process(place, "load", hosts, "--table-path=/t", "--format=JSONEachRow", "/dev/stdin")
               .redirectErrorStream(true)
@@ -79,7 +83,7 @@ class ReplicaCommandsTest {
                       "--path",
                       place.resolve("b"),
                       "-q",
-                      create + "; SYSTEM SYNC REPLICA t; SELECT sum(v) FROM t")
+                      create + "; SYSTEM SYNC REPLICA t; SELECT sum(v) FROM t FINAL")
                   .lines())
           .containsExactly("6");
       assertThat(

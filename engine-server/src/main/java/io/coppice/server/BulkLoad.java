@@ -73,7 +73,8 @@ public final class BulkLoad implements AutoCloseable {
   private static final Pattern LIMITS =
       Pattern.compile(".*timeout.*|max_(execution_time|memory_usage|partitions_per_insert_block)");
 
-  private static final int PATIENCE_SECONDS = 60;
+  /** For a session to time out, and then for queues that back off for a minute. */
+  private static final int PATIENCE_SECONDS = 180;
 
   private final Engine engine;
   private final Session session;
@@ -156,6 +157,7 @@ public final class BulkLoad implements AutoCloseable {
               .orElseThrow();
       replica.stop(Activity.REPLICATION_QUEUES, true);
       replica.stop(Activity.CLEANUP, true);
+      ids().tidy();
     } catch (IOException | RuntimeException e) {
       close();
       throw e;
@@ -271,38 +273,43 @@ public final class BulkLoad implements AutoCloseable {
 
   /**
    * Loads a file, and returns when the replicas have its parts. Those are left out that a load of
-   * the same bytes has brought within a week, unless they were dropped since.
+   * the same bytes has brought within a week, unless their partition is empty now.
    *
    * @param file which may be a pipe
    * @param format unless the name tells it
-   * @throws EngineException as an INSERT with a quorum does; UNKNOWN_STATUS_OF_INSERT too when the
-   *     replicas do not agree on what an earlier load has brought
+   * @param reload whether such parts come again that are not in the table any more
+   * @throws EngineException as an INSERT with a quorum does; NO_SUCH_DATA_PART for such a part
+   *     without {@code reload}
    */
-  public InsertResult add(Path file, Optional<DataFormat> format) throws IOException {
+  public InsertResult add(Path file, Optional<DataFormat> format, boolean reload)
+      throws IOException {
     DataFormat read = format.orElseGet(() -> DataFormat.ofFileName(file.toString()));
     if (Files.isRegularFile(file)) {
-      return insert(file, read);
+      return insert(file, read, reload);
     }
     Path copy = Files.createTempFile(scratch, "input", "-" + file.getFileName());
     try (InputStream in = Files.newInputStream(file)) {
       try (OutputStream out = Files.newOutputStream(copy)) {
         pour(in, out);
       }
-      return insert(copy, read);
+      return insert(copy, read, reload);
     } finally {
       Files.delete(copy);
     }
   }
 
-  private InsertResult insert(Path file, DataFormat format) throws IOException {
+  private LoadIds ids() {
+    return new LoadIds(place.ensemble().session(), place.paths(), peer -> !loader(peer.host()));
+  }
+
+  private InsertResult insert(Path file, DataFormat format, boolean reload) throws IOException {
     String token = token(file, format);
-    LoadIds.open(place.ensemble().session(), place.paths(), token);
-    awaitCleared(
-        ErrorCode.UNKNOWN_STATUS_OF_INSERT,
-        "load again when the queues of the replicas are worked off",
-        () ->
-            LoadIds.settle(
-                place.ensemble().session(), place.paths(), token, peer -> !loader(peer.host())));
+    if (!shaping.getOrDefault("insert_deduplicate", "1").matches("0|false")) {
+      awaitCleared(
+          ErrorCode.UNKNOWN_STATUS_OF_INSERT,
+          "load again when the queues of the replicas are worked off",
+          () -> ids().settle(token, reload));
+    }
     session.execute(new SetSettings(Map.of(TOKEN, new Literal.StringLiteral(token)))).close();
     try (QueryResult result =
         session.execute(

@@ -41,6 +41,10 @@ class BulkLoadPeerTest {
   @TempDir Path directory;
 
   private InsertResult load(Shard shard, Path file) throws IOException {
+    return load(shard, file, false);
+  }
+
+  private InsertResult load(Shard shard, Path file, boolean reload) throws IOException {
     try (ReplicaLinks links =
             new ReplicaLinks(ServerConfig.NONE.with("zookeeper/hosts", shard.hosts()), 0);
         BulkLoad load =
@@ -48,7 +52,7 @@ class BulkLoadPeerTest {
                 links.replication(),
                 new BulkLoad.Target("/t", "loader", Optional.empty(), 1, Map.of()),
                 Files.createTempDirectory(directory, "scratch"))) {
-      return load.add(file, Optional.empty());
+      return load.add(file, Optional.empty(), reload);
     }
   }
 
@@ -102,27 +106,26 @@ class BulkLoadPeerTest {
   }
 
   @Test
-  void aFileIsKnownAgainBeyondTheServersWindowUntilItsRowsAreDropped() throws IOException {
+  void aFileIsKnownAgainUntilItsRowsAreDropped() throws IOException {
     Path file = Files.writeString(directory.resolve("rows.csv"), "1\n2\n3\n4\n");
     try (Shard shard = new Shard(directory)) {
       shard.server.sql(
-          "CREATE TABLE t (x Int8, chance UInt32 MATERIALIZED rand()) ENGINE = ReplicatedMergeTree('/t', 'r1') PARTITION BY x ORDER BY x"
-              + " SETTINGS replicated_deduplication_window = 1, cleanup_delay_period = 1, cleanup_delay_period_random_add = 0");
+          "CREATE TABLE t (x Int8, chance UInt32 MATERIALIZED rand()) ENGINE = ReplicatedMergeTree('/t', 'r1') PARTITION BY x ORDER BY x");
       assertThat(newAndKnown(shard, file)).containsExactly(4L, 0L);
       assertThat(newAndKnown(shard, Files.writeString(directory.resolve("other.csv"), "4\n5\n")))
           .as("another file with one of its rows")
           .containsExactly(2L, 0L);
-      Shard.eventually(
-          () ->
-              assertThat(
-                      shard.server.sql(
-                          "SELECT name FROM system.zookeeper WHERE path = '/t/blocks'"))
-                  .hasSize(1));
+      assertThat(shard.children("/t/blocks")).as("the window is left to inserts").isEmpty();
       assertThat(newAndKnown(shard, file)).containsExactly(0L, 4L);
       shard.server.sql("ALTER TABLE t DROP PARTITION 2");
       assertThat(newAndKnown(shard, file)).containsExactly(1L, 3L);
       assertThat(shard.server.sql("SELECT x FROM t ORDER BY x"))
           .containsExactly("1", "2", "3", "4", "4", "5");
+      shard.server.sql("ALTER TABLE t DETACH PARTITION 3");
+      shard.server.sql("ALTER TABLE t ATTACH PARTITION 3");
+      assertThatThrownBy(() -> load(shard, file))
+          .hasMessageContaining("part 3_0_0_0 of an earlier load");
+      assertThat(load(shard, file, true).rows()).isEqualTo(1);
       shard.server.sql("DROP TABLE t");
       assertThat(shard.children("/")).doesNotContain("t");
     }
@@ -142,7 +145,8 @@ class BulkLoadPeerTest {
                 links.replication(),
                 new BulkLoad.Target("/t", "loader", Optional.empty(), 1, Map.of()),
                 directory.resolve("dying"));
-        FutureTask<InsertResult> adding = new FutureTask<>(() -> dying.add(file, Optional.empty()));
+        FutureTask<InsertResult> adding =
+            new FutureTask<>(() -> dying.add(file, Optional.empty(), false));
         Thread thread = new Thread(adding);
         thread.start();
         Shard.eventually(

@@ -148,21 +148,18 @@ final class TableReplica {
       return List.of();
     }
     long number = blocks.blocks().get(index).number();
-    List<String> ids =
-        new ArrayList<>(
-            DedupIds.of(
-                store.settings(),
-                asked.version(),
-                false,
-                blocks
-                    .token()
-                    .map(token -> PartHeader.tokenBlockId(partition, token, number))
-                    .orElseGet(() -> header.blockId(partition)),
-                blocks.ids().get(index)));
     if (protocol.tenures().replica().loader()) {
-      blocks.token().ifPresent(file -> ids.add(LoadIds.of(file, partition, number)));
+      return List.of(LoadIds.of(blocks.token().orElseThrow(), partition, number));
     }
-    return ids;
+    return DedupIds.of(
+        store.settings(),
+        asked.version(),
+        false,
+        blocks
+            .token()
+            .map(token -> PartHeader.tokenBlockId(partition, token, number))
+            .orElseGet(() -> header.blockId(partition)),
+        blocks.ids().get(index));
   }
 
   /** A part that an insert has written, ready to be committed. */

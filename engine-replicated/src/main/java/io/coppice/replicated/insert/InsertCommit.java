@@ -227,7 +227,8 @@ public final class InsertCommit {
         part.attached() && !replica.settings().classic()
             ? new Action.AttachPart(name, part.header().totalChecksumHex())
             : new Action.GetPart(name);
-    String id = part.ids().isEmpty() ? "" : TablePaths.name(part.ids().get(0));
+    // Who gives the part up deletes this id below blocks, where a loader's are not.
+    String id = part.ids().isEmpty() || replica.loader() ? "" : TablePaths.name(part.ids().get(0));
     List<Op> ops = new ArrayList<>(part.creation(replica, name));
     ops.add(
         replica.append(

@@ -1,6 +1,7 @@
 package io.coppice.replicated.insert;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.time.SimTime;
 import io.coppice.coordination.Coordinator;
@@ -11,11 +12,12 @@ import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.znode.QuorumEntry;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** An id that stays without its rows loses them in the next load; one that goes doubles them. */
 class LoadIdsTest {
@@ -26,6 +28,8 @@ class LoadIdsTest {
   private final SimKeeper keeper = new SimKeeper(time);
   private final Coordinator session = keeper.connect().session();
 
+  private final LoadIds ids = new LoadIds(session, PATHS, peer -> true);
+
   @BeforeEach
   void aPartWasCommittedAndNoReplicaHasIt() {
     put("/t/block_numbers/1", "");
@@ -34,7 +38,6 @@ class LoadIdsTest {
         put("/t/replicas/" + replica + "/" + node, "0");
       }
     }
-    LoadIds.open(session, PATHS, "file");
     put(ID, "1_5_5_0");
   }
 
@@ -50,12 +53,16 @@ class LoadIdsTest {
     put("/t/replicas/b/parts/" + part, "");
   }
 
-  private Optional<String> settle() {
-    return LoadIds.settle(session, PATHS, "file", peer -> true);
+  private void entry(String path, String action, String part) {
+    put(
+        path,
+        "format version: 4\ncreate_time: 2026-12-25 00:00:00\nsource replica: x\nblock_id: \n%s\n%s\n"
+            .formatted(action, part));
   }
 
   private boolean stays() {
-    assertThat(settle()).isEmpty();
+    ids.tidy();
+    assertThat(ids.settle("file", false)).isEmpty();
     return keeper.get(ID).isPresent();
   }
 
@@ -65,12 +72,39 @@ class LoadIdsTest {
     assertThat(stays()).isTrue();
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"/t/log/log-0000000000", "/t/replicas/a/queue/queue-0000000000"})
+  void itStaysWhenOnlyAnAbsentReplicaHasItsPartSoFar(String where) {
+    put("/t/replicas/b/parts/1_5_5_0", "");
+    keeper.apply(Op.delete("/t/replicas/b/is_active"));
+    entry(where, "get", "1_5_5_0");
+    assertThat(stays()).isTrue();
+  }
+
   @Test
-  void itGoesWhenItsPartIsDroppedThoughAnAbsentReplicaHasThat() {
-    bothHave("1_7_7_0");
+  void itGoesWhenItsPartitionIsEmptyThoughAnAbsentReplicaHasItsPart() {
+    bothHave("2_5_5_0");
     put("/t/replicas/b/parts/1_5_5_0", "");
     keeper.apply(Op.delete("/t/replicas/b/is_active"));
     assertThat(stays()).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"/t/log/log-0000000000", "/t/replicas/a/queue/queue-0000000000"})
+  void itGoesWhenItsPartitionIsAboutToBeDropped(String where) {
+    bothHave("1_5_5_0_7");
+    keeper.apply(Op.delete("/t/replicas/b/is_active"));
+    entry(where, "drop", "1_0_8_999999999");
+    assertThat(stays()).isFalse();
+  }
+
+  @Test
+  void theUserDecidesWhenItsRowsMayBeInAnotherPart() {
+    bothHave("1_7_7_0");
+    assertThatThrownBy(this::stays).hasMessageContaining("--reload");
+    assertThat(keeper.get(ID)).isPresent();
+    assertThat(ids.settle("file", true)).isEmpty();
+    assertThat(keeper.get(ID)).isEmpty();
   }
 
   @Test
@@ -93,29 +127,20 @@ class LoadIdsTest {
     put(
         PATHS.quorumStatus(),
         new QuorumEntry(PartName.parse("1_5_5_0"), 2, new TreeSet<>(Set.of("loader"))).text());
-    assertThat(settle().orElseThrow()).contains("waits for its quorum");
+    assertThat(ids.settle("file", true).orElseThrow()).contains("wait for their quorum");
     assertThat(keeper.get(ID)).isPresent();
-  }
-
-  @Test
-  void aReplicaThatLacksItsPartIsWaitedForUnlessItIsToFetchThat() {
-    put("/t/replicas/a/parts/1_5_5_0", "");
-    assertThat(settle().orElseThrow()).contains("replica b lacks part 1_5_5_0");
-    put(
-        "/t/replicas/b/queue/queue-0000000000",
-        "format version: 4\ncreate_time: 2026-12-25 00:00:00\nsource replica: loader\nblock_id: \nget\n1_5_5_0\n");
-    assertThat(stays()).isTrue();
   }
 
   @Test
   void aFileIsForgottenAWeekAfterItsLastLoad() {
+    bothHave("1_5_5_0");
     time.advance(LoadIds.KEPT);
-    LoadIds.open(session, PATHS, "file");
+    assertThat(stays()).isTrue();
     time.advance(LoadIds.KEPT);
-    LoadIds.open(session, PATHS, "other");
+    ids.tidy();
     assertThat(keeper.get(ID)).isPresent();
     time.advance(Duration.ofSeconds(1));
-    LoadIds.open(session, PATHS, "other");
-    assertThat(keeper.children(PATHS.of(TablePaths.LOADS))).containsExactly("other");
+    ids.tidy();
+    assertThat(keeper.children(PATHS.of(TablePaths.LOADS))).isEmpty();
   }
 }
