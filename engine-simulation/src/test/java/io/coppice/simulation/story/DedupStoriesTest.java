@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Op;
 import io.coppice.coordination.sim.Fault;
 import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.engine.InsertResult;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.simulation.SimReplica;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -213,20 +213,32 @@ class DedupStoriesTest extends TwoReplicas {
     endsWith(sent.toArray(Integer[]::new));
   }
 
+  /** As those do that give up other parts. */
+  private void overtakeGivingUp(int times) {
+    if (times > 0) {
+      b.ensemble()
+          .beforeNext(
+              SimEnsemble.touching("/quorum/failed_parts/"),
+              () -> {
+                world.keeper().apply(Op.set("/t/log", ""));
+                overtakeGivingUp(times - 1);
+              });
+    }
+  }
+
   @Test
-  void partsWhoseQuorumsFailTogetherAreGivenUpTogether() {
-    world.everywhere(
-        "CREATE TABLE many (x UInt8) ENGINE = ReplicatedMergeTree('/many', '{replica}') PARTITION BY x ORDER BY x");
-    b.sql("SYSTEM STOP FETCHES many");
+  void whoIsOvertakenInGivingUpAQuorumDoesNotBackOff() {
+    create();
+    b.sql("SYSTEM STOP FETCHES t");
     refused(
         ErrorCode.UNKNOWN_STATUS_OF_INSERT,
-        () ->
-            a.insert(
-                "INSERT INTO many SELECT number FROM numbers(40) SETTINGS insert_quorum = 2, insert_quorum_timeout = 1000"));
+        () -> insert(a, 1, "insert_quorum = 2", "insert_quorum_timeout = 1000"));
     a.stop();
-    b.sql("SYSTEM START FETCHES many");
-    world.run(Duration.ofSeconds(1));
-    assertThat(world.keeper().children("/many/quorum/failed_parts")).hasSize(40);
+    overtakeGivingUp(20);
+    b.sql("SYSTEM START FETCHES t");
+    seconds(1);
+    assertThat(b.ensemble().waitingHooks()).isZero();
+    assertThat(world.hits(Probe.QUORUM_FAILED)).isEqualTo(1);
   }
 
   @Test
