@@ -211,7 +211,9 @@ class MixedShardPeerTest {
     System.out.println("seed: -Dcoppice.seed=" + SEED);
 
     nodes.addAll(List.of(shard.server, shard.add("a"), shard.add("b")));
-    nodes.forEach(node -> node.sql(CREATE));
+    // Killed between forgetting old parts and deleting them, 18.16 finds too many to start.
+    shard.server.sql(CREATE + ", replicated_max_ratio_of_wrong_parts = 1");
+    nodes.subList(1, 3).forEach(node -> node.sql(CREATE));
     long end = System.nanoTime() + Shard.LONG_RUN.toNanos();
     int round = 0;
     for (; round == 0 || round % 3 != 0 || System.nanoTime() < end; round++) {
