@@ -211,7 +211,7 @@ class MixedShardPeerTest {
     System.out.println("seed: -Dcoppice.seed=" + SEED);
 
     nodes.addAll(List.of(shard.server, shard.add("a"), shard.add("b")));
-    // Killed between forgetting old parts and deleting them, 18.16 finds too many to start.
+    // Killed between a change of its parts and that of their znodes, 18.16 may refuse to start.
     shard.server.sql(CREATE + ", replicated_max_ratio_of_wrong_parts = 1");
     nodes.subList(1, 3).forEach(node -> node.sql(CREATE));
     long end = System.nanoTime() + Shard.LONG_RUN.toNanos();
