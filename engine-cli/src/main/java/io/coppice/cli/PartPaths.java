@@ -4,6 +4,7 @@ import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.parts.compress.ZlibStreams;
 import io.coppice.parts.format.ChecksumsFile;
 import io.coppice.parts.format.ColumnsFile;
 import io.coppice.parts.format.CountFile;
@@ -11,7 +12,6 @@ import io.coppice.parts.format.FormatVersionFile;
 import io.coppice.parts.format.MarkFormat;
 import io.coppice.parts.name.DetachedName;
 import io.coppice.parts.set.ActiveParts;
-import java.io.BufferedInputStream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -25,7 +25,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Consumer;
-import java.util.zip.GZIPInputStream;
 
 /**
  * Finds the parts that arguments of a command mean: a part's directory; a directory or an archive
@@ -318,8 +317,7 @@ final class PartPaths implements Closeable {
     Temporary temporary = new Temporary("coppice-unpacked");
     opened.add(0, temporary::close); // closed last: the disks over it are closed before
     Path target = temporary.directory().resolve("archive.tar");
-    try (InputStream in =
-        new GZIPInputStream(new BufferedInputStream(Files.newInputStream(archive)), 1 << 16)) {
+    try (InputStream in = ZlibStreams.gzip(Files.newInputStream(archive))) {
       Files.copy(in, target);
     } catch (IOException e) {
       throw new IOException(archive + ": cannot be unpacked: " + Words.of(e), e);

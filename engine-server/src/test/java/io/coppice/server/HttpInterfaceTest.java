@@ -7,10 +7,13 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
 import io.coppice.engine.Event;
+import io.coppice.parts.text.FileCompression;
 import io.coppice.server.http.User;
 import java.io.BufferedReader;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.http.HttpClient;
@@ -19,6 +22,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -138,6 +142,28 @@ class HttpInterfaceTest {
     client.sql("INSERT INTO {t:Identifier} FORMAT TSV\n{t:String}", "param_t=t");
     client.sql("INSERT INTO t VALUES ({t:String})", "param_t=t");
     assertThat(client.sql("SELECT s FROM t ORDER BY s")).isEqualTo("t\n{t:String}\n");
+  }
+
+  @Test
+  void aBodyOfManyCompressedMembersIsStoredWholeAndATruncatedOneFails() throws IOException {
+    start("");
+    for (String way : List.of("gzip", "deflate", "zstd")) {
+      ByteArrayOutputStream member = new ByteArrayOutputStream();
+      try (OutputStream out = FileCompression.of(way, "").open(member, 0)) {
+        out.write(bytes("a\n".repeat(5)));
+      }
+      ByteArrayOutputStream body = new ByteArrayOutputStream();
+      for (int i = 0; i < 20_000; i++) {
+        member.writeTo(body);
+      }
+      Client.text(client.ask(INSERT, body.toByteArray(), "Content-Encoding", way));
+      byte[] cut = Arrays.copyOf(body.toByteArray(), member.size() + 3);
+      refused(
+          ErrorCode.CANNOT_READ_ALL_DATA,
+          () -> Client.text(client.ask(INSERT, cut, "Content-Encoding", way)));
+      assertThat(client.sql("SELECT count() FROM t")).as(way).isEqualTo("100000\n");
+      client.sql("TRUNCATE TABLE t");
+    }
   }
 
   @Test

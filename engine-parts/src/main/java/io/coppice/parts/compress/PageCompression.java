@@ -8,7 +8,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
-import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 import net.jpountz.lz4.LZ4Factory;
 
@@ -92,7 +91,7 @@ public enum PageCompression {
                     .safeDecompressor()
                     .decompress(compressed, 0, compressed.length, size);
             case GZIP -> {
-              try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(compressed))) {
+              try (InputStream in = ZlibStreams.gzip(new ByteArrayInputStream(compressed))) {
                 yield in.readNBytes(size);
               }
             }

@@ -2,15 +2,14 @@ package io.coppice.parts.text;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.parts.compress.ZlibStreams;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.Locale;
 import java.util.zip.Deflater;
 import java.util.zip.DeflaterOutputStream;
-import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
-import java.util.zip.InflaterInputStream;
 
 /** How a whole file of rows is compressed, by ClickHouse's names and endings of file names. */
 public enum FileCompression {
@@ -70,12 +69,15 @@ public enum FileCompression {
     return fileName.substring(0, fileName.length() - compression.ending.length());
   }
 
-  /** What a compressed stream holds; closing closes both. */
+  /**
+   * The contents of all members or frames of a compressed stream; closing closes both. Reading
+   * fails when the stream is truncated or damaged.
+   */
   public InputStream open(InputStream in) throws IOException {
     return switch (this) {
       case NONE -> in;
-      case GZIP -> new GZIPInputStream(in, BUFFER_BYTES);
-      case DEFLATE -> new InflaterInputStream(in);
+      case GZIP -> ZlibStreams.gzip(in);
+      case DEFLATE -> ZlibStreams.deflate(in);
       case ZSTD -> io.coppice.parts.compress.ZstdStreams.input(in);
     };
   }
