@@ -81,9 +81,11 @@ final class ComparisonFunctions {
 
   static Resolved compare(Call call, Sign sign) {
     Families.count(call, 2, 2);
-    boolean withNulls =
-        TupleComparison.holdsNulls(call.type(0)) || TupleComparison.holdsNulls(call.type(1));
-    return withNulls ? TupleComparison.of(call, sign) : compareAsSorted(call, sign);
+    boolean elementwise =
+        TupleComparison.holdsNulls(call.type(0))
+            || TupleComparison.holdsNulls(call.type(1))
+            || TupleComparison.ofTuples(call);
+    return elementwise ? TupleComparison.of(call, sign) : compareAsSorted(call, sign);
   }
 
   /** Where inside of values NULL equals NULL and is greater than all else. */
@@ -91,6 +93,10 @@ final class ComparisonFunctions {
     Optional<Integer> text = TextBesideNumber.place(call);
     if (text.isPresent()) {
       return TextBesideNumber.compare(call, text.get(), sign);
+    }
+    Optional<Call> numbers = TimeComparison.asNumbers(call);
+    if (numbers.isPresent()) {
+      return compareAsSorted(numbers.get(), sign);
     }
     DataType a = call.type(0);
     DataType b = call.type(1);
@@ -183,6 +189,12 @@ final class ComparisonFunctions {
             || type == PlainType.DATE32
             || type instanceof DataType.DateTimeType
             || type instanceof EnumType;
+    if (type instanceof DataType.DateTimeType time && constantType == PlainType.DATE) {
+      DataType seconds = TimeComparison.common(time, constantType, call.name());
+      Values start = Conversions.convert(constant, constantType, seconds, call, 1);
+      return Optional.of(
+          ArgumentTest.longs(variable, sign, ((Values.Longs) start).values[0], type));
+    }
     if (!dates || !comparedAs(call, call.type(0), call.type(1)).equals(type)) {
       return Optional.empty();
     }
@@ -268,6 +280,9 @@ final class ComparisonFunctions {
             : row -> Comparisons.compare(left, row, right, row, PlainType.STRING);
       };
     }
+    if (TimeComparison.needsFractions(a, b)) {
+      return (x, y) -> TimeComparison.order(x, a, y, b, call);
+    }
     DataType common = comparedAs(call, a, b);
     return (x, y) -> {
       int rows = Math.max(x.size(), y.size());
@@ -339,12 +354,18 @@ final class ComparisonFunctions {
     }
     boolean time = Types.dateLike(x) && Types.dateLike(y);
     if (time) {
-      return Types.common(List.of(x, y), call.name());
+      return TimeComparison.common(x, y, call.name());
     }
     boolean parsed =
         (x == PlainType.STRING && readable(y)) || (y == PlainType.STRING && readable(x));
     if (parsed) {
       return x == PlainType.STRING ? y : x;
+    }
+    if (x instanceof ArrayType s
+        && y instanceof ArrayType t
+        && Types.dateLike(s.element())
+        && Types.dateLike(t.element())) {
+      return new ArrayType(comparable(call, s.element(), t.element()));
     }
     if (x instanceof EnumType || y instanceof EnumType) {
       throw Families.illegalPair(call);
@@ -427,8 +448,14 @@ final class ComparisonFunctions {
       inner.add(new Argument(Types.notNull(argument.type()), argument.constant()));
     }
     boolean nothing = Types.isNothing(call.type(0)) || Types.isNothing(call.type(1));
+    Call pair = call.withArguments(inner);
+    boolean nullsInside =
+        TupleComparison.holdsNulls(pair.type(0)) || TupleComparison.holdsNulls(pair.type(1));
     Kernel equal =
-        nothing ? null : compareAsSorted(call.withArguments(inner), Sign.EQUALS).kernel();
+        nothing
+            ? null
+            : (nullsInside ? compareAsSorted(pair, Sign.EQUALS) : compare(pair, Sign.EQUALS))
+                .kernel();
     return new Resolved(
         PlainType.UINT8,
         (args, rows) -> {

@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Tuples with elements that may be NULL, compared element by element: {@code (a, b) = (c, d)} is
- * {@code a = c AND b = d}, {@code (a, b) < (c, d)} is {@code a < c OR (a = c AND b < d)}, and NULL
- * goes through all of it.
+ * Tuples compared element by element: {@code (a, b) = (c, d)} is {@code a = c AND b = d}, and
+ * {@code (a, b) < (c, d)} is {@code a < c OR (a = c AND b < d)}. NULL and NaN act as they do in
+ * those expressions.
  */
 final class TupleComparison {
   private TupleComparison() {}
@@ -26,6 +26,13 @@ final class TupleComparison {
         && tuple.elements().stream()
             .map(element -> Types.bare(element.type()))
             .anyMatch(element -> element instanceof NullableType || holdsNulls(element));
+  }
+
+  /** Whether both sides are tuples that have elements. */
+  static boolean ofTuples(Call call) {
+    return call.type(0) instanceof TupleType a
+        && !a.elements().isEmpty()
+        && call.type(1) instanceof TupleType;
   }
 
   static Resolved of(Call call, Sign sign) {

@@ -1,0 +1,43 @@
+-- case tuples_with_nan: tuples are compared element by element, and NaN is neither less, equal nor greater
+CREATE TABLE t (id Int8, k Tuple(Float64, Int8)) ENGINE = MergeTree ORDER BY id;
+INSERT INTO t VALUES (1, (2, 0)), (2, (9, 0)), (3, (nan, 0));
+SELECT countIf(k > (5, 0)), countIf(k < (nan, 0)), countIf(k = k), countIf(k != k) FROM t;
+SELECT (1, nan) < (2, nan), (1, nan) >= (1, 0), ((nan, 1), 2) > ((1, 1), 2), (nan, 1) <=> (nan, 1);
+-- expect:
+-- 1	0	2	1
+-- 1	0	0	0
+
+-- case tuples_of_mixed_types: each pair of elements is compared as it would be alone
+SELECT (-1, 1) < (toUInt64(1), 1), (toInt64(1), 1) = (1.0, 1), (toDateTime(5), 1) > (3, 1), (toDate(1), 1) = ('1970-01-02', 1);
+SELECT (1, toNullable(2)) < (2, CAST(NULL, 'Nullable(Int8)')), (1, toNullable(2)) < (1, CAST(NULL, 'Nullable(Int8)'));
+-- expect:
+-- 1	1	1	1
+-- 1	\N
+
+-- case times_and_numbers: a time is compared with a number of seconds, and a date is not
+CREATE TABLE t (at DateTime, fine DateTime64(3)) ENGINE = MergeTree ORDER BY tuple();
+INSERT INTO t VALUES (1750000000, '2020-01-01 00:00:00.5'), (0, '1960-01-01 00:00:00');
+SELECT count() FROM t WHERE at BETWEEN 1 AND 1760000000;
+SELECT at > -5, at < 5000000000, 7.5 < at, fine > 1577836800, fine = 1577836800.5, fine < toDecimal32(0, 1) FROM t ORDER BY at;
+SELECT toDate('2024-01-01') > 7;
+-- expect:
+-- 1
+-- 1	1	0	0	0	1
+-- 1	1	1	1	1	0
+-- error 43
+
+-- case stored_numbers: enums, times of day, addresses and intervals are compared with numbers
+SELECT CAST('a', 'Enum8(\'a\' = 1)') = 1, toTime('01:00:00') > 7, toIPv4('1.2.3.4') > 7, toIntervalDay(1) = 1;
+-- expect:
+-- 1	1	1	1
+
+-- case far_dates: dates and times of different types are compared without wrapping round (26.7 wraps some of them)
+CREATE TABLE t (at DateTime) ENGINE = MergeTree ORDER BY tuple();
+INSERT INTO t VALUES (0), (1750000000), (4294967295);
+SELECT count() FROM t WHERE at < toDate('2140-01-01');
+SELECT toDate32('2299-01-01') > toDateTime64('2024-01-01', 9), toDateTime64('2299-01-01', 0) > toDateTime64('2024-01-01', 9);
+SELECT toDate(0) < toDateTime(0, 'Asia/Tokyo'), has([toDate('2140-01-01')], toDateTime('2003-11-24 17:31:44'));
+-- expect:
+-- 3
+-- 1	1
+-- 1	0
