@@ -80,8 +80,13 @@ final class TableSource implements Source {
     if (ReplicationSettings.consistent(table, context.settings())) {
       return OptionalLong.empty();
     }
+    boolean restoring = table.restoring();
+    List<Part> parts = table.activeParts();
+    if (restoring || table.restoring()) {
+      return OptionalLong.empty(); // the scan refuses
+    }
     long rows = 0;
-    for (Part part : table.activeParts()) {
+    for (Part part : parts) {
       LoadedPart loaded = part.loaded().orElse(null);
       if (loaded == null || loaded.holds("_row_exists")) {
         return OptionalLong.empty();

@@ -15,6 +15,7 @@ import io.coppice.replicated.probe.Probe;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
@@ -121,6 +122,18 @@ public final class SimWorld implements AutoCloseable {
   /** The coordinator, to look into and to meddle with. */
   public SimKeeper keeper() {
     return keeper;
+  }
+
+  /** Lets the coordinator lose all sessions and znodes. */
+  public void loseZnodes() {
+    trace(() -> "the coordinator loses its data");
+    keeper.setAvailable(false);
+    run(Weather.LONGEST_LINGER.multipliedBy(2));
+    keeper.paths().stream()
+        .filter(path -> !path.equals("/"))
+        .sorted(Comparator.reverseOrder())
+        .forEach(path -> keeper.apply(Op.delete(path)));
+    keeper.setAvailable(true);
   }
 
   /** The way of parts, to give it faults. */

@@ -287,6 +287,7 @@ final class PartitionCommands {
     } else if (command instanceof Alter.MovePartitionToTable move) {
       move(table, move);
     } else if (command instanceof Alter.FreezePartition freeze) {
+      table.completeSnapshot().close(); // refused during a restore
       alone(
           table,
           () -> freezing.freeze(table.uuid(), chosen(table, freeze.partition()), freeze.name()));

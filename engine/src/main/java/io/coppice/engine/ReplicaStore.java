@@ -1,7 +1,6 @@
 package io.coppice.engine;
 
 import io.coppice.base.disk.Disk;
-import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.SimTime;
@@ -365,36 +364,6 @@ final class ReplicaStore implements LocalTable {
       }
     }
     return Optional.of(stamped(written, shape));
-  }
-
-  @Override
-  public void attachAnew(Runnable between) throws IOException {
-    List<String> detached = new ArrayList<>();
-    for (Part part : parts().active()) {
-      if (outOfShape(part)
-          && !parts()
-              .rewrite(
-                  part.name(),
-                  mutate(
-                      part.name(),
-                      part.name(),
-                      List.of(),
-                      engine.config().time().wallMillis() / 1000,
-                      () -> {}))) {
-        throw EngineException.of(
-            ErrorCode.PART_IS_TEMPORARILY_LOCKED,
-            "part %s has yet to follow an ALTER, and is being read; try again",
-            part.name());
-      }
-    }
-    // Killed from here on, the statement would leave the table empty and its rows detached.
-    try (Cancellation.Binding shielded = new Cancellation().bind()) {
-      for (Part part : parts().active()) {
-        detached.add(parts().detach(part.name(), Optional.empty()).text());
-      }
-      between.run();
-      table.replicated().orElseThrow().attach(() -> detached);
-    }
   }
 
   @Override

@@ -39,6 +39,7 @@ import io.coppice.parts.write.WrittenPart;
 import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.replica.ReplicaSettings;
 import io.coppice.replicated.replica.SchemaHistory;
+import io.coppice.replicated.restore.RestorePhase;
 import io.coppice.replicated.table.ReplicatedTable;
 import java.io.IOException;
 import java.time.Duration;
@@ -61,6 +62,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.ipc.ArrowReader;
@@ -104,6 +106,10 @@ public final class Table {
   private final TableUpdates updates;
   private final boolean ofReplicatedEngine;
   private final Optional<TableReplica> replicated;
+
+  /** Whether a restore was unfinished when a table was opened that cannot continue it. */
+  private final boolean halfRestored;
+
   private final AtomicLong lastBlock = new AtomicLong();
   private final AtomicLong inserts = new AtomicLong();
 
@@ -208,6 +214,7 @@ public final class Table {
         ofReplicatedEngine && !readOnly
             ? Optional.of(new TableReplica(this, engine, engine.replication().orElseThrow()))
             : Optional.empty();
+    this.halfRestored = ofReplicatedEngine && readOnly && RestorePhase.read(directory).hidesRows();
     parts.listener(new Noting());
     this.deduplication = new DeduplicationLog(directory, deduplicationWindow(entry));
     if (!readOnly) {
@@ -371,6 +378,25 @@ public final class Table {
    */
   public Optional<ReplicatedTable> replica() {
     return replicated.map(TableReplica::protocol);
+  }
+
+  /** Whether an unfinished SYSTEM RESTORE REPLICA has taken rows out, so that reads are refused. */
+  public boolean restoring() {
+    return halfRestored || replica().filter(ReplicatedTable::restoring).isPresent();
+  }
+
+  /** The active parts for a read of all rows, held until the caller closes the snapshot. */
+  PartSnapshot completeSnapshot() {
+    boolean restoring = restoring();
+    PartSnapshot snapshot = parts.snapshot();
+    if (restoring || restoring()) {
+      snapshot.close();
+      throw EngineException.of(
+          ErrorCode.TABLE_IS_READ_ONLY,
+          "can't read table %s: SYSTEM RESTORE REPLICA is unfinished, so rows are missing. It continues while the table has ZooKeeper; see system.replicas and system.replication_queue",
+          name().text());
+    }
+    return snapshot;
   }
 
   Optional<TableReplica> replicated() {
@@ -825,7 +851,7 @@ public final class Table {
             entry.name().text());
       }
       return new Seen(
-          parts.snapshot(),
+          completeSnapshot(),
           definition,
           ofReplicatedEngine ? Optional.of(shape()) : Optional.empty());
     } finally {
@@ -889,10 +915,10 @@ public final class Table {
     end();
   }
 
-  private PartSnapshot snapshot() {
+  private PartSnapshot snapshot(Supplier<PartSnapshot> taking) {
     begin();
     try {
-      return parts.snapshot();
+      return taking.get();
     } finally {
       end();
     }
@@ -900,7 +926,7 @@ public final class Table {
 
   /** The active parts in the order of their names. */
   public List<PartInfo> parts() {
-    try (PartSnapshot snapshot = snapshot()) {
+    try (PartSnapshot snapshot = snapshot(parts::snapshot)) {
       return snapshot.parts().stream().map(Table::info).toList();
     }
   }
@@ -943,7 +969,7 @@ public final class Table {
 
   /** Rows in all active parts. */
   public long rowCount() {
-    try (PartSnapshot snapshot = snapshot()) {
+    try (PartSnapshot snapshot = snapshot(this::completeSnapshot)) {
       return snapshot.parts().stream()
           .filter(part -> !part.name().patch())
           .mapToLong(part -> part.loaded().orElseThrow().rowCount())

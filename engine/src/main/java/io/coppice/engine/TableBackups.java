@@ -44,7 +44,7 @@ record TableBackups(Engine engine, PartitionCommands partitions) {
     List<MutationInfo> before = table.mutations();
     CreateTable create = table.create();
     try (BackupWriter writer = new BackupWriter(to, id);
-        PartSnapshot snapshot = table.partSet().snapshot()) {
+        PartSnapshot snapshot = table.completeSnapshot()) {
       // Asked at once: a mutation is forgotten when the active parts are through it.
       List<Part> behind =
           snapshot.parts().stream()

@@ -171,6 +171,7 @@ final class TableReplica {
       throws IOException {
     String directory = temporary + part.name();
     Disk files = table.directory().within(directory);
+    replica.requireNotRestoredSince(history.version());
     if (history.version() > 0) {
       history.stamp(files);
     }
@@ -476,7 +477,7 @@ final class TableReplica {
     @Override
     public List<NewPart> of(PartName range) throws IOException {
       List<NewPart> parts = new ArrayList<>();
-      try (PartSnapshot snapshot = from.partSet().snapshot()) {
+      try (PartSnapshot snapshot = from.completeSnapshot()) {
         PartitionCommands.checkAlike(from, table);
         for (Part part : snapshot.parts()) {
           if (VirtualParts.holds(range, part.name())

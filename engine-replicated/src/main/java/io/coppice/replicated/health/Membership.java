@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -116,6 +117,18 @@ public final class Membership {
       UUID identity,
       TableSchema schema,
       boolean classic) {
+    join(session, paths, name, identity, schema, classic, List::of);
+  }
+
+  /** The same, in one transaction with other operations, which are asked for at each attempt. */
+  public static void join(
+      Coordinator session,
+      TablePaths paths,
+      String name,
+      UUID identity,
+      TableSchema schema,
+      boolean classic,
+      Supplier<List<Op>> with) {
     TablePaths.OfReplica own = paths.replica(name);
     for (int attempt = 0; attempt < Znodes.MOST_ATTEMPTS; attempt++) {
       Optional<Existing> table = find(session, paths);
@@ -159,6 +172,7 @@ public final class Membership {
         ops.add(Op.create(own.metadataVersion(), "0"));
         ops.add(Op.create(own.of("creator_info"), identity + "|" + new UUID(0, 0)));
       }
+      ops.addAll(with.get());
       if (!(Znodes.answered(session.multi(ops)) instanceof Refused refused)) {
         return;
       }

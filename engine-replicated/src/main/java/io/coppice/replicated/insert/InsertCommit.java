@@ -51,6 +51,7 @@ public final class InsertCommit {
   private final Replica replica;
   private final ReplicatedInsert asked;
   private final QuorumWait quorum;
+  private final int schemaVersion;
   private int roundTrips;
 
   /**
@@ -90,6 +91,7 @@ public final class InsertCommit {
     this.tenures = tenures;
     this.replica = tenures.replica();
     this.asked = asked;
+    this.schemaVersion = replica.local().history().version();
     this.quorum = new QuorumWait(tenures, asked);
   }
 
@@ -151,6 +153,7 @@ public final class InsertCommit {
   }
 
   private Void attempt(Tenure tenure, List<Slice> slices) throws IOException {
+    replica.requireNotRestoredSince(schemaVersion);
     Map<Slice, BlockLocks.Lock> numbered = new LinkedHashMap<>();
     BlockLocks locks = new BlockLocks(tenure);
     try (locks) {
@@ -227,8 +230,17 @@ public final class InsertCommit {
         part.attached() && !replica.settings().classic()
             ? new Action.AttachPart(name, part.header().totalChecksumHex())
             : new Action.GetPart(name);
-    // Who gives the part up deletes this id below blocks, where a loader's are not.
-    String id = part.ids().isEmpty() || replica.loader() ? "" : TablePaths.name(part.ids().get(0));
+    // A server that gives the part up deletes this id below blocks. Ids of loads and restores are
+    // elsewhere.
+    String id =
+        part.ids().stream()
+            .findFirst()
+            .filter(
+                first ->
+                    TablePaths.ID_DIRECTORIES.stream()
+                        .anyMatch(directory -> first.startsWith(directory + "/")))
+            .map(TablePaths::name)
+            .orElse("");
     List<Op> ops = new ArrayList<>(part.creation(replica, name));
     ops.add(
         replica.append(

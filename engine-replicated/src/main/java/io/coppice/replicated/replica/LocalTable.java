@@ -1,6 +1,8 @@
 package io.coppice.replicated.replica;
 
 import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.merge.select.MergeChooser;
@@ -83,8 +85,16 @@ public interface LocalTable {
   /** Writes a part without rows; empty if no part tells the value of its partition. */
   Optional<String> emptyPart(PartName name) throws IOException;
 
-  /** Detaches all parts as they read now, runs something, and attaches them again. */
-  void attachAnew(Runnable between) throws IOException;
+  /**
+   * Detaches all parts as they read now, runs something, and attaches them again.
+   *
+   * @deprecated it cannot be resumed after a crash; SYSTEM RESTORE REPLICA no longer calls it
+   */
+  @Deprecated
+  default void attachAnew(Runnable between) throws IOException {
+    throw EngineException.of(
+        ErrorCode.NOT_IMPLEMENTED, "attachAnew is replaced by ReplicatedTable.restore");
+  }
 
   /**
    * Looks through all files of the part in a directory, and says what is wrong with them.

@@ -137,6 +137,15 @@ public record Replica(
     return oldest;
   }
 
+  /** Refuses rows of a schema version from before a restore, which counts versions from 0 again. */
+  public void requireNotRestoredSince(int schemaVersion) {
+    if (schemaVersion > local.history().version()) {
+      throw error(
+          ErrorCode.TABLE_IS_READ_ONLY,
+          "the replica was restored during the insert; send it again");
+    }
+  }
+
   /** The names of parts that znodes have; others are left out. */
   public static List<PartName> partNames(List<String> nodes) {
     return nodes.stream().flatMap(node -> PartName.tryParse(node).stream()).toList();

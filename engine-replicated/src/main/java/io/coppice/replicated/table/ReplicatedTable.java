@@ -24,7 +24,6 @@ import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.Quorums;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.ReplicaSettings;
-import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Tenures;
@@ -40,7 +39,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -291,51 +289,21 @@ public final class ReplicatedTable {
   }
 
   /**
-   * SYSTEM RESTORE REPLICA: makes the znodes anew after the coordinator has lost them, and attaches
-   * the parts that are here. If it is cut short, those that are left are in {@code detached/}.
+   * SYSTEM RESTORE REPLICA: creates the znodes again after the coordinator has lost them. The first
+   * replica fills the table with its parts. The others reuse their equal parts and move the rest to
+   * {@code detached/}. Once accepted, a restore continues by itself after any interruption.
    *
-   * @throws EngineException BAD_ARGUMENTS if the znodes are there, or another replica has parts:
-   *     its rows would be there twice
+   * @throws EngineException BAD_ARGUMENTS if the znodes are there; METADATA_MISMATCH or
+   *     INCOMPATIBLE_COLUMNS if the path has another table; UNFINISHED if it continues in the
+   *     background
    */
   public void restore() {
-    Coordinator session = replica.ensemble().session();
-    session.sync();
-    Peer.parts(session, Peer.all(session, replica.paths()))
-        .forEach(
-            (peer, parts) -> {
-              if (peer.name().equals(name())) {
-                throw replica.error(
-                    ErrorCode.BAD_ARGUMENTS, "nothing is to be restored: its znodes are there");
-              }
-              if (!parts.isEmpty()) {
-                throw replica.error(
-                    ErrorCode.BAD_ARGUMENTS,
-                    "can't be restored: replica %s has parts, whose rows would be doubled. Create a new replica, which clones it",
-                    peer.name());
-              }
-            });
-    Membership.find(session, replica.paths())
-        .ifPresent(table -> replica.schema().requireSame(table.schema()));
-    succession.end("it is restored");
-    succession.awaitAttempt();
-    try {
-      replica
-          .local()
-          .attachAnew(
-              () -> {
-                replica.local().adopt(UnaryOperator.identity(), SchemaHistory.NONE);
-                Membership.join(
-                    session,
-                    replica.paths(),
-                    name(),
-                    replica.identity(),
-                    replica.schema(),
-                    replica.settings().classic());
-                succession.during(tenure -> tenure);
-              });
-    } catch (IOException e) {
-      throw replica.typed(e);
-    }
+    new RestoreStatement(succession).run();
+  }
+
+  /** Whether an unfinished restore has taken rows out of the table, so that reads are refused. */
+  public boolean restoring() {
+    return succession.restoration().phase().hidesRows();
   }
 
   /**

@@ -4,6 +4,7 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.base.duty.Duty;
 import io.coppice.base.duty.Scheduler.Lane;
 import io.coppice.base.duty.Signal;
+import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.Backoff;
 import io.coppice.coordination.Coordinator;
@@ -18,6 +19,7 @@ import io.coppice.replicated.plan.MergePlanner;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Tenures;
+import io.coppice.replicated.restore.Restoration;
 import io.coppice.replicated.znode.ReplicaAddress;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -38,6 +40,7 @@ final class Succession implements Tenures {
   private final Replica replica;
   private final Downloads downloads;
   private final PartChecks checks;
+  private final Restoration restoration;
   private final Duty activating;
   private final AtomicLong begun = new AtomicLong();
 
@@ -49,6 +52,7 @@ final class Succession implements Tenures {
   private volatile Optional<Tenure> last = Optional.empty();
   private volatile Optional<Wired> wired = Optional.empty();
   private volatile String reason = "it has not become active yet";
+  private volatile Optional<EngineException> failure = Optional.empty();
   private volatile Runnable stopServing = () -> {};
 
   /** Confined to the duty. */
@@ -61,6 +65,7 @@ final class Succession implements Tenures {
     this.replica = replica;
     this.downloads = downloads;
     this.checks = new PartChecks(this);
+    this.restoration = new Restoration(replica);
     this.activating =
         new Duty(replica.services().scheduler(), replica.time(), Lane.COORDINATION, this::activate);
   }
@@ -72,6 +77,15 @@ final class Succession implements Tenures {
 
   PartChecks checks() {
     return checks;
+  }
+
+  Restoration restoration() {
+    return restoration;
+  }
+
+  /** Why the last attempt to become active failed; empty if it did not, or another has begun. */
+  Optional<EngineException> failure() {
+    return failure;
   }
 
   /** The last that was wired, ended or not. */
@@ -99,6 +113,7 @@ final class Succession implements Tenures {
     if (!last.map(Tenure::vacant).orElse(true)) {
       return; // it goes on, or the last who leaves calls again
     }
+    failure = Optional.empty();
     long attempt = begun.incrementAndGet();
     try {
       if (!closed) {
@@ -115,6 +130,7 @@ final class Succession implements Tenures {
           "read-only: %s",
           why);
       reason = why;
+      failure = Optional.of(replica.typed(e));
       activating.wakeIn(BACKOFF.after(++failures));
     } finally {
       concluded = attempt;
@@ -125,6 +141,7 @@ final class Succession implements Tenures {
 
   private void begin(Coordinator session) throws IOException {
     long renewal = renewals.get();
+    restoration.beforeActivation(session, this::requireOpen);
     ReplicaAddress address = Activation.address(replica);
     AtomicBoolean served = new AtomicBoolean();
     Tenure tenure =
@@ -138,12 +155,14 @@ final class Succession implements Tenures {
     try {
       stopServing.run();
       stopServing = replica.services().transport().serve(address, replica.own().root(), checks);
+      restoration.beforeRecovery(tenure);
       new Recovery(tenure).run(checks.broken());
       Wired next =
           new Wired(
               tenure, new SchemaFollower(tenure), new MergePlanner(tenure), new Cleanup(tenure));
       next.schema().follow();
       tenure.forgotten().refresh();
+      restoration.afterRecovery(tenure);
       served.set(true);
       new QueueRunner(tenure, next.schema(), downloads, checks::damaged).start();
       next.schema().start();

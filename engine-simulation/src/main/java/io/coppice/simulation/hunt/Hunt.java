@@ -21,6 +21,9 @@ public final class Hunt {
   /** From here on stories are longer and have more going on at once. */
   static final long FIRST_HARSH_SEED = 1_000_000;
 
+  /** From here on, for a million seeds, they are about SYSTEM RESTORE REPLICA. */
+  static final long FIRST_RESTORE_SEED = 2_000_000;
+
   private static final int SEEDS_PER_LINE = 1000;
 
   private final Variant variant;
@@ -98,7 +101,12 @@ public final class Hunt {
   Optional<Throwable> tell(long seed, Optional<Consumer<String>> trace) {
     try (SimWorld world = new SimWorld(seed)) {
       trace.ifPresent(world::traceTo);
-      new Story(world, plot(seed, world.random()), variant).tell();
+      Plot plot = plot(seed, world.random());
+      if (seed / FIRST_HARSH_SEED == FIRST_RESTORE_SEED / FIRST_HARSH_SEED) {
+        new RestoreStory(world, plot, variant).tell();
+      } else {
+        new Story(world, plot, variant).tell();
+      }
       steps += world.steps();
       for (Probe probe : Probe.values()) {
         seedsByProbe.merge(probe, Math.min(1, world.hits(probe)), Long::sum);

@@ -9,6 +9,7 @@ import io.coppice.coordination.Znode;
 import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.engine.Durability;
 import io.coppice.engine.EngineConfig;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -32,7 +33,11 @@ enum Variant {
   /** Transactions do not require that their tenure still lasts. */
   NO_FENCE,
   /** Parts are committed before their files are synced. */
-  COMMITS_BEFORE_SYNC;
+  COMMITS_BEFORE_SYNC,
+  /** A restored replica believes that it is the one to fill the table, whoever holds the claim. */
+  RESTORES_UNCLAIMED,
+  /** A restore does not record which parts it has added. */
+  RESTORES_WITHOUT_IDS;
 
   private static final Predicate<List<Op>> COMMITS_PART =
       SimEnsemble.touching("/log/log-")
@@ -50,6 +55,8 @@ enum Variant {
       case UNKNOWN_IS_FAILED -> Pessimistic::new;
       case UNLINKS_BEFORE_COMMIT -> Hasty::new;
       case NO_FENCE -> Unfenced::new;
+      case RESTORES_UNCLAIMED -> Usurping::new;
+      case RESTORES_WITHOUT_IDS -> Forgetful::new;
     };
   }
 
@@ -166,6 +173,57 @@ enum Variant {
                               op.equals(ops.get(0))
                                   && op.kind() == Op.Kind.CHECK
                                   && op.path().endsWith("/host")))
+              .toList());
+    }
+  }
+
+  private static final class Usurping extends ForwardingCoordinator {
+    private String replica = "";
+
+    Usurping(Coordinator session) {
+      super(session);
+    }
+
+    @Override
+    public List<MultiResult> pipeline(List<List<Op>> transactions) {
+      transactions.stream()
+          .flatMap(List::stream)
+          .filter(op -> op.path().endsWith("/is_active"))
+          .forEach(op -> replica = op.path().replaceAll(".*/replicas/|/is_active", ""));
+      return session.pipeline(transactions);
+    }
+
+    @Override
+    public List<Optional<Znode>> read(List<Read> reads) {
+      List<Optional<Znode>> nodes = session.read(reads);
+      if (replica.isEmpty()
+          || reads.size() != 1
+          || !reads.get(0).path().endsWith("/coppice_restore")
+          || nodes.get(0).isEmpty()) {
+        return nodes;
+      }
+      Znode claim = nodes.get(0).get();
+      byte[] own =
+          claim
+              .text()
+              .replaceFirst("replica: .*", "replica: " + replica)
+              .replace("finished: 1", "finished: 0")
+              .getBytes(StandardCharsets.UTF_8);
+      return List.of(
+          Optional.of(new Znode(own, List.of(), claim.version(), 0, 0, 0, 0, 0, 0, 0, 0)));
+    }
+  }
+
+  private static final class Forgetful extends ForwardingCoordinator {
+    Forgetful(Coordinator session) {
+      super(session);
+    }
+
+    @Override
+    public List<MultiResult> pipeline(List<List<Op>> transactions) {
+      return session.pipeline(
+          transactions.stream()
+              .map(ops -> without(ops, op -> op.path().contains("/coppice_restore/parts/")))
               .toList());
     }
   }

@@ -25,6 +25,13 @@ class HuntTest {
   }
 
   @Test
+  void aHundredRestoresInBadWeatherEndWell() {
+    assertThat(new Hunt(Variant.SOUND).run(Hunt.FIRST_RESTORE_SEED + FIRST, 100, Optional.empty()))
+        .as("seeds that failed")
+        .isEmpty();
+  }
+
+  @Test
   void aSeedTellsTheSameStoryEachTime() {
     Set<List<String>> stories = new HashSet<>();
     for (long seed = FIRST; seed < FIRST + 15; seed++) {
@@ -42,7 +49,7 @@ class HuntTest {
       plot = Hunt.plot(seed, world.random());
     }
     return switch (variant) {
-      case SOUND -> true;
+      case SOUND, RESTORES_UNCLAIMED, RESTORES_WITHOUT_IDS -> true;
       case DECIDES_BY_CACHE -> plot.theme() == Plot.Theme.DROPS;
       case UNKNOWN_IS_FAILED, NO_FENCE -> plot.weather().faults() > 0.01;
       case UNLINKS_BEFORE_COMMIT -> plot.partitions() == 1 && plot.has(Plot.Feature.MUTATIONS);
@@ -60,8 +67,9 @@ class HuntTest {
   void everyBrokenProtocolIsCaughtInAStoryThatTheSoundOnePasses() {
     for (Variant variant : EnumSet.complementOf(EnumSet.of(Variant.SOUND))) {
       Hunt hunt = new Hunt(variant);
+      long first = variant.name().startsWith("RESTORES") ? Hunt.FIRST_RESTORE_SEED : 0;
       long seed =
-          LongStream.range(0, 100_000)
+          LongStream.range(first, first + 100_000)
               .filter(each -> touches(variant, each))
               .limit(400)
               .filter(each -> hunt.tell(each, Optional.empty()).isPresent())

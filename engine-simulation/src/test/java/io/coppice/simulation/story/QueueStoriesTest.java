@@ -301,7 +301,7 @@ class QueueStoriesTest extends TwoReplicas {
   }
 
   @Test
-  void aReplicaIsRestoredUnlessAnotherHasParts() {
+  void replicasAreRestoredAfterAnAlter() {
     twoParts();
     a.sql("ALTER TABLE t RENAME COLUMN v TO w SETTINGS alter_sync = 2");
     refused(ErrorCode.BAD_ARGUMENTS, () -> a.sql("SYSTEM RESTORE REPLICA t"));
@@ -310,11 +310,8 @@ class QueueStoriesTest extends TwoReplicas {
     assertThat(refused(ErrorCode.TABLE_IS_READ_ONLY, () -> insert(a, 3)))
         .contains("RESTORE REPLICA");
     a.sql("SYSTEM RESTORE REPLICA t");
-    assertThat(refused(ErrorCode.BAD_ARGUMENTS, () -> b.sql("SYSTEM RESTORE REPLICA t")))
-        .contains("replica a has parts");
+    b.sql("SYSTEM RESTORE REPLICA t");
     assertThat(rows(b)).containsExactly(1, 2);
-    b.sql("DROP TABLE t");
-    b.sql(table("t").replace("v Int32", "w Int32"));
     insert(a, 3);
     endsWith(1, 2, 3);
     assertThat(b.sql("SELECT sum(w) FROM t")).containsExactly("6");

@@ -1,0 +1,324 @@
+package io.coppice.replicated.restore;
+
+import io.coppice.base.duty.Duty;
+import io.coppice.base.duty.Scheduler;
+import io.coppice.base.duty.Turn;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.Znode;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
+import io.coppice.replicated.health.Membership;
+import io.coppice.replicated.queue.QueueEntry;
+import io.coppice.replicated.replica.PartRegistry;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.SchemaHistory;
+import io.coppice.replicated.replica.TablePaths;
+import io.coppice.replicated.replica.Tenure;
+import io.coppice.replicated.replica.Znodes;
+import io.coppice.replicated.znode.TableSchema;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * The restore of one replica. The statement only records the request. The steps are part of
+ * becoming active and may be repeated, so a restore continues after a crash or a lost session.
+ *
+ * <pre>
+ *   REQUESTED  save hard links to all parts; join the table, and claim it if it never had a part
+ *   SAVED      delete the parts under their old names; with the claim, add the saved ones;
+ *              reuse those that the table has, detach the others
+ *   FETCHING   only if rows were detached that the table may have: wait for the queue
+ * </pre>
+ *
+ * <p>Thread-safe. The steps are called by one thread at a time, while no tenure is served.
+ */
+public final class Restoration {
+  private final Replica replica;
+  private final SavedParts saved;
+  private final Turn requesting;
+  private volatile RestorePhase phase;
+  private volatile Optional<EngineException> refusal = Optional.empty();
+
+  /** False while it is known that no earlier attempt has detached parts. */
+  private volatile boolean resumed = true;
+
+  /** Reads how far an earlier process has come. */
+  public Restoration(Replica replica) {
+    this.replica = replica;
+    this.saved = new SavedParts(replica);
+    this.requesting = new Turn(replica.services().scheduler(), "restore the replica");
+    try {
+      phase = RestorePhase.read(replica.local().directory());
+    } catch (IOException e) {
+      throw replica.typed(e);
+    }
+  }
+
+  /** How far it has come. */
+  public RestorePhase phase() {
+    return phase;
+  }
+
+  /** Whether the replica has yet to join and to sort its parts. */
+  public boolean pending() {
+    return phase == RestorePhase.REQUESTED || phase == RestorePhase.SAVED;
+  }
+
+  /** Why the last request was withdrawn before anything was changed. */
+  public Optional<EngineException> refusal() {
+    return refusal;
+  }
+
+  /**
+   * Records the request, unless a restore is under way.
+   *
+   * @return whether the request is new
+   * @throws EngineException BAD_ARGUMENTS if the replica has its znodes
+   */
+  public boolean request() {
+    return requesting.take(
+        () -> {
+          if (pending()) {
+            return false;
+          }
+          Coordinator session = replica.ensemble().session();
+          session.sync();
+          if (joined(session)) {
+            if (phase == RestorePhase.FETCHING) {
+              return false;
+            }
+            throw replica.error(
+                ErrorCode.BAD_ARGUMENTS, "nothing is to be restored: its znodes are there");
+          }
+          refusal = Optional.empty();
+          resumed = phase != RestorePhase.NONE;
+          try {
+            enter(RestorePhase.REQUESTED);
+          } catch (IOException e) {
+            throw replica.typed(e);
+          }
+          return true;
+        });
+  }
+
+  private void enter(RestorePhase next) throws IOException {
+    next.write(replica.local().directory());
+    phase = next;
+  }
+
+  private boolean joined(Coordinator session) {
+    return session.get(replica.own().host()).isPresent();
+  }
+
+  /**
+   * The steps before the replica becomes active.
+   *
+   * @param between run between parts; what it throws ends the attempt
+   * @throws EngineException PART_IS_TEMPORARILY_LOCKED while another replica fills the table
+   */
+  public void beforeActivation(Coordinator session, Runnable between) throws IOException {
+    if (!pending()) {
+      return;
+    }
+    session.sync();
+    try {
+      if (phase == RestorePhase.REQUESTED) {
+        if (!joined(session)) {
+          claiming(session); // refuses or waits before any work is done
+          schemaToJoinWith(session);
+        }
+        saved.save(between);
+      }
+      if (!joined(session)) {
+        Membership.join(
+            session,
+            replica.paths(),
+            replica.name(),
+            replica.identity(),
+            schemaToJoinWith(session),
+            replica.settings().classic(),
+            () -> claiming(session));
+      }
+    } catch (EngineException e) {
+      if (phase == RestorePhase.REQUESTED && permanent(e) && !joined(session)) {
+        saved.delete();
+        refusal = Optional.of(e);
+        enter(RestorePhase.NONE);
+      }
+      throw e;
+    }
+    // Again if it is SAVED already: a write that failed may not be durable.
+    enter(RestorePhase.SAVED);
+    Optional<TableSchema> other = otherSchema(session);
+    replica
+        .local()
+        .adopt(
+            create -> other.map(schema -> schema.appliedTo(create)).orElse(create),
+            SchemaHistory.NONE);
+  }
+
+  private static boolean permanent(EngineException failure) {
+    return List.of(
+            ErrorCode.METADATA_MISMATCH, ErrorCode.INCOMPATIBLE_COLUMNS, ErrorCode.NOT_IMPLEMENTED)
+        .contains(failure.code());
+  }
+
+  private Optional<TableSchema> otherSchema(Coordinator session) {
+    return Membership.find(session, replica.paths())
+        .map(Membership.Existing::schema)
+        .filter(schema -> !replica.schema().same(schema));
+  }
+
+  /** A replica may differ from a filled table by what an ALTER changes, and by nothing else. */
+  private TableSchema schemaToJoinWith(Coordinator session) {
+    Optional<TableSchema> other = otherSchema(session);
+    if (other.isEmpty()) {
+      return replica.schema();
+    }
+    TableSchema altered =
+        filled(session)
+            ? TableSchema.of(
+                other.get().appliedTo(replica.local().create()),
+                replica.local().profile(),
+                replica.settings().format())
+            : replica.schema();
+    altered.requireSame(other.get());
+    return altered;
+  }
+
+  private boolean filled(Coordinator session) {
+    return !session.children(replica.paths().blockNumbers()).isEmpty();
+  }
+
+  /** The operations that go with joining the table as it is now. */
+  private List<Op> claiming(Coordinator session) {
+    TablePaths paths = replica.paths();
+    if (Membership.find(session, paths).isEmpty()) {
+      return claim(Optional.empty(), 0);
+    }
+
+    Optional<RestoreClaim> claim = RestoreClaim.read(session, paths);
+    Optional<RestoreClaim> open = claim.filter(one -> !one.finished());
+    Optional<String> holder =
+        open.map(RestoreClaim::replica)
+            .filter(name -> session.get(paths.replica(name).host()).isPresent());
+    if (holder.isPresent()) {
+      if (holder.get().equals(replica.name())) {
+        return List.of(); // an earlier request has arrived late
+      }
+      throw replica.error(
+          ErrorCode.PART_IS_TEMPORARILY_LOCKED,
+          "the restore waits for replica %s, which is adding its parts to the table; start it, or SYSTEM DROP REPLICA",
+          holder.get());
+    }
+    // A claim that is still open is of a replica that was dropped.
+    return filled(session)
+        ? List.of(
+            open.map(one -> one.finishing(paths))
+                .orElseGet(() -> RestoreClaim.unchanged(paths, claim)))
+        : claim(claim, session.get(paths.metadata()).map(Znode::version).orElse(0));
+  }
+
+  private List<Op> claim(Optional<RestoreClaim> earlier, int schemaVersion) {
+    if (replica.parts().active().stream().anyMatch(part -> part.name().patch())) {
+      throw replica.error(
+          ErrorCode.NOT_IMPLEMENTED,
+          "can't restore the table from this replica: it has patch parts, which refer to the old part names; restore a ClickHouse replica first");
+    }
+    return RestoreClaim.taking(replica.paths(), earlier, replica.name(), schemaVersion);
+  }
+
+  /**
+   * Deletes the parts that have no znode. They are saved, and their names may be given out again.
+   *
+   * @throws EngineException PART_IS_TEMPORARILY_LOCKED while one of them is being read
+   */
+  public void beforeRecovery(Tenure tenure) throws IOException {
+    if (phase != RestorePhase.SAVED) {
+      return;
+    }
+    PartRegistry registry = replica.registry();
+    registry.load(tenure);
+    registry.trust();
+    replica.parts().replace(List.of(), unregistered(replica.parts().active()));
+    unregistered(replica.parts().parts()).forEach(replica.parts()::expire);
+    replica.local().deleteUnused();
+    List<PartName> left = unregistered(replica.parts().parts());
+    if (!left.isEmpty()) {
+      throw replica.error(
+          ErrorCode.PART_IS_TEMPORARILY_LOCKED,
+          "the restore waits for a query that reads part %s",
+          left.get(0));
+    }
+  }
+
+  private List<PartName> unregistered(List<Part> parts) {
+    Set<PartName> registered = replica.registry().registered();
+    return parts.stream().map(Part::name).filter(name -> !registered.contains(name)).toList();
+  }
+
+  /** The steps between recovery and the start of the queue. */
+  public void afterRecovery(Tenure tenure) throws IOException {
+    Coordinator session = tenure.session();
+    if (phase == RestorePhase.SAVED) {
+      Optional<RestoreClaim> claim = RestoreClaim.read(session, replica.paths());
+      if (claim
+          .filter(one -> !one.finished() && one.replica().equals(replica.name()))
+          .isPresent()) {
+        new Publishing(tenure, saved).run(claim.get());
+      }
+      boolean member = session.get(RestoreClaim.member(replica)).isPresent();
+      boolean detachedBefore = resumed;
+      resumed = true;
+      boolean overlapping = new Rejoining(tenure, saved).run(claim.filter(one -> !member));
+      enter(overlapping || detachedBefore ? RestorePhase.FETCHING : RestorePhase.NONE);
+      replica.log(Level.INFO, "restored with %d parts", replica.parts().active().size());
+    }
+    if (pending()) {
+      return; // requested during this attempt, which the statement ends
+    }
+    saved.delete();
+    Znodes.each(
+        session,
+        List.of(Op.create(RestoreClaim.member(replica), ""))); // refused if there is no claim
+    if (phase == RestorePhase.FETCHING) {
+      String newest = tenure.queue().newest();
+      Duty finishing =
+          tenure.duty(
+              "finish the restore", Scheduler.Lane.COORDINATION, () -> finish(tenure, newest));
+      tenure.onChange(
+          () -> {
+            if (phase == RestorePhase.FETCHING) {
+              finishing.wake();
+            }
+          });
+    }
+  }
+
+  private void finish(Tenure tenure, String newest) {
+    Predicate<QueueEntry> bringsRows =
+        entry ->
+            entry.sources().isEmpty()
+                && !entry.produces().isEmpty()
+                && (entry.node().compareTo(newest) <= 0 || entry.entry().sourceReplica().isEmpty());
+    requesting.take(
+        () -> {
+          if (phase == RestorePhase.FETCHING && tenure.queue().open(bringsRows).isEmpty()) {
+            try {
+              enter(RestorePhase.NONE);
+            } catch (IOException e) {
+              throw replica.typed(e);
+            }
+            replica.progress().raise();
+          }
+          return phase;
+        });
+  }
+}

@@ -1,0 +1,5 @@
+/**
+ * SYSTEM RESTORE REPLICA: a replica whose znodes are lost gets new ones. Start at {@link
+ * io.coppice.replicated.restore.Restoration}.
+ */
+package io.coppice.replicated.restore;

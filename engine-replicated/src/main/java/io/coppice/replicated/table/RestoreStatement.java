@@ -1,0 +1,70 @@
+package io.coppice.replicated.table;
+
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.replicated.plan.Awaited;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.Tenure;
+import io.coppice.replicated.restore.Restoration;
+import io.coppice.replicated.restore.RestorePhase;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/** Requests a {@link Restoration} and waits for its end. Confined to one thread. */
+final class RestoreStatement {
+  private static final Duration ASK_AGAIN = Duration.ofMillis(250);
+
+  private final Succession succession;
+  private final Restoration restoration;
+  private final Replica replica;
+
+  RestoreStatement(Succession succession) {
+    this.succession = succession;
+    this.restoration = succession.restoration();
+    this.replica = succession.replica();
+  }
+
+  void run() {
+    if (restoration.request()) {
+      succession.end("it is being restored");
+    }
+    awaitJoined();
+    if (restoration.refusal().isPresent()) {
+      throw restoration.refusal().get();
+    }
+    succession.awaitAttempt();
+    Predicate<Tenure> fetched = tenure -> restoration.phase() == RestorePhase.NONE;
+    while (restoration.phase() != RestorePhase.NONE
+        && !succession.await(replica.progress(), Awaited.DEFAULT.limit(), fetched)) {
+      if (succession.now().filter(now -> now.tenure().queue().working()).isEmpty()) {
+        throw unfinished("parts have yet to be fetched, see system.replication_queue");
+      }
+    }
+  }
+
+  /** Work on this replica is awaited without limit, other replicas and queries are not. */
+  private void awaitJoined() {
+    long startNanos = replica.time().monotonicNanos();
+    while (restoration.pending()) {
+      succession.awaitAttempt();
+      succession.requireOpen();
+      Optional<EngineException> failure = succession.failure().filter(any -> restoration.pending());
+      if (failure.isEmpty()) {
+        continue;
+      }
+      if (failure.get().code() == ErrorCode.PART_IS_TEMPORARILY_LOCKED
+          && replica.time().monotonicNanos() - startNanos < Awaited.DEFAULT.limit().toNanos()) {
+        Cancellation.current().await(replica.progress(), ASK_AGAIN, () -> !restoration.pending());
+      } else {
+        throw unfinished(failure.get().getMessage());
+      }
+    }
+  }
+
+  private EngineException unfinished(String why) {
+    return replica.error(
+        ErrorCode.UNFINISHED, "the restore is unfinished and continues by itself: %s", why);
+  }
+}

@@ -1,0 +1,267 @@
+package io.coppice.simulation.story;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.sim.Fault;
+import io.coppice.simulation.SimReplica;
+import io.coppice.simulation.SimWorld;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** SYSTEM RESTORE REPLICA after the coordinator has lost its data. */
+@Tag("simulation")
+class RestoreStoriesTest extends TwoReplicas {
+  private static final String RESTORE = "SYSTEM RESTORE REPLICA t";
+
+  /** Both have the rows 1 and 2, in two partitions, and only b has 3. */
+  private void diverge() {
+    create();
+    world.everywhere("SYSTEM STOP MERGES");
+    a.sql("INSERT INTO t VALUES (0, 1, 1), (1, 2, 2)");
+    world.settle();
+    a.sql("SYSTEM STOP FETCHES");
+    insert(b, 3);
+    world.loseZnodes();
+    a.sql("SYSTEM START FETCHES");
+  }
+
+  private void anotherWorld() {
+    end();
+    begin();
+    diverge();
+  }
+
+  @Test
+  void theSecondReplicaReusesEqualPartsAndDetachesItsOwn() {
+    diverge();
+    a.sql(RESTORE);
+    a.sql("SYSTEM STOP REPLICATED SENDS");
+    b.sql(RESTORE);
+    endsWith(1, 2);
+    assertThat(detached(a)).isEmpty();
+    assertThat(detached(b)).containsExactly("0_1_1_0");
+    assertThat(world.logged())
+        .anyMatch(line -> line.startsWith("WARNING") && line.contains("detached/0_1_1_0"));
+    b.sql("ALTER TABLE t ATTACH PARTITION ALL");
+    endsWith(1, 2, 3);
+    refused(ErrorCode.BAD_ARGUMENTS, () -> b.sql(RESTORE));
+  }
+
+  @Test
+  void twoRestoresAtOnceLeaveEachRowOnce() {
+    create();
+    a.sql("INSERT INTO t SELECT number % 6, number, 0 FROM numbers(600)");
+    world.settle();
+    world.loseZnodes();
+    Stream.of(a, b, a)
+        .map(replica -> world.begin(() -> replica.sql(RESTORE)))
+        .toList()
+        .forEach(SimWorld.Task::join);
+    endsWith(IntStream.range(0, 600).boxed().toArray(Integer[]::new));
+    assertThat(detached(a)).isEmpty();
+    assertThat(detached(b)).isEmpty();
+  }
+
+  /** Sends the statement again only if nothing tells that it was accepted. */
+  private void finishAndCheck(SimReplica cut, int step) {
+    try {
+      assertThat(rows(cut)).as("%s at step %d", cut, step).contains(1, 2).doesNotHaveDuplicates();
+    } catch (EngineException e) {
+      assertThat(e.code()).isEqualTo(ErrorCode.TABLE_IS_READ_ONLY);
+    }
+    seconds(30);
+    for (SimReplica replica : List.of(a, b)) {
+      if (world.keeper().get("/t/replicas/" + replica).isEmpty()) {
+        assertThat(rows(replica)).contains(1, 2);
+        replica.sql(RESTORE);
+      }
+    }
+    endsWith(1, 2);
+    assertThat(detached(a)).as("step %d", step).isEmpty();
+    assertThat(detached(b)).as("step %d", step).containsExactly("0_1_1_0");
+  }
+
+  private static void attempt(SimReplica replica) {
+    try {
+      replica.sql(RESTORE);
+    } catch (EngineException e) {
+      assertThat(e.code()).as(e.getMessage()).isIn(ErrorCode.NETWORK_ERROR, ErrorCode.UNFINISHED);
+    }
+  }
+
+  private SimReplica next(boolean second) {
+    anotherWorld();
+    if (second) {
+      a.sql(RESTORE);
+    }
+    return second ? b : a;
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRestoreSurvivesAPowerCutAtEveryDiskOperation(boolean second) {
+    for (int step = 0; ; step++) {
+      SimReplica cut = next(second);
+      cut.disk().crashAt(cut.disk().operations() + step);
+      attempt(cut);
+      boolean reached = !cut.up();
+      cut.crash();
+      cut.start();
+      finishAndCheck(cut, step);
+      if (!reached) {
+        assertThat(step).isGreaterThan(50);
+        return;
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aRestoreSurvivesAFaultAtEveryTransaction(Fault fault) {
+    for (boolean second : List.of(false, true)) {
+      boolean reached = true;
+      for (int step = 0; reached; step++) {
+        SimReplica cut = next(second);
+        AtomicInteger left = new AtomicInteger(step);
+        cut.ensemble().failNext(fault, ops -> !ops.isEmpty() && left.getAndDecrement() == 0);
+        attempt(cut);
+        reached = left.getAndSet(-1) < 0;
+        assertThat(reached || step > 5).isTrue();
+        finishAndCheck(cut, step);
+      }
+    }
+  }
+
+  @Test
+  void readsAreRefusedWhilePartsAreMissingAndOthersWait() {
+    diverge();
+    a.ensemble().beforeNext(COMMIT, () -> a.ensemble().setReachable(false));
+    refused(ErrorCode.UNFINISHED, () -> a.sql(RESTORE));
+    for (String query :
+        List.of(
+            "SELECT count() FROM t",
+            "SELECT * FROM t",
+            "SELECT min(p) FROM t",
+            "ALTER TABLE t FREEZE")) {
+      assertThat(refused(ErrorCode.TABLE_IS_READ_ONLY, () -> a.sql(query)))
+          .contains("RESTORE REPLICA is unfinished");
+    }
+    assertThat(refused(ErrorCode.UNFINISHED, () -> b.sql(RESTORE))).contains("waits for replica a");
+    assertThat(rows(b)).containsExactly(1, 2, 3);
+    a.ensemble().setReachable(true);
+    endsWith(1, 2);
+  }
+
+  @Test
+  void anotherReplicaFillsTheTableIfTheFirstIsDropped() {
+    diverge();
+    a.ensemble().beforeNext(COMMIT, a::crash);
+    refused(ErrorCode.NETWORK_ERROR, () -> a.sql(RESTORE));
+    seconds(30);
+    b.sql("SYSTEM DROP REPLICA 'a' FROM TABLE t");
+    b.sql(RESTORE);
+    a.start();
+    endsWith(1, 2, 3);
+    assertThat(detached(a)).isEmpty();
+  }
+
+  @Test
+  void aSecondLossInTheMiddleLosesNothing() {
+    diverge();
+    a.ensemble().afterNext(COMMIT, a::crash);
+    refused(ErrorCode.NETWORK_ERROR, () -> a.sql(RESTORE));
+    world.loseZnodes();
+    a.start();
+    b.sql(RESTORE);
+    endsWith(1, 2);
+  }
+
+  @Test
+  void aReplicaWithoutRowsLeavesTheTableToOneThatHasThem() {
+    create();
+    a.sql("SYSTEM STOP FETCHES");
+    insert(b, 1);
+    world.loseZnodes();
+    a.sql("SYSTEM START FETCHES");
+    a.sql(RESTORE);
+    b.sql(RESTORE);
+    endsWith(1);
+  }
+
+  @Test
+  void partsThatWereMergedSinceAreNotKeptAsDuplicates() {
+    create("old_parts_lifetime = 0");
+    world.everywhere("SYSTEM STOP MERGES");
+    insert(a, 1);
+    insert(a, 2);
+    world.settle();
+    world.loseZnodes();
+    world.everywhere("SYSTEM START MERGES");
+    a.sql(RESTORE);
+    a.sql("OPTIMIZE TABLE t FINAL");
+    seconds(100);
+    b.sql(RESTORE);
+    assertThat(rows(b)).containsExactly(1, 2);
+    endsWith(1, 2);
+    assertThat(detached(b)).isEmpty();
+  }
+
+  @Test
+  void aReplicaThatMissedAnAlterRejoinsAndKeepsItsOldParts() {
+    create();
+    insert(a, 1);
+    world.settle();
+    b.stop();
+    a.sql("SYSTEM STOP MERGES");
+    a.sql("ALTER TABLE t RENAME COLUMN v TO w SETTINGS alter_sync = 0");
+    world.loseZnodes();
+    b.start();
+    a.sql(RESTORE);
+    b.sql(RESTORE);
+    assertThat(b.sql("SELECT w FROM t")).containsExactly("1");
+    assertThat(detached(b)).containsExactly("clone_0_0_0_0");
+    a.sql("SYSTEM START MERGES");
+    b.sql("ALTER TABLE t RENAME COLUMN w TO z SETTINGS alter_sync = 2");
+    endsWith(1);
+    assertThat(a.sql("SELECT z FROM t")).containsExactly("1");
+  }
+
+  @Test
+  void anotherTableAtThePathIsRefusedAndNothingChanges() {
+    diverge();
+    a.sql("DROP TABLE t");
+    a.sql(table("t").replace("PARTITION BY p", "PARTITION BY v"));
+    insert(a, 9);
+    refused(ErrorCode.METADATA_MISMATCH, () -> b.sql(RESTORE));
+    b.start();
+    assertThat(rows(b)).containsExactly(1, 2, 3);
+    assertThat(world.keeper().children("/t/replicas")).containsExactly("a");
+  }
+
+  @Test
+  void aDroppedReplicaRejoinsWithoutOfferingDuplicates() {
+    diverge();
+    b.sql(RESTORE);
+    a.sql(RESTORE);
+    world.settle();
+    a.stop();
+    b.sql("SYSTEM DROP REPLICA 'a' FROM TABLE t");
+    b.sql("SYSTEM START MERGES");
+    b.sql("ALTER TABLE t UPDATE v = 7 WHERE p = 0 SETTINGS mutations_sync = 1");
+    seconds(600);
+    a.start();
+    a.sql(RESTORE);
+    a.sql("ALTER TABLE t ATTACH PARTITION ALL");
+    endsWith(1, 2, 3);
+    assertThat(detached(a)).containsExactly("clone_0_0_0_0", "clone_0_1_1_0");
+  }
+}
