@@ -1,5 +1,6 @@
 package io.coppice.cli;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -26,6 +27,7 @@ public final class Main {
       shell.error(Locales.refusal());
       System.exit(USAGE);
     }
+    Heap.measure();
     int status;
     try {
       status = run(shell, arguments);

@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.parts.aggregate.Groups;
 import io.coppice.parts.aggregate.Reserved;
 import java.io.IOException;
@@ -43,7 +44,7 @@ final class LimitByRows extends PickRows {
     }
     int[] of = groups.of(vectors, rows.length);
     if (seen.length < groups.count()) {
-      seen = Arrays.copyOf(seen, groups.count() * 2);
+      seen = Heap.copyOf(seen, groups.count() * 2);
     }
     reserved.growTo(groups.heapBytes() + 8L * seen.length);
     int count = 0;

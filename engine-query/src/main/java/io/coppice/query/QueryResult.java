@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.InsertResult;
 import io.coppice.parts.stream.DirectMemory;
@@ -122,6 +123,8 @@ public final class QueryResult implements AutoCloseable {
       return false;
     } catch (OutOfMemoryException | OversizedAllocationException e) {
       throw Failures.counted(context.engine().statistics(), DirectMemory.lacking(e, "the query"));
+    } catch (OutOfMemoryError e) {
+      throw Failures.counted(context.engine().statistics(), Heap.exhausted(e));
     } catch (EngineException | FileSystemException | InterruptedIOException e) {
       throw Failures.counted(context.engine().statistics(), e);
     }

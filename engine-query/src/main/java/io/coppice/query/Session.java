@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -194,12 +195,18 @@ public final class Session {
     } else if (statement instanceof Insert) {
       statistics.count(Event.INSERT_QUERY, 1);
     }
+    Heap.beginStatement();
     Cancellation cancellation = Cancellation.current();
     read = new ReadCounter(cancellation, client.map(Caller::progress).orElse(() -> {}));
     try (Cancellation.Binding bound = cancellation.bind()) {
       return carryOut(statement, data);
     } catch (EngineException | FileSystemException | InterruptedIOException e) {
       throw Failures.counted(statistics, e);
+    } catch (OutOfMemoryError e) {
+      if (!READING.contains(statement.getClass())) {
+        throw e; // a change may be half done
+      }
+      throw Failures.counted(statistics, Heap.exhausted(e));
     }
   }
 

@@ -39,6 +39,7 @@ final class SortRows implements Rows {
   private final List<Key> keys;
   private final long limit;
   private final BufferAllocator allocator;
+  private final Reserved sorting;
   private List<FieldVector> held;
   private int rows;
   private VectorSchemaRoot batch;
@@ -52,6 +53,7 @@ final class SortRows implements Rows {
     this.keys = List.copyOf(keys);
     this.limit = limit;
     this.allocator = allocator;
+    this.sorting = new Reserved(allocator, "ORDER BY");
     this.held = Batches.vectors(from.columns(), allocator);
   }
 
@@ -72,11 +74,13 @@ final class SortRows implements Rows {
         Gather.appendRange(from.batch().getVector(i), 0, count, held.get(i), rows);
       }
       rows = Math.addExact(rows, count);
+      sorting.growTo((long) rows * (ROW_BYTES + KEY_BYTES * keys.size()));
       if (rows >= FEWEST_HELD && rows / 2 > limit) {
         sort();
       }
     }
     sort();
+    sorting.close();
     batch = Batches.of(Batches.schema(columns()), held, rows);
     return rows > 0;
   }
@@ -86,8 +90,7 @@ final class SortRows implements Rows {
     held.forEach(vector -> Vectors.finish(vector, rows));
     List<SortOrder.Key> order = new ArrayList<>();
     List<FieldVector> flags = new ArrayList<>();
-    try (Reserved sorting = new Reserved(allocator, "ORDER BY")) {
-      sorting.growTo((long) rows * (ROW_BYTES + KEY_BYTES * keys.size()));
+    try {
       addKeys(order, flags);
       Optional<int[]> few = SortOrder.candidates(order, rows, limit);
       if (few.isPresent()) {
@@ -167,6 +170,7 @@ final class SortRows implements Rows {
 
   @Override
   public void close() throws IOException {
+    sorting.close();
     Vectors.close(held);
     from.close();
   }

@@ -15,18 +15,15 @@ import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.parts.aggregate.Reserved;
-import io.coppice.parts.column.InMemorySize;
+import io.coppice.parts.expression.ValueSet;
 import java.io.IOException;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
@@ -34,8 +31,13 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  * take on the heap counts against the memory budget until this is closed.
  */
 final class Subqueries implements AutoCloseable {
-  /** A value of a set, in an expression and as it is asked for. */
-  private static final int VALUE_BYTES = 256;
+  /**
+   * A set up to this size becomes a list of constants, which every index can test one by one. A
+   * larger one stays a hash set, and indexes get ranges that cover it.
+   */
+  private static final int MOST_CONSTANTS = 4096;
+
+  private static final int MOST_CONSTANT_BYTES = 1 << 20;
 
   /**
    * The ClickHouse whose dialect and formats are spoken; system.build_options has the own version.
@@ -125,7 +127,7 @@ final class Subqueries implements AutoCloseable {
         });
   }
 
-  /** The rows of a query as a set of constants. */
+  /** The rows of a query as the right side of IN. */
   Expression set(Subquery subquery) {
     return once(
         FunctionCall.of("set", subquery),
@@ -161,44 +163,40 @@ final class Subqueries implements AutoCloseable {
   }
 
   private Expression set(Rows rows) throws IOException {
-    Set<Expression> members = new LinkedHashSet<>();
     List<ResultColumn> columns = rows.columns();
+    ValueSet members =
+        new ValueSet(
+            "_subquery" + (sets.size() + 1),
+            columns.stream().map(ResultColumn::type).toList(),
+            this::hold);
+    List<Expression> constants = new ArrayList<>();
+    boolean small = true;
     while (rows.next()) {
       VectorSchemaRoot batch = rows.batch();
-      int before = members.size();
-      for (int row = 0; row < batch.getRowCount(); row++) {
-        List<Expression> values = new ArrayList<>();
-        for (int i = 0; i < columns.size(); i++) {
-          FieldVector vector = batch.getVector(i);
-          if (!vector.isNull(row)) {
-            values.add(Constants.comparable(context, vector, row, columns.get(i).type()));
-          }
-        }
-        if (values.size() == columns.size()) {
-          members.add(
-              values.size() == 1
-                  ? values.get(0)
-                  : new FunctionCall("tuple", List.of(), values, false));
-        }
+      int[] fresh = members.add(batch.getFieldVectors(), batch.getRowCount());
+      small &= members.size() <= MOST_CONSTANTS && members.heapBytes() <= MOST_CONSTANT_BYTES;
+      for (int i = 0; small && i < fresh.length; i++) {
+        constants.add(constant(batch, fresh[i], columns));
       }
-      hold(members.size() - before, batch, columns);
     }
-    Expression set = new FunctionCall("tuple", List.of(), List.copyOf(members), false);
+    Expression set =
+        small ? new FunctionCall("tuple", List.of(), constants, false) : members.expression();
     sets.add(set);
     return set;
   }
 
-  /** Counts new members, taken as large as the rows of their batch are on average. */
-  private void hold(int members, VectorSchemaRoot batch, List<ResultColumn> columns) {
-    int rows = batch.getRowCount();
-    long bytes = (long) rows * columns.size() * VALUE_BYTES;
+  private Expression constant(VectorSchemaRoot batch, int row, List<ResultColumn> columns) {
+    List<Expression> values = new ArrayList<>();
     for (int i = 0; i < columns.size(); i++) {
-      bytes += InMemorySize.of(batch.getVector(i), columns.get(i).type(), rows);
+      values.add(Constants.comparable(context, batch.getVector(i), row, columns.get(i).type()));
     }
-    if (members > 0) {
-      heldBytes += bytes / rows * members;
-      reserved.growTo(heldBytes);
-    }
+    return values.size() == 1 ? values.get(0) : new FunctionCall("tuple", List.of(), values, false);
+  }
+
+  /** Counts the growth of a set. Threads of a scan call it when they convert one. */
+  private synchronized void hold(long moreBytes) {
+    heldBytes += moreBytes;
+    reserved.growTo(heldBytes);
   }
 
   /** Rows that ask the sets: when they are closed, this is. */
@@ -211,7 +209,7 @@ final class Subqueries implements AutoCloseable {
   }
 
   @Override
-  public void close() {
+  public synchronized void close() {
     reserved.close();
   }
 

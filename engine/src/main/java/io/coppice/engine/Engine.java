@@ -1,5 +1,6 @@
 package io.coppice.engine;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.ReadOnlyDisk;
 import io.coppice.base.duty.Scheduler;
@@ -65,7 +66,7 @@ import org.apache.arrow.memory.BufferAllocator;
  * in the engine's own threads; closing twice is harmless.
  */
 public final class Engine implements AutoCloseable {
-  private static final long MARK_CACHE_BYTES = 64L << 20;
+  private static final long MARK_CACHE_BYTES = Math.min(64L << 20, Heap.budgetBytes() / 8);
   private static final long CLEANING_MILLIS = 1000;
   private static final System.Logger LOG = System.getLogger(Engine.class.getName());
 

@@ -19,7 +19,8 @@ import java.util.function.Supplier;
  * @param disk what holds the data directory
  * @param readOnly whether nothing is to be changed, so that it may be opened beside a writer
  * @param durability when an insert is acknowledged
- * @param memoryBytes most memory outside the heap that inserts, scans and results take together
+ * @param memoryBytes most memory that inserts, scans and results take together. The part of it that
+ *     is on the heap is also limited to half of {@code -Xmx}
  * @param threads threads that scans and loading use, at least 1
  * @param backgroundThreads threads that merge and mutate parts; with 0 nothing is merged by itself,
  *     only by OPTIMIZE and {@link Engine#runBackgroundWork}

@@ -41,7 +41,9 @@ public final class ByteWriter {
             needed,
             MOST_BYTES);
       }
-      bytes = Arrays.copyOf(bytes, (int) Math.min(MOST_BYTES, Math.max(needed, 2L * bytes.length)));
+      int length = (int) Math.min(MOST_BYTES, Math.max(needed, 2L * bytes.length));
+      Heap.takingIfLarge(length);
+      bytes = Arrays.copyOf(bytes, length);
     }
   }
 

@@ -1,5 +1,6 @@
 package io.coppice.language.parse;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import org.antlr.v4.runtime.ParserRuleContext;
@@ -12,6 +13,9 @@ import org.antlr.v4.runtime.TokenStream;
 abstract class BoundedParser extends org.antlr.v4.runtime.Parser {
   /** As ClickHouse's max_parser_depth. */
   static final int MAX_DEPTH = 1000;
+
+  /** A node of the parse tree, with its share of what is built from it. */
+  private static final int NODE_BYTES = 200;
 
   private int depth;
 
@@ -51,6 +55,7 @@ abstract class BoundedParser extends org.antlr.v4.runtime.Parser {
   }
 
   private void deeper() {
+    Heap.taking(NODE_BYTES);
     depth++;
     if (depth > MAX_DEPTH) {
       throw EngineException.of(

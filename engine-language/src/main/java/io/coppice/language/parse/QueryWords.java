@@ -1,5 +1,6 @@
 package io.coppice.language.parse;
 
+import io.coppice.base.bytes.Heap;
 import org.antlr.v4.runtime.CharStream;
 import org.antlr.v4.runtime.Token;
 import org.antlr.v4.runtime.TokenFactory;
@@ -13,6 +14,8 @@ import org.antlr.v4.runtime.WritableToken;
  * text to find out.
  */
 final class QueryWords implements TokenSource {
+  private static final int TOKEN_BYTES = 64;
+
   private final ClickHouseLexer lexer;
   private Token ahead;
   private boolean behindDot;
@@ -23,6 +26,7 @@ final class QueryWords implements TokenSource {
 
   @Override
   public Token nextToken() {
+    Heap.taking(TOKEN_BYTES);
     Token token = ahead == null ? lexer.nextToken() : ahead;
     ahead = null;
     int type = token.getType();

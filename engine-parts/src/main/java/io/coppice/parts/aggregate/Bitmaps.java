@@ -2,8 +2,8 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.language.type.DataType;
-import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
 
@@ -15,7 +15,7 @@ final class Bitmaps extends Aggregator {
   private static final int MOST_LISTED = 32;
 
   private static final class Numbered {
-    long[] listed = new long[4];
+    long[] listed = Heap.longs(4);
     int count;
     RoaringSet set;
 
@@ -27,7 +27,7 @@ final class Bitmaps extends Aggregator {
           }
         }
         if (count < MOST_LISTED) {
-          listed = count == listed.length ? Arrays.copyOf(listed, 2 * count) : listed;
+          listed = count == listed.length ? Heap.copyOf(listed, 2 * count) : listed;
           listed[count++] = value;
           return;
         }
@@ -76,7 +76,7 @@ final class Bitmaps extends Aggregator {
   @Override
   void grow(int groups) {
     if (groups > numbers.length) {
-      numbers = Arrays.copyOf(numbers, capacity(numbers.length, groups));
+      numbers = Heap.copyOf(numbers, capacity(numbers.length, groups));
     }
   }
 
@@ -90,7 +90,7 @@ final class Bitmaps extends Aggregator {
   @Override
   void take(List<FieldVector> arguments, int[] groups, int rows) {
     if (longs.length < rows) {
-      longs = new long[rows];
+      longs = Heap.longs(rows);
     }
     Numbers.longs(arguments.get(0), argument, rows, longs);
     for (int row = 0; row < rows; row++) {
@@ -162,7 +162,7 @@ final class Bitmaps extends Aggregator {
 
   @Override
   void write(FieldVector to, int groups) {
-    long[] counts = new long[groups];
+    long[] counts = Heap.longs(groups);
     for (int i = 0; i < groups; i++) {
       counts[i] = numbers[i] == null ? 0 : numbers[i].size();
     }

@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.hash.CityHash;
 import io.coppice.base.hash.Crc32c;
@@ -12,14 +13,14 @@ final class BytesSet extends PlacedSet {
   private static final int FIRST_DEGREE = 3;
 
   /** What the slots have: the number of a string from 1 on, 0 if none. */
-  private int[] cells = new int[1 << FIRST_DEGREE];
+  private int[] cells = Heap.ints(1 << FIRST_DEGREE);
 
-  private int[] hashes = new int[8];
+  private int[] hashes = Heap.ints(8);
 
   /** Where strings end; each begins where the one before it ends. */
-  private int[] ends = new int[8];
+  private int[] ends = Heap.ints(8);
 
-  private byte[] bytes = new byte[64];
+  private byte[] bytes = Heap.bytes(64);
   private int count;
 
   BytesSet() {
@@ -48,14 +49,13 @@ final class BytesSet extends PlacedSet {
 
   private void append(byte[] from, int at, int size, int hash) {
     if (count == ends.length) {
-      ends = Arrays.copyOf(ends, 2 * count);
-      hashes = Arrays.copyOf(hashes, 2 * count);
+      ends = Heap.copyOf(ends, 2 * count);
+      hashes = Heap.copyOf(hashes, 2 * count);
     }
     int begin = count == 0 ? 0 : ends[count - 1];
     int end = Math.addExact(begin, size);
     if (end > bytes.length) {
-      bytes =
-          Arrays.copyOf(bytes, (int) Math.min(Integer.MAX_VALUE - 16L, Math.max(end, 2L * end)));
+      bytes = Heap.copyOf(bytes, (int) Math.min(Integer.MAX_VALUE - 16L, Math.max(end, 2L * end)));
     }
     System.arraycopy(from, at, bytes, begin, size);
     hashes[count] = hash;
@@ -143,6 +143,6 @@ final class BytesSet extends PlacedSet {
 
   @Override
   void grow(int slots) {
-    cells = Arrays.copyOf(cells, slots);
+    cells = Heap.copyOf(cells, slots);
   }
 }

@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.language.type.PlainType;
 import java.util.Arrays;
 import java.util.List;
@@ -18,7 +19,7 @@ final class Counts extends Aggregator {
   @Override
   void grow(int groups) {
     if (groups > counts.length) {
-      counts = Arrays.copyOf(counts, capacity(counts.length, groups));
+      counts = Heap.copyOf(counts, capacity(counts.length, groups));
     }
   }
 

@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.util.Arrays;
@@ -21,16 +22,16 @@ final class Digest {
   private static final int MOST = 2048;
   private static final int MOST_LOOSE = 2048;
 
-  private float[] means = new float[8];
-  private float[] weights = new float[8];
+  private float[] means = Heap.floats(8);
+  private float[] weights = Heap.floats(8);
   private int size;
   private int loose;
   private double total;
 
   void add(float mean, float weight) {
     if (size == means.length) {
-      means = Arrays.copyOf(means, 2 * size);
-      weights = Arrays.copyOf(weights, 2 * size);
+      means = Heap.copyOf(means, 2 * size);
+      weights = Heap.copyOf(weights, 2 * size);
     }
     means[size] = mean;
     weights[size++] = weight;
@@ -59,7 +60,7 @@ final class Digest {
 
   /** By means, equal ones as they are. */
   private void sort() {
-    long[] keys = new long[size];
+    long[] keys = Heap.longs(size);
     for (int i = 0; i < size; i++) {
       int bits = Float.floatToRawIntBits(means[i]);
       keys[i] = (long) (bits ^ (bits >> 31 & Integer.MAX_VALUE)) << 32 | i;

@@ -2,9 +2,9 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
 
@@ -30,7 +30,7 @@ final class Digests extends Aggregator {
   @Override
   void grow(int groups) {
     if (groups > digests.length) {
-      digests = Arrays.copyOf(digests, capacity(digests.length, groups));
+      digests = Heap.copyOf(digests, capacity(digests.length, groups));
     }
   }
 
@@ -96,8 +96,8 @@ final class Digests extends Aggregator {
   @Override
   void write(FieldVector to, int groups) {
     int count = levels.levels().size();
-    double[] results = new double[groups * count];
-    long[] whole = new long[groups * count];
+    double[] results = Heap.doubles(groups * count);
+    long[] whole = Heap.longs(groups * count);
     for (int group = 0; group < groups; group++) {
       for (int i = 0; i < count; i++) {
         float value = digest(group).quantile(levels.levels().get(i));

@@ -1,8 +1,8 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
 
@@ -20,7 +20,7 @@ final class DistinctLongs extends Aggregator {
   private LongSet one = new LongSet();
 
   /** A value, then its group plus one; there the empty slot has 0. */
-  private long[] slots = new long[2 * FIRST_SLOTS];
+  private long[] slots = Heap.longs(2 * FIRST_SLOTS);
 
   private int used;
 
@@ -39,7 +39,7 @@ final class DistinctLongs extends Aggregator {
   @Override
   void grow(int groups) {
     if (groups > counts.length) {
-      counts = Arrays.copyOf(counts, capacity(counts.length, groups));
+      counts = Heap.copyOf(counts, capacity(counts.length, groups));
     }
     if (groups > 1 && one != null) {
       // From now on the values of groups are told apart.
@@ -91,7 +91,7 @@ final class DistinctLongs extends Aggregator {
 
   private void rehash() {
     long[] old = slots;
-    slots = new long[Math.multiplyExact(old.length, 2)];
+    slots = Heap.longs(Math.multiplyExact(old.length, 2));
     int mask = slots.length - 2;
     for (int i = 0; i < old.length; i += 2) {
       if (old[i + 1] != 0) {

@@ -1,5 +1,6 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Gather;
@@ -8,7 +9,6 @@ import io.coppice.parts.column.RowBytes;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.table.ArrowMapping;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
@@ -48,10 +48,10 @@ final class DistinctRows extends Aggregator {
   @Override
   void take(List<FieldVector> arguments, int[] groupsOfRows, int rows) {
     if (chosen.length < rows) {
-      chosen = new int[rows];
+      chosen = Heap.ints(rows);
     }
     int before = table.count();
-    int[] fresh = kept.isEmpty() ? new int[0] : new int[rows];
+    int[] fresh = kept.isEmpty() ? new int[0] : Heap.ints(rows);
     int n = 0;
     for (int row = 0; row < rows; row++) {
       int group = groupsOfRows[row];
@@ -71,7 +71,7 @@ final class DistinctRows extends Aggregator {
     }
     of.take(arguments, chosen, rows);
     if (!kept.isEmpty()) {
-      groupOf = Arrays.copyOf(groupOf, capacity(groupOf.length, before + n));
+      groupOf = Heap.copyOf(groupOf, capacity(groupOf.length, before + n));
       for (int i = 0; i < n; i++) {
         groupOf[before + i] = chosen[fresh[i]];
       }
@@ -94,7 +94,7 @@ final class DistinctRows extends Aggregator {
   void absorb(Aggregator other, int[] mapping) {
     DistinctRows theirs = (DistinctRows) other;
     int rows = theirs.table.count();
-    int[] mapped = new int[rows];
+    int[] mapped = Heap.ints(rows);
     if (!kept.isEmpty()) {
       theirs.kept.forEach(vector -> Vectors.finish(vector, rows));
       for (int row = 0; row < rows; row++) {

@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.language.type.DataType;
 import java.util.Arrays;
 import java.util.List;
@@ -25,15 +26,15 @@ final class DoubleExtremes extends Aggregator {
   void grow(int groups) {
     if (groups > best.length) {
       int size = capacity(best.length, groups);
-      best = Arrays.copyOf(best, size);
-      seen = Arrays.copyOf(seen, size);
+      best = Heap.copyOf(best, size);
+      seen = Heap.copyOf(seen, size);
     }
   }
 
   @Override
   void take(List<FieldVector> arguments, int[] groups, int rows) {
     if (values.length < rows) {
-      values = new double[rows];
+      values = Heap.doubles(rows);
     }
     Numbers.doubles(arguments.get(0), rows, values);
     for (int row = 0; row < rows; row++) {

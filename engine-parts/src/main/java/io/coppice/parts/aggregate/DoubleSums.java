@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.language.type.PlainType;
 import java.util.Arrays;
 import java.util.List;
@@ -29,15 +30,15 @@ final class DoubleSums extends Aggregator {
   void grow(int groups) {
     if (groups > sums.length) {
       int size = capacity(sums.length, groups);
-      sums = Arrays.copyOf(sums, size);
-      counts = average ? Arrays.copyOf(counts, size) : counts;
+      sums = Heap.copyOf(sums, size);
+      counts = average ? Heap.copyOf(counts, size) : counts;
     }
   }
 
   @Override
   void take(List<FieldVector> arguments, int[] groups, int rows) {
     if (values.length < rows) {
-      values = new double[rows];
+      values = Heap.doubles(rows);
     }
     Numbers.doubles(arguments.get(0), rows, values);
     for (int row = 0; row < rows; row++) {
@@ -95,7 +96,7 @@ final class DoubleSums extends Aggregator {
   void write(FieldVector to, int groups) {
     double[] results = sums;
     if (average) {
-      results = new double[groups];
+      results = Heap.doubles(groups);
       for (int i = 0; i < groups; i++) {
         results[i] = sums[i] / counts[i];
       }

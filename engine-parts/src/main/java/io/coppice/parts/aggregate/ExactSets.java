@@ -2,13 +2,13 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.hash.Hash128Slot;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.state.StateLayout;
-import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.FieldVector;
@@ -38,7 +38,7 @@ final class ExactSets extends Aggregator {
   @Override
   void grow(int groups) {
     if (groups > sets.length) {
-      sets = Arrays.copyOf(sets, capacity(sets.length, groups));
+      sets = Heap.copyOf(sets, capacity(sets.length, groups));
     }
   }
 
@@ -59,7 +59,7 @@ final class ExactSets extends Aggregator {
     FieldVector first = vectors.get(0);
     if (!hashed && width <= 8) {
       if (longs.length < rows) {
-        longs = new long[rows];
+        longs = Heap.longs(rows);
       }
       Numbers.bits(first, arguments.get(0), rows, longs);
       for (int row = 0; row < rows; row++) {
@@ -138,7 +138,7 @@ final class ExactSets extends Aggregator {
 
   @Override
   void write(FieldVector to, int groups) {
-    long[] counts = new long[groups];
+    long[] counts = Heap.longs(groups);
     for (int i = 0; i < groups; i++) {
       counts[i] = sets[i] == null ? 0 : sets[i].size();
     }

@@ -1,6 +1,7 @@
 package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -40,7 +41,7 @@ final class FromStates extends Wrapping {
     int start = Memory.getInt(offsets);
     int size = Memory.getInt(offsets + rows * 4L) - start;
     if (bytes.length < size) {
-      bytes = new byte[Math.max(size, (int) Math.min(Vectors.MOST_BYTES, 2L * bytes.length))];
+      bytes = Heap.bytes(Math.max(size, (int) Math.min(Vectors.MOST_BYTES, 2L * bytes.length)));
     }
     Memory.copy(Vectors.data(states) + start, bytes, 0, size);
     ByteReader reader = new ByteReader(bytes, 0, size, name, 0);

@@ -2,13 +2,13 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.table.ArrowMapping;
-import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
@@ -39,7 +39,7 @@ final class GroupArrays extends Aggregator {
   @Override
   void grow(int groups) {
     if (groups > counts.length) {
-      counts = Arrays.copyOf(counts, capacity(counts.length, groups));
+      counts = Heap.copyOf(counts, capacity(counts.length, groups));
     }
   }
 
@@ -50,9 +50,9 @@ final class GroupArrays extends Aggregator {
 
   private void append(FieldVector from, int[] groups, int rows) {
     if (picked.length < rows) {
-      picked = new int[rows];
+      picked = Heap.ints(rows);
     }
-    groupOf = Arrays.copyOf(groupOf, capacity(groupOf.length, used + rows));
+    reserve(used + rows);
     int n = 0;
     for (int row = 0; row < rows; row++) {
       int group = groups[row];
@@ -66,11 +66,17 @@ final class GroupArrays extends Aggregator {
     used += n;
   }
 
+  private void reserve(int elements) {
+    if (elements > groupOf.length) {
+      groupOf = Heap.copyOf(groupOf, capacity(groupOf.length, elements));
+    }
+  }
+
   @Override
   void absorb(Aggregator other, int[] groups) {
     GroupArrays theirs = (GroupArrays) other;
     Vectors.finish(theirs.store, theirs.used);
-    int[] mapped = new int[theirs.used];
+    int[] mapped = Heap.ints(theirs.used);
     for (int row = 0; row < theirs.used; row++) {
       mapped[row] = groups[theirs.groupOf[row]];
     }
@@ -79,12 +85,12 @@ final class GroupArrays extends Aggregator {
 
   @Override
   void arrange(int groups) {
-    ends = new int[groups + 1];
+    ends = Heap.ints(groups + 1);
     for (int group = 0; group < groups; group++) {
       ends[group + 1] = ends[group] + counts[group];
     }
-    int[] next = Arrays.copyOf(ends, groups);
-    order = new int[used];
+    int[] next = Heap.copyOf(ends, groups);
+    order = Heap.ints(used);
     for (int row = 0; row < used; row++) {
       order[next[groupOf[row]]++] = row;
     }
@@ -107,7 +113,7 @@ final class GroupArrays extends Aggregator {
         element.skip(from);
         continue;
       }
-      groupOf = Arrays.copyOf(groupOf, capacity(groupOf.length, used + 1));
+      reserve(used + 1);
       element.read(from, store, used);
       groupOf[used++] = group;
       counts[group]++;

@@ -1,5 +1,6 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Gather;
@@ -8,7 +9,6 @@ import io.coppice.parts.column.RowBytes;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.table.ArrowMapping;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.BaseVariableWidthVector;
@@ -59,8 +59,8 @@ public final class Groups implements AutoCloseable {
    */
   public int[] of(List<FieldVector> vectors, int rows) {
     if (groups.length < rows) {
-      groups = new int[rows];
-      fresh = new int[rows];
+      groups = Heap.ints(rows);
+      fresh = Heap.ints(rows);
     }
     int before = count;
     if (packed != null) {
@@ -128,7 +128,7 @@ public final class Groups implements AutoCloseable {
     if (key < 0) {
       key = table.add(at, size, hash);
       if (key == ofTable.length) {
-        ofTable = Arrays.copyOf(ofTable, Aggregator.capacity(key, key + 1));
+        ofTable = Heap.copyOf(ofTable, Aggregator.capacity(key, key + 1));
       }
       ofTable[key] = count;
       fresh[count - before] = row;

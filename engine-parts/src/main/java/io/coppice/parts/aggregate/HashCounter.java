@@ -2,9 +2,9 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import java.util.Arrays;
 
 /**
  * Counts distinct keys: up to 16 are kept in a list, then some in a set, and of more there is an
@@ -54,7 +54,7 @@ final class HashCounter {
   }
 
   private final Form form;
-  private long[] listed = new long[4];
+  private long[] listed = Heap.longs(4);
   private int count;
   private NumberSet set;
   private Ranks ranks;
@@ -76,7 +76,7 @@ final class HashCounter {
       }
       if (count < MOST_LISTED) {
         if (count == listed.length) {
-          listed = Arrays.copyOf(listed, 2 * count);
+          listed = Heap.copyOf(listed, 2 * count);
         }
         listed[count++] = key;
         return;

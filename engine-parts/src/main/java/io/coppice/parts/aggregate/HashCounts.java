@@ -2,9 +2,9 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
 
@@ -40,7 +40,7 @@ final class HashCounts extends Aggregator {
   @Override
   void grow(int groups) {
     if (groups > counters.length) {
-      counters = Arrays.copyOf(counters, capacity(counters.length, groups));
+      counters = Heap.copyOf(counters, capacity(counters.length, groups));
     }
   }
 
@@ -54,7 +54,7 @@ final class HashCounts extends Aggregator {
   @Override
   void take(List<FieldVector> vectors, int[] groups, int count) {
     if (longs.length < count) {
-      longs = new long[count];
+      longs = Heap.longs(count);
     }
     if (rows) {
       for (int row = 0; row < count; row++) {
@@ -133,7 +133,7 @@ final class HashCounts extends Aggregator {
 
   @Override
   void write(FieldVector to, int groups) {
-    long[] counts = new long[groups];
+    long[] counts = Heap.longs(groups);
     for (int i = 0; i < groups; i++) {
       counts[i] = counters[i] == null ? 0 : counters[i].size();
     }

@@ -2,10 +2,10 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.Crc32c;
-import java.util.Arrays;
 
 /**
  * A set of 32-bit hashes that stands for a larger one: once there are more than 65,536, only those
@@ -23,7 +23,7 @@ final class HashSample extends PlacedSet {
   private static final int LAST_DEGREE = 17;
   private static final double HASHES = 1L << 32;
 
-  private int[] cells = new int[1 << FIRST_DEGREE];
+  private int[] cells = Heap.ints(1 << FIRST_DEGREE);
   private int zeroBits;
 
   HashSample() {
@@ -159,6 +159,6 @@ final class HashSample extends PlacedSet {
 
   @Override
   void grow(int slots) {
-    cells = Arrays.copyOf(cells, slots);
+    cells = Heap.copyOf(cells, slots);
   }
 }

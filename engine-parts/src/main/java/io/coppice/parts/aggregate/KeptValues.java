@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
@@ -50,7 +51,7 @@ final class KeptValues implements AutoCloseable {
   void grow(int groups) {
     if (groups > rowOf.length) {
       int before = rowOf.length;
-      rowOf = Arrays.copyOf(rowOf, Aggregator.capacity(before, groups));
+      rowOf = Heap.copyOf(rowOf, Aggregator.capacity(before, groups));
       Arrays.fill(rowOf, before, rowOf.length, -1);
     }
   }
@@ -100,7 +101,7 @@ final class KeptValues implements AutoCloseable {
 
   private void clean() {
     Vectors.finish(store, used);
-    int[] rows = new int[live];
+    int[] rows = Heap.ints(live);
     int n = 0;
     for (int group = 0; group < rowOf.length; group++) {
       if (rowOf[group] >= 0) {
@@ -140,7 +141,7 @@ final class KeptValues implements AutoCloseable {
       Defaults.of(type).appendMissing(store, used, 1);
     }
     Vectors.finish(store, used + 1);
-    int[] rows = new int[groups];
+    int[] rows = Heap.ints(groups);
     for (int group = 0; group < groups; group++) {
       rows[group] = rowOf[group] < 0 ? used : rowOf[group];
     }

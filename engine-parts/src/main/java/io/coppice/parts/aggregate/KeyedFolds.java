@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -35,13 +36,16 @@ final class KeyedFolds extends Aggregator {
     GREATEST
   }
 
+  private static final int MAP_BYTES = 64;
+  private static final int ENTRY_BYTES = 96;
+
   private final Fold fold;
   private final DataType key;
   private final List<DataType> values;
   private final boolean tuple;
   private final Comparator<Object> order;
   private final List<TreeMap<Object, long[]>> maps = new ArrayList<>();
-  private long entries;
+  private long entryBytes;
 
   private KeyedFolds(Fold fold, List<DataType> elements, boolean tuple) {
     super(type(fold, elements));
@@ -96,6 +100,7 @@ final class KeyedFolds extends Aggregator {
   @Override
   void grow(int groups) {
     while (maps.size() < groups) {
+      Heap.taking(MAP_BYTES);
       maps.add(new TreeMap<>(order));
     }
   }
@@ -132,7 +137,7 @@ final class KeyedFolds extends Aggregator {
         }
       }
       for (int i = 0; i < count; i++) {
-        long[] next = new long[starts.length];
+        long[] next = Heap.longs(starts.length);
         for (int v = 0; v < next.length; v++) {
           next[v] = folded[v][starts[v] + i];
         }
@@ -142,9 +147,9 @@ final class KeyedFolds extends Aggregator {
   }
 
   private static long[] longs(FieldVector vector, DataType type, int count) {
-    long[] longs = new long[count];
+    long[] longs = Heap.longs(count);
     if (Kinds.floating(type)) {
-      double[] doubles = new double[count];
+      double[] doubles = Heap.doubles(count);
       Numbers.doubles(vector, count, doubles);
       Arrays.setAll(longs, i -> Double.doubleToRawLongBits(doubles[i]));
     } else {
@@ -156,7 +161,7 @@ final class KeyedFolds extends Aggregator {
   private static Object string(FieldVector vector, int row) {
     long offsets = Vectors.offsets(vector) + row * 4L;
     int begin = Memory.getInt(offsets);
-    byte[] bytes = new byte[Memory.getInt(offsets + 4) - begin];
+    byte[] bytes = Heap.bytes(Memory.getInt(offsets + 4) - begin);
     Memory.copy(Vectors.data(vector) + begin, bytes, 0, bytes.length);
     return bytes;
   }
@@ -164,7 +169,9 @@ final class KeyedFolds extends Aggregator {
   private void put(int group, Object at, long[] next) {
     long[] now = maps.get(group).putIfAbsent(at, next);
     if (now == null) {
-      entries++;
+      int sizeBytes = ENTRY_BYTES + 8 * next.length + (at instanceof byte[] text ? text.length : 0);
+      entryBytes += sizeBytes;
+      Heap.taking(sizeBytes);
       return;
     }
     for (int i = 0; i < now.length; i++) {
@@ -236,7 +243,7 @@ final class KeyedFolds extends Aggregator {
 
   @Override
   public long heapBytes() {
-    return 64L * maps.size() + entries * (96 + 8L * values.size());
+    return (long) MAP_BYTES * maps.size() + entryBytes;
   }
 
   private boolean told(long[] folds) {
@@ -253,7 +260,7 @@ final class KeyedFolds extends Aggregator {
   void write(FieldVector to, int groups) {
     Numbers.begin(to, groups);
     List<Map.Entry<Object, long[]>> all = new ArrayList<>();
-    int[] ends = new int[groups + 1];
+    int[] ends = Heap.ints(groups + 1);
     for (int group = 0; group < groups; group++) {
       maps.get(group).entrySet().stream().filter(e -> told(e.getValue())).forEach(all::add);
       ends[group + 1] = all.size();

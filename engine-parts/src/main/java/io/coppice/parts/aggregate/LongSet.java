@@ -1,5 +1,6 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.base.bytes.Heap;
 import java.util.function.LongConsumer;
 
 /** Distinct longs: open hash tables, one of ints for those of 32 bits. */
@@ -7,8 +8,8 @@ final class LongSet {
   /** Values whose slots are read ahead at once. */
   private static final int AHEAD = 32;
 
-  private int[] narrow = new int[64];
-  private long[] wide = new long[64];
+  private int[] narrow = Heap.ints(64);
+  private long[] wide = Heap.longs(64);
   private int narrowCount;
   private int wideCount;
   private boolean zero;
@@ -71,7 +72,7 @@ final class LongSet {
     }
     slots[slot] = value;
     if (++narrowCount * 2 > slots.length) {
-      narrow = new int[Math.multiplyExact(slots.length, 2)];
+      narrow = Heap.ints(Math.multiplyExact(slots.length, 2));
       for (int old : slots) {
         if (old != 0) {
           put(narrow, old);
@@ -102,7 +103,7 @@ final class LongSet {
     }
     slots[slot] = value;
     if (++wideCount * 2 > slots.length) {
-      wide = new long[Math.multiplyExact(slots.length, 2)];
+      wide = Heap.longs(Math.multiplyExact(slots.length, 2));
       for (long old : slots) {
         if (old != 0) {
           put(wide, old);

@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import java.util.Arrays;
@@ -38,15 +39,15 @@ final class LongSums extends Aggregator {
   void grow(int groups) {
     if (groups > sums.length) {
       int size = capacity(sums.length, groups);
-      sums = Arrays.copyOf(sums, size);
-      counts = average ? Arrays.copyOf(counts, size) : counts;
+      sums = Heap.copyOf(sums, size);
+      counts = average ? Heap.copyOf(counts, size) : counts;
     }
   }
 
   @Override
   void take(List<FieldVector> arguments, int[] groups, int rows) {
     if (values.length < rows) {
-      values = new long[rows];
+      values = Heap.longs(rows);
     }
     Numbers.longs(arguments.get(0), argument, rows, values);
     for (int row = 0; row < rows; row++) {
@@ -115,7 +116,7 @@ final class LongSums extends Aggregator {
       Numbers.write(sums, groups, to);
       return;
     }
-    double[] averages = new double[groups];
+    double[] averages = Heap.doubles(groups);
     boolean signed = Kinds.signed(argument);
     for (int i = 0; i < groups; i++) {
       averages[i] = (signed ? sums[i] : DoubleSums.unsigned(sums[i])) / counts[i];

@@ -1,5 +1,6 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.base.bytes.Heap;
 import java.util.Arrays;
 
 /**
@@ -13,10 +14,10 @@ final class LongTable {
   private static final int AHEAD = 32;
 
   /** A key in the low half, its number plus one in the high half; 0 is an empty slot. */
-  private long[] narrow = new long[64];
+  private long[] narrow = Heap.longs(64);
 
   /** A key, then its number plus one; there the empty slot has 0. */
-  private long[] wide = new long[128];
+  private long[] wide = Heap.longs(128);
 
   /** Nobody reads it; written so that what {@link #touch} reads is read. */
   @SuppressWarnings("UnusedVariable") // the write is its use
@@ -120,7 +121,7 @@ final class LongTable {
 
   private void growNarrow() {
     long[] old = narrow;
-    narrow = new long[Math.multiplyExact(old.length, 2)];
+    narrow = Heap.longs(Math.multiplyExact(old.length, 2));
     int mask = narrow.length - 1;
     for (long there : old) {
       if (there != 0) {
@@ -135,7 +136,7 @@ final class LongTable {
 
   private void growWide() {
     long[] old = wide;
-    wide = new long[Math.multiplyExact(old.length, 2)];
+    wide = Heap.longs(Math.multiplyExact(old.length, 2));
     int mask = wide.length - 2;
     for (int i = 0; i < old.length; i += 2) {
       if (old[i + 1] != 0) {

@@ -1,8 +1,8 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
 
@@ -53,17 +53,17 @@ final class Moments extends Aggregator {
   void grow(int groups) {
     if (groups > counts.length) {
       int size = capacity(counts.length, groups);
-      counts = Arrays.copyOf(counts, size);
-      sums = Arrays.copyOf(sums, Math.multiplyExact(size, SUMS));
+      counts = Heap.copyOf(counts, size);
+      sums = Heap.copyOf(sums, Math.multiplyExact(size, SUMS));
     }
   }
 
   @Override
   void take(List<FieldVector> vectors, int[] groups, int rows) {
     if (x.length < rows) {
-      x = new double[rows];
-      y = new double[rows];
-      longs = new long[rows];
+      x = Heap.doubles(rows);
+      y = Heap.doubles(rows);
+      longs = Heap.longs(rows);
     }
     numbers(vectors.get(0), arguments.get(0), rows, x);
     if (arguments.size() > 1) {
@@ -113,7 +113,7 @@ final class Moments extends Aggregator {
 
   @Override
   void write(FieldVector to, int groups) {
-    double[] results = new double[groups];
+    double[] results = Heap.doubles(groups);
     for (int i = 0; i < groups; i++) {
       results[i] = result((double) counts[i], i * SUMS);
     }

@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.hash.CityHash;
 import io.coppice.base.hash.Crc32c;
 import io.coppice.base.hash.IntHash;
@@ -38,8 +39,8 @@ final class NumberSet extends PlacedSet {
     this.hashing = hashing;
     this.width = width;
     this.words = (width + 7) / 8;
-    this.key = new long[words];
-    this.cells = new long[slots() * words];
+    this.key = Heap.longs(words);
+    this.cells = Heap.longs(slots() * words);
   }
 
   /** Adds a key of one word. */
@@ -123,7 +124,7 @@ final class NumberSet extends PlacedSet {
 
   @Override
   void grow(int slots) {
-    cells = Arrays.copyOf(cells, Math.multiplyExact(slots, words));
+    cells = Heap.copyOf(cells, Math.multiplyExact(slots, words));
   }
 
   /** Adds the keys of another set of the same kind. */

@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Vectors;
@@ -135,7 +136,7 @@ final class Numbers {
       write(values, count, to);
       return;
     }
-    long[] nearest = new long[count];
+    long[] nearest = Heap.longs(count);
     for (int i = 0; i < count; i++) {
       nearest[i] = (long) Math.rint(values[i]);
     }

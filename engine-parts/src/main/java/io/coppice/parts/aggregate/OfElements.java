@@ -1,6 +1,7 @@
 package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.parts.column.Vectors;
 import java.util.List;
@@ -23,7 +24,7 @@ final class OfElements extends Wrapping {
     long offsets = Vectors.offsets(arguments.get(0));
     int end = Memory.getInt(offsets + rows * 4L);
     if (chosen.length < end) {
-      chosen = new int[end];
+      chosen = Heap.ints(end);
     }
     java.util.Arrays.fill(chosen, 0, Memory.getInt(offsets), -1);
     for (int row = 0; row < rows; row++) {

@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DecimalType;
@@ -38,11 +39,11 @@ final class OrderedValues {
   /** Takes the values of rows; {@link #get} gives them. */
   void read(FieldVector vector, int rows) {
     if (longs.length < rows) {
-      longs = new long[rows];
+      longs = Heap.longs(rows);
     }
     if (floating) {
       if (doubles.length < rows) {
-        doubles = new double[rows];
+        doubles = Heap.doubles(rows);
       }
       Numbers.doubles(vector, rows, doubles);
       for (int row = 0; row < rows; row++) {

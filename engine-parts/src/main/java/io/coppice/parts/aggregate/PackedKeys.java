@@ -1,5 +1,6 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.NullableType;
@@ -64,8 +65,8 @@ final class PackedKeys {
   /** Packs the keys of rows. */
   void pack(List<FieldVector> vectors, int rows) {
     if (packed.length < rows) {
-      packed = new long[rows];
-      used = new byte[rows];
+      packed = Heap.longs(rows);
+      used = Heap.bytes(rows);
     }
     overflown = false;
     if (bytesOf.length == 1 && bytesOf[0] > 0 && !mayBeNull(vectors.get(0)) && rows > 0) {

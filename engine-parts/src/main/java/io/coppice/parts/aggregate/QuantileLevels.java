@@ -1,5 +1,6 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
@@ -46,8 +47,8 @@ record QuantileLevels(
   void write(FieldVector to, int groups, long[] sorted, int[] ends) {
     OrderedValues values = new OrderedValues(argument);
     int count = levels.size();
-    long[] whole = new long[groups * count];
-    double[] fractions = new double[groups * count];
+    long[] whole = Heap.longs(groups * count);
+    double[] fractions = Heap.doubles(groups * count);
     for (int group = 0; group < groups; group++) {
       int from = ends[group];
       int size = ends[group + 1] - from;

@@ -2,7 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
-import java.util.Arrays;
+import io.coppice.base.bytes.Heap;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
 
@@ -50,8 +50,8 @@ final class Quantiles extends Aggregator {
   private void reserve(int wanted) {
     if (wanted > values.length) {
       int size = capacity(values.length, wanted);
-      values = Arrays.copyOf(values, size);
-      groupOf = Arrays.copyOf(groupOf, size);
+      values = Heap.copyOf(values, size);
+      groupOf = Heap.copyOf(groupOf, size);
     }
   }
 
@@ -73,15 +73,15 @@ final class Quantiles extends Aggregator {
 
   @Override
   void arrange(int groups) {
-    ends = new int[groups + 1];
+    ends = Heap.ints(groups + 1);
     for (int i = 0; i < used; i++) {
       ends[groupOf[i] + 1]++;
     }
     for (int group = 0; group < groups; group++) {
       ends[group + 1] += ends[group];
     }
-    arranged = new long[used];
-    int[] next = Arrays.copyOf(ends, groups);
+    arranged = Heap.longs(used);
+    int[] next = Heap.copyOf(ends, groups);
     for (int i = 0; i < used; i++) {
       arranged[next[groupOf[i]]++] = values[i];
     }

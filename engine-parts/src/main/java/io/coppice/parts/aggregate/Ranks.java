@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 
@@ -27,7 +28,7 @@ final class Ranks {
   Ranks(int precision, int hashBits) {
     this.precision = precision;
     this.hashBits = hashBits;
-    this.ranks = new byte[1 << precision];
+    this.ranks = Heap.bytes(1 << precision);
   }
 
   private int highest() {

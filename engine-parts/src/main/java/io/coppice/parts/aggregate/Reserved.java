@@ -1,17 +1,20 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import org.apache.arrow.memory.AllocationReservation;
 import org.apache.arrow.memory.BufferAllocator;
 
 /**
- * Memory that is taken elsewhere, on the heap, and counts against an allocator's limit all the
- * same. It only grows until it is closed. Confined to one thread.
+ * Memory on the heap, which counts against an allocator's limit and against the {@linkplain
+ * Heap#budgetBytes heap budget} of the JVM. It only grows until it is closed. Confined to one
+ * thread.
  */
 public final class Reserved implements AutoCloseable {
   private final AllocationReservation reservation;
   private final String what;
+  private long heapBytes;
   private boolean closed;
 
   /** Nothing so far; {@code what} takes the memory, for messages. */
@@ -26,6 +29,13 @@ public final class Reserved implements AutoCloseable {
    * @throws EngineException MEMORY_LIMIT_EXCEEDED when the limit does not allow it
    */
   public void growTo(long sizeBytes) {
+    if (closed) {
+      return;
+    }
+    if (sizeBytes > heapBytes) {
+      Heap.reserve(sizeBytes - heapBytes, sizeBytes, what);
+      heapBytes = sizeBytes;
+    }
     long more = sizeBytes - reservation.getSizeLong();
     if (more > 0 && !reservation.add(more)) {
       throw EngineException.of(
@@ -41,6 +51,7 @@ public final class Reserved implements AutoCloseable {
   public void close() {
     if (!closed) {
       closed = true;
+      Heap.release(heapBytes);
       reservation.close();
     }
   }

@@ -2,10 +2,10 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
 
@@ -27,7 +27,7 @@ final class Reservoirs extends Aggregator {
 
   /** What is kept of one group. */
   private static final class Sample {
-    long[] values = new long[8];
+    long[] values = Heap.longs(8);
     long total;
     long state = FIRST_STATE;
 
@@ -49,7 +49,7 @@ final class Reservoirs extends Aggregator {
 
     private void put(int place, long value) {
       if (place >= values.length) {
-        values = Arrays.copyOf(values, Math.min(MOST, 2 * values.length));
+        values = Heap.copyOf(values, Math.min(MOST, 2 * values.length));
       }
       values[place] = value;
     }
@@ -111,7 +111,7 @@ final class Reservoirs extends Aggregator {
   @Override
   void grow(int groups) {
     if (groups > samples.length) {
-      samples = Arrays.copyOf(samples, capacity(samples.length, groups));
+      samples = Heap.copyOf(samples, capacity(samples.length, groups));
     }
   }
 
@@ -205,11 +205,11 @@ final class Reservoirs extends Aggregator {
 
   @Override
   void write(FieldVector to, int groups) {
-    int[] ends = new int[groups + 1];
+    int[] ends = Heap.ints(groups + 1);
     for (int group = 0; group < groups; group++) {
       ends[group + 1] = Math.addExact(ends[group], sample(group).size());
     }
-    long[] values = new long[ends[groups]];
+    long[] values = Heap.longs(ends[groups]);
     for (int group = 0; group < groups; group++) {
       System.arraycopy(samples[group].values, 0, values, ends[group], samples[group].size());
     }

@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.util.BitSet;
@@ -39,12 +40,20 @@ final class RoaringSet {
   private final TreeMap<Long, BitSet> containers = new TreeMap<>();
 
   void add(long value) {
-    containers.computeIfAbsent(value >>> 16, k -> new BitSet()).set((int) value & 0xFFFF);
+    container(value >>> 16).set((int) value & 0xFFFF);
+  }
+
+  private BitSet container(long upperBits) {
+    return containers.computeIfAbsent(
+        upperBits,
+        key -> {
+          Heap.taking(BITS_BYTES);
+          return new BitSet();
+        });
   }
 
   void merge(RoaringSet other) {
-    other.containers.forEach(
-        (key, bits) -> containers.computeIfAbsent(key, k -> new BitSet()).or(bits));
+    other.containers.forEach((key, bits) -> container(key).or(bits));
   }
 
   long size() {
@@ -199,7 +208,7 @@ final class RoaringSet {
         bits.set(from.u16());
       }
     } else {
-      long[] words = new long[BITS_BYTES / 8];
+      long[] words = Heap.longs(BITS_BYTES / 8);
       for (int word = 0; word < words.length; word++) {
         words[word] = from.u64();
       }

@@ -1,5 +1,6 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.hash.CityHash;
 import io.coppice.base.hash.Hash128Slot;
@@ -91,7 +92,7 @@ final class RowHashes {
 
   private static byte[] elements(FieldVector vector, DataType type, int begin, int end) {
     int width = type.widthBytes();
-    byte[] bytes = new byte[(end - begin) * width];
+    byte[] bytes = Heap.bytes((end - begin) * width);
     for (int i = begin; i < end; i++) {
       if (vector instanceof BitVector bits) {
         bytes[i - begin] = (byte) bits.get(i);

@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import java.util.Arrays;
@@ -58,14 +59,14 @@ final class SomeRows extends Wrapping {
   void grow(int groups) {
     of.grow(groups);
     if (groups > seen.length) {
-      seen = Arrays.copyOf(seen, capacity(seen.length, groups));
+      seen = Heap.copyOf(seen, capacity(seen.length, groups));
     }
   }
 
   @Override
   void take(List<FieldVector> arguments, int[] groups, int rows) {
     if (chosen.length < rows) {
-      chosen = new int[rows];
+      chosen = Heap.ints(rows);
     }
     System.arraycopy(groups, 0, chosen, 0, rows);
     if (condition) {
@@ -73,7 +74,7 @@ final class SomeRows extends Wrapping {
       FieldVector conditions = arguments.get(last);
       if (!(conditions instanceof NullVector)) {
         if (holds.length < rows) {
-          holds = new long[rows];
+          holds = Heap.longs(rows);
         }
         Numbers.longs(conditions, PlainType.UINT8, rows, holds);
         for (int row = 0; row < rows; row++) {

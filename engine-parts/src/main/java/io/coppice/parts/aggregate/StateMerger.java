@@ -2,12 +2,12 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType.AggregateType;
 import io.coppice.parts.column.Vectors;
-import java.util.Arrays;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.FieldVector;
@@ -51,7 +51,7 @@ public final class StateMerger implements AutoCloseable {
     int length = Memory.getInt(offsets + count * 4L) - begin;
     if (bytes.length - size < length) {
       long wanted = Math.min(Vectors.MOST_BYTES, Math.max(size + (long) length, 2L * bytes.length));
-      bytes = Arrays.copyOf(bytes, Math.toIntExact(wanted));
+      bytes = Heap.copyOf(bytes, Math.toIntExact(wanted));
     }
     long at = Vectors.data(vector) + begin;
     if (length > FEW_BYTES) {
@@ -120,7 +120,7 @@ public final class StateMerger implements AutoCloseable {
     spare = states;
     states = fresh;
     if (groups < groupCount) {
-      int[] places = new int[groupCount];
+      int[] places = Heap.ints(groupCount);
       for (int group = 0; group < groupCount; group++) {
         places[group] = Math.max(-1, group - groups);
       }

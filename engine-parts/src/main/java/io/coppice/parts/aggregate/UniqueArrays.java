@@ -2,13 +2,13 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.state.StateLayout;
-import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.complex.ListVector;
@@ -43,9 +43,9 @@ final class UniqueArrays extends Aggregator {
   @Override
   void grow(int groups) {
     if (plain && groups > numbers.length) {
-      numbers = Arrays.copyOf(numbers, capacity(numbers.length, groups));
+      numbers = Heap.copyOf(numbers, capacity(numbers.length, groups));
     } else if (!plain && groups > strings.length) {
-      strings = Arrays.copyOf(strings, capacity(strings.length, groups));
+      strings = Heap.copyOf(strings, capacity(strings.length, groups));
     }
   }
 
@@ -74,7 +74,7 @@ final class UniqueArrays extends Aggregator {
     FieldVector values = arguments.get(0);
     if (plain && width <= 8) {
       if (longs.length < rows) {
-        longs = new long[rows];
+        longs = Heap.longs(rows);
       }
       Numbers.bits(values, element, rows, longs);
     }

@@ -2,10 +2,10 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.hash.IntHash;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
 
@@ -32,14 +32,14 @@ final class Uniques extends Aggregator {
   @Override
   void grow(int groups) {
     if (groups > samples.length) {
-      samples = Arrays.copyOf(samples, capacity(samples.length, groups));
+      samples = Heap.copyOf(samples, capacity(samples.length, groups));
     }
   }
 
   @Override
   void take(List<FieldVector> vectors, int[] groups, int rows) {
     if (longs.length < rows) {
-      longs = new long[rows];
+      longs = Heap.longs(rows);
     }
     if (combined) {
       for (int row = 0; row < rows; row++) {
@@ -108,7 +108,7 @@ final class Uniques extends Aggregator {
 
   @Override
   void write(FieldVector to, int groups) {
-    long[] counts = new long[groups];
+    long[] counts = Heap.longs(groups);
     for (int i = 0; i < groups; i++) {
       counts[i] = samples[i] == null ? 0 : samples[i].estimate();
     }

@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.language.type.DataType;
 import java.util.Arrays;
 import java.util.List;
@@ -38,7 +39,7 @@ final class WholeFolds extends Aggregator {
   void grow(int groups) {
     if (groups > folded.length) {
       int before = folded.length;
-      folded = Arrays.copyOf(folded, capacity(before, groups));
+      folded = Heap.copyOf(folded, capacity(before, groups));
       Arrays.fill(folded, before, folded.length, first);
     }
   }
@@ -46,7 +47,7 @@ final class WholeFolds extends Aggregator {
   @Override
   void take(List<FieldVector> arguments, int[] groups, int rows) {
     if (values.length < rows) {
-      values = new long[rows];
+      values = Heap.longs(rows);
     }
     Numbers.longs(arguments.get(0), type(), rows, values);
     for (int row = 0; row < rows; row++) {

@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DecimalType;
@@ -9,7 +10,6 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
 import java.math.BigDecimal;
 import java.math.BigInteger;
-import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.FieldVector;
@@ -49,8 +49,8 @@ final class WideSums extends Aggregator {
   void grow(int groups) {
     if (groups > counts.length) {
       int size = capacity(counts.length, groups);
-      sums = Arrays.copyOf(sums, Math.multiplyExact(size, words));
-      counts = Arrays.copyOf(counts, size);
+      sums = Heap.copyOf(sums, Math.multiplyExact(size, words));
+      counts = Heap.copyOf(counts, size);
     }
   }
 
@@ -134,7 +134,7 @@ final class WideSums extends Aggregator {
   @Override
   void write(FieldVector to, int groups) {
     if (average) {
-      double[] averages = new double[groups];
+      double[] averages = Heap.doubles(groups);
       for (int i = 0; i < groups; i++) {
         averages[i] = sum(i) / counts[i];
       }

@@ -1,5 +1,6 @@
 package io.coppice.parts.column;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.parts.stream.Sink;
 import java.io.IOException;
@@ -16,9 +17,9 @@ import java.util.Arrays;
 public final class KeyTable {
   private static final int FIRST_SLOTS = 64;
 
-  private int[] slots = new int[FIRST_SLOTS];
-  private long[] hashes = new long[FIRST_SLOTS / 2];
-  private int[] ends = new int[FIRST_SLOTS / 2 + 1];
+  private int[] slots = Heap.ints(FIRST_SLOTS);
+  private long[] hashes = Heap.longs(FIRST_SLOTS / 2);
+  private int[] ends = Heap.ints(FIRST_SLOTS / 2 + 1);
   private ByteBuffer bytes = ByteBuffer.allocateDirect(1024);
   private long address = Memory.address(bytes);
   private int count;
@@ -71,7 +72,7 @@ public final class KeyTable {
     if (bytes.capacity() - begin < size) {
       ByteBuffer old = bytes;
       long from = address;
-      bytes = ByteBuffer.allocateDirect(Math.toIntExact((begin + (long) size) * 2));
+      bytes = RowBytes.twice(begin + (long) size);
       address = Memory.address(bytes);
       Memory.copy(from, address, begin);
       java.lang.ref.Reference.reachabilityFence(old);
@@ -93,10 +94,10 @@ public final class KeyTable {
   }
 
   private void grow() {
-    slots = new int[slots.length * 2];
+    slots = Heap.ints(slots.length * 2);
     Arrays.fill(slots, -1);
-    hashes = Arrays.copyOf(hashes, slots.length / 2);
-    ends = Arrays.copyOf(ends, slots.length / 2 + 1);
+    hashes = Heap.copyOf(hashes, slots.length / 2);
+    ends = Heap.copyOf(ends, slots.length / 2 + 1);
     for (int key = 0; key < count; key++) {
       insertSlot(key, hashes[key]);
     }

@@ -1,6 +1,9 @@
 package io.coppice.parts.column;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.apache.arrow.vector.BaseFixedWidthVector;
@@ -122,9 +125,21 @@ public final class RowBytes {
     }
     ByteBuffer old = buffer;
     long from = address;
-    buffer = ByteBuffer.allocateDirect(Math.toIntExact((size + (long) more) * 2));
+    buffer = twice(size + (long) more);
     address = Memory.address(buffer);
     Memory.copy(from, address, size);
     java.lang.ref.Reference.reachabilityFence(old);
+  }
+
+  /** A direct buffer of twice the size needed. The JVM limits such buffers as it does the heap. */
+  static ByteBuffer twice(long neededBytes) {
+    if (neededBytes > Integer.MAX_VALUE / 2) {
+      throw EngineException.of(
+          ErrorCode.MEMORY_LIMIT_EXCEEDED,
+          "keys of %d bytes exceed the limit of 1 GiB",
+          neededBytes);
+    }
+    Heap.taking(neededBytes * 2);
+    return ByteBuffer.allocateDirect((int) neededBytes * 2);
   }
 }

@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
@@ -70,7 +71,7 @@ final class ArrayFunctions {
             }
             offsets[i + 1] = (int) total;
           }
-          long[] elements = new long[(int) total];
+          long[] elements = Heap.longs((int) total);
           for (int i = 0; i < count; i++) {
             long value = args.length == 1 ? 0 : number(args[0], i);
             long step = args.length == 3 ? number(args[2], i) : 1;
@@ -258,12 +259,14 @@ final class ArrayFunctions {
         (args, rows) -> {
           int count = Families.rows(args, rows);
           int[] offsets = new int[count + 1];
+          long sum = 0;
           for (int i = 0; i < count; i++) {
-            offsets[i + 1] = offsets[i];
             for (Values arg : args) {
-              offsets[i + 1] += size((Values.Lists) arg, i);
+              sum += size((Values.Lists) arg, i);
             }
+            offsets[i + 1] = ValueSizes.elementCount(sum);
           }
+          Heap.taking(4 * sum * (args.length + 1));
           int total = offsets[count];
           // Each array's elements at the places they get, then for each place whose it is.
           int[] whose = new int[total];

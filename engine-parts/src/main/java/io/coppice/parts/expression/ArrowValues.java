@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -33,6 +34,7 @@ final class ArrowValues {
     if (vector instanceof NullVector) {
       return Values.Nothings.of(rows, false);
     }
+    Heap.taking(ValueSizes.ofRows(bare, rows));
     boolean[] nulls = bare instanceof NullableType ? nulls(vector, rows) : null;
     DataType inner = Types.notNull(bare);
     if (vector instanceof BitVector bits) {
@@ -84,7 +86,7 @@ final class ArrowValues {
       for (int i = 0; i <= rows; i++) {
         offsets[i] = Memory.getInt(address + 4L * i) - first;
       }
-      byte[] bytes = new byte[offsets[rows]];
+      byte[] bytes = Heap.bytes(offsets[rows]);
       vector.getDataBuffer().getBytes(first, bytes);
       return new Values.Strings(bytes, offsets, false, nulls);
     }
@@ -126,7 +128,7 @@ final class ArrowValues {
       return new Values.Bigs(values, false, nulls);
     }
     if (Types.bytes(type)) {
-      byte[] bytes = new byte[Math.multiplyExact(rows, stride)];
+      byte[] bytes = Heap.bytes(Math.multiplyExact(rows, stride));
       if (rows > 0) {
         vector.getDataBuffer().getBytes(0, bytes);
       }

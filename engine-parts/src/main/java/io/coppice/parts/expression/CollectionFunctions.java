@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
@@ -130,10 +131,10 @@ final class CollectionFunctions {
             elements = Defaults.empty(element);
           } else {
             Values[] columns = new Values[width];
-            int[] which = new int[total];
+            int[] which = Heap.ints(total);
             for (int k = 0; k < width; k++) {
               Values column = Conversions.convert(args[k], types.get(k), element, call, rows);
-              int[] spread = new int[total];
+              int[] spread = Heap.ints(total);
               for (int i = 0; i < count; i++) {
                 spread[i * width + k] = i;
                 which[i * width + k] = k;

@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
@@ -24,6 +25,9 @@ import java.util.Set;
 
 /** {@code = != < <= > >=} over all types that can be compared, and {@code IN} with constants. */
 final class ComparisonFunctions {
+  /** A boxed key and its entry in a hash set. */
+  private static final int KEY_BYTES = 80;
+
   private ComparisonFunctions() {}
 
   enum Sign {
@@ -553,7 +557,7 @@ final class ComparisonFunctions {
         && type.elements().stream().noneMatch(e -> e.type() instanceof TupleType);
   }
 
-  private static void member(
+  static void member(
       Call call, Values values, int row, DataType from, DataType type, Set<Object> members) {
     if (values.isNull(row) || Types.isNothing(from)) {
       return;
@@ -595,6 +599,7 @@ final class ComparisonFunctions {
 
   /** A value that can be looked up. */
   static Object key(Values values, int row, DataType type) {
+    Heap.taking(KEY_BYTES + (values instanceof Values.Strings text ? text.length(row) : 0));
     if (values.isNull(row)) {
       return Optional.empty();
     }

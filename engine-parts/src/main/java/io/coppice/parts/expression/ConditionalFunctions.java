@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.PlainType;
@@ -137,8 +138,8 @@ final class ConditionalFunctions {
       offsets[i + 1] = offsets[i] + list.offsets[list.at(i) + 1] - list.offsets[list.at(i)];
     }
     int total = offsets[rows];
-    int[] from = new int[total];
-    int[] row = new int[total];
+    int[] from = Heap.ints(total);
+    int[] row = Heap.ints(total);
     int n = 0;
     for (int i = 0; i < rows; i++) {
       Values.Lists list = (Values.Lists) columns[which[i]];
@@ -149,7 +150,7 @@ final class ConditionalFunctions {
     }
     Values[] picked = new Values[columns.length];
     for (int c = 0; c < columns.length; c++) {
-      int[] rowsOf = new int[total];
+      int[] rowsOf = Heap.ints(total);
       for (int i = 0; i < total; i++) {
         rowsOf[i] = from[i] == c ? row[i] : 0;
       }

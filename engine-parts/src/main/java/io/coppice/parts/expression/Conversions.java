@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.text.ByteText;
@@ -100,6 +101,7 @@ final class Conversions {
         try {
           fromText(values.pick(new int[] {i}, 1), from, to, call);
         } catch (EngineException e) {
+          Heap.rethrowIfFull(e);
           nulls[i] = true;
         }
       }

@@ -216,9 +216,14 @@ public final class ExpressionCompiler {
         && call.arguments().get(0).bare() instanceof Lambda lambda) {
       return higherOrder(name, lambda, call.arguments().subList(1, call.arguments().size()));
     }
+    Optional<ValueSet> set =
+        ValueSet.isMembership(name) && call.arguments().size() == 2
+            ? ValueSet.of(call.arguments().get(1))
+            : Optional.empty();
     List<TypedExpression> arguments = new ArrayList<>();
     for (Expression argument : call.arguments()) {
-      arguments.add(compile(argument));
+      boolean isSet = set.isPresent() && arguments.size() == 1;
+      arguments.add(isSet ? set.get().placeholder() : compile(argument));
     }
     List<Function.Argument> types = new ArrayList<>();
     for (TypedExpression argument : arguments) {
@@ -228,7 +233,9 @@ public final class ExpressionCompiler {
         ofSurroundings
             ? SurroundingFunctions.resolve(
                 new Function.Call(name, types, defaultZone), surroundings)
-            : registry.resolve(call.name(), types, defaultZone);
+            : set.isPresent()
+                ? set.get().resolve(new Function.Call(name, types, defaultZone))
+                : registry.resolve(call.name(), types, defaultZone);
     String text = canonical(name, arguments);
     TypedExpression.FunctionResult result =
         new TypedExpression.FunctionResult(

@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
@@ -161,7 +162,7 @@ final class LambdaFunctions {
   }
 
   private static int[] owners(Values.Lists lists, int count, int total) {
-    int[] owners = new int[total];
+    int[] owners = Heap.ints(total);
     for (int i = 0; i < count; i++) {
       Arrays.fill(owners, lists.offsets[i], lists.offsets[i + 1], i);
     }

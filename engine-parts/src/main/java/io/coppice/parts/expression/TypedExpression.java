@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
@@ -109,6 +110,7 @@ public abstract sealed class TypedExpression {
     try {
       return values(batch);
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e); // no row is at fault
       throw e.within(text + firstFailing(batch.root));
     }
   }
@@ -406,6 +408,7 @@ public abstract sealed class TypedExpression {
         for (int i = 0; i < values.length; i++) {
           values[i] = arguments.get(i).values(batch);
         }
+        Heap.taking(ValueSizes.ofResult(type(), values, batch.rows()));
         known = resolved.kernel().run(values, batch.rows());
         batch.computed.put(text(), known);
       }

@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.language.type.DataType;
 import java.math.BigInteger;
 import java.util.Arrays;
@@ -111,7 +112,7 @@ public abstract sealed class Values {
 
     @Override
     Longs pick(int[] rows, int count) {
-      long[] picked = new long[count];
+      long[] picked = Heap.longs(count);
       for (int i = 0; i < count; i++) {
         picked[i] = values[at(rows[i])];
       }
@@ -140,7 +141,7 @@ public abstract sealed class Values {
 
     @Override
     Doubles pick(int[] rows, int count) {
-      double[] picked = new double[count];
+      double[] picked = Heap.doubles(count);
       for (int i = 0; i < count; i++) {
         picked[i] = values[at(rows[i])];
       }
@@ -259,9 +260,9 @@ public abstract sealed class Values {
       for (int i = 0; i < count; i++) {
         int at = at(rows[i]);
         total += offsets[at + 1] - offsets[at];
-        picked[i + 1] = Math.toIntExact(total);
+        picked[i + 1] = ValueSizes.elementCount(total);
       }
-      int[] inner = new int[(int) total];
+      int[] inner = Heap.ints((int) total);
       int n = 0;
       for (int i = 0; i < count; i++) {
         int at = at(rows[i]);
@@ -348,7 +349,7 @@ public abstract sealed class Values {
     private int size;
 
     StringsBuilder(int rows) {
-      this.bytes = new byte[Math.max(16, rows * 8)];
+      this.bytes = Heap.bytes((int) Math.max(16, Math.min(rows * 8L, 1 << 30)));
       this.offsets = new int[rows + 1];
     }
 
@@ -360,7 +361,7 @@ public abstract sealed class Values {
             "strings of one batch exceed 2 GiB; use smaller batches");
       }
       if (size + more > bytes.length) {
-        bytes = Arrays.copyOf(bytes, (int) Math.min(Integer.MAX_VALUE - 16, (size + more) * 2L));
+        bytes = Heap.copyOf(bytes, (int) Math.min(Integer.MAX_VALUE - 16, (size + more) * 2L));
       }
       return size;
     }

@@ -15,6 +15,7 @@ import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.expression.ValueSet;
 import java.math.BigInteger;
 import java.time.LocalDate;
 import java.util.ArrayList;
@@ -147,6 +148,10 @@ final class FilterSimplifier {
       }
       FunctionCall leaf =
           turned ? new FunctionCall(opposite, call.parameters(), arguments, call.operator()) : call;
+      Optional<Expression> ranges = rangesOfSet(leaf);
+      if (ranges.isPresent()) {
+        return join(true, List.of(leaf, inward(ranges.get(), false)));
+      }
       return beyondType(leaf) ? FALSE : implied(wholeBound(withoutStrangers(leaf)));
     }
     if (expression instanceof Identifier) {
@@ -155,6 +160,15 @@ final class FilterSimplifier {
     return truth(expression)
         .map(t -> constant(t != not && (!not || known(expression))))
         .orElse(not ? FunctionCall.of("not", expression) : expression);
+  }
+
+  /** Ranges that cover the set of an IN that is too large for a list of constants. */
+  private Optional<Expression> rangesOfSet(FunctionCall call) {
+    List<Expression> sides = call.arguments();
+    boolean in = call.name().equals("in") || call.name().equals("globalIn");
+    return in && sides.size() == 2 && compiled(sides.get(0)).isPresent()
+        ? ValueSet.of(sides.get(1)).flatMap(set -> set.covering(sides.get(0), compiler))
+        : Optional.empty();
   }
 
   /** A condition that says the same, in a form that is known here. */

@@ -1,12 +1,12 @@
 package io.coppice.parts.text;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.Arrays;
 
 /**
  * Bytes of an input with the record that is being read whole in memory. Places are counted from the
@@ -18,7 +18,7 @@ final class RecordInput {
 
   private static final int ROOM_BYTES = 64;
 
-  private static final int MOST_DEPTH = 1000;
+  static final int MOST_DEPTH = 1000;
 
   private final InputStream in;
   private byte[] buffer;
@@ -77,7 +77,7 @@ final class RecordInput {
               line,
               MOST_RECORD_BYTES);
         }
-        buffer = Arrays.copyOf(buffer, Math.min(MOST_RECORD_BYTES, buffer.length * 2));
+        buffer = Heap.copyOf(buffer, Math.min(MOST_RECORD_BYTES, buffer.length * 2));
       }
       int n = in.read(buffer, end, buffer.length - end);
       if (n < 0) {

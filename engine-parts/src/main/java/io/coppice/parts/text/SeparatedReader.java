@@ -1,5 +1,6 @@
 package io.coppice.parts.text;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.parse.Parser;
@@ -196,7 +197,7 @@ final class SeparatedReader implements BatchReader {
         i++;
       }
       if (unquotedSize == unquoted.length) {
-        unquoted = Arrays.copyOf(unquoted, unquoted.length * 2);
+        unquoted = Heap.copyOf(unquoted, unquoted.length * 2);
       }
       unquoted[unquotedSize++] = (byte) b;
       i++;

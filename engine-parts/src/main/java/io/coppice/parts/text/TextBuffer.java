@@ -1,5 +1,6 @@
 package io.coppice.parts.text;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -23,7 +24,7 @@ public final class TextBuffer {
 
   private void room(int more) {
     if (bytes.length - size < more) {
-      bytes = Arrays.copyOf(bytes, Math.max(bytes.length * 2, Math.addExact(size, more)));
+      bytes = Heap.copyOf(bytes, Math.max(bytes.length * 2, Math.addExact(size, more)));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.coppice.parts.text;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.nio.charset.StandardCharsets;
@@ -84,7 +85,7 @@ final class TextCursor {
 
   private void put(int b) {
     if (scratchSize == scratch.length) {
-      scratch = java.util.Arrays.copyOf(scratch, scratch.length * 2);
+      scratch = Heap.copyOf(scratch, scratch.length * 2);
     }
     scratch[scratchSize++] = (byte) b;
   }

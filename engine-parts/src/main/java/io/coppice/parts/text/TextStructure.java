@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /**
  * The columns of an input of text, from its lines of names and types or from what its first rows
@@ -227,7 +228,7 @@ final class TextStructure {
       String key = scratch(cursor);
       cursor.skipSpace();
       cursor.expect(':', "a colon behind the name");
-      note(found, key, value(cursor));
+      note(found, key, value(cursor, 1));
       cursor.skipSpace();
       cursor.accept(',');
       cursor.skipSpace();
@@ -239,7 +240,7 @@ final class TextStructure {
     cursor.skipSpace();
     for (int i = 0; !cursor.accept(']'); i++) {
       String key = i < names.size() ? names.get(i) : "c" + (i + 1);
-      note(found, key, value(cursor));
+      note(found, key, value(cursor, 1));
       cursor.skipSpace();
       cursor.accept(',');
       cursor.skipSpace();
@@ -258,7 +259,7 @@ final class TextStructure {
   }
 
   /** What the value that stands next may be; null where it is null. */
-  private String value(TextCursor cursor) {
+  private String value(TextCursor cursor, int depth) {
     cursor.skipSpace();
     if (cursor.peek() == '"') {
       cursor.jsonString();
@@ -268,10 +269,16 @@ final class TextStructure {
       throw StructureReader.unknown(format, name, "it has objects inside of rows");
     }
     if (cursor.accept('[')) {
+      if (depth >= RecordInput.MOST_DEPTH) {
+        long line =
+            1 + IntStream.range(0, cursor.position).filter(i -> cursor.bytes[i] == '\n').count();
+        throw StructureReader.unknown(
+            format, name, "line " + line + " is nested deeper than " + depth + " levels");
+      }
       String element = null;
       cursor.skipSpace();
       while (!cursor.accept(']')) {
-        element = common(element, value(cursor));
+        element = common(element, value(cursor, depth + 1));
         cursor.skipSpace();
         cursor.accept(',');
         cursor.skipSpace();

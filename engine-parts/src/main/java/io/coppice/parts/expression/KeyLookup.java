@@ -1,0 +1,184 @@
+package io.coppice.parts.expression;
+
+import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import java.math.BigInteger;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * An open hash set of keys of one type, without an object for each. A key is a long or a string of
+ * bytes. One thread adds; afterwards any thread may look up.
+ */
+final class KeyLookup {
+  private static final int FIRST_SLOTS = 16;
+  private static final int MOST_SLOTS = 1 << 30;
+
+  /** The longs; 0 marks an empty slot. */
+  private long[] numbers = new long[FIRST_SLOTS];
+
+  private int numberCount;
+  private boolean hasZero;
+
+  /** For strings: the hash in the high half, the number of the key plus one in the low half. */
+  private long[] slots = new long[FIRST_SLOTS];
+
+  private int[] ends = new int[FIRST_SLOTS];
+  private final ByteWriter bytes = new ByteWriter();
+  private int stringCount;
+
+  /** Adds a long; false if it was there. */
+  boolean add(long key) {
+    if (key == 0) {
+      boolean added = !hasZero;
+      hasZero = true;
+      return added;
+    }
+    int slot = slotOf(numbers, key);
+    if (numbers[slot] != 0) {
+      return false;
+    }
+    numbers[slot] = key;
+    if (++numberCount > numbers.length / 8 * 5) {
+      long[] larger = doubled(numbers);
+      for (long number : numbers) {
+        if (number != 0) {
+          larger[slotOf(larger, number)] = number;
+        }
+      }
+      numbers = larger;
+    }
+    return true;
+  }
+
+  boolean contains(long key) {
+    return key == 0 ? hasZero : numbers[slotOf(numbers, key)] != 0;
+  }
+
+  /** The slot of a key, or the empty one where it belongs. */
+  private static int slotOf(long[] table, long key) {
+    int mask = table.length - 1;
+    int slot = hash(key) & mask;
+    while (table[slot] != 0 && table[slot] != key) {
+      slot = (slot + 1) & mask;
+    }
+    return slot;
+  }
+
+  /** Adds a string of bytes; false if it was there. */
+  boolean add(byte[] key, int from, int to) {
+    int hash = hash(key, from, to);
+    int slot = slotOf(key, from, to, hash);
+    if (slots[slot] != 0) {
+      return false;
+    }
+    bytes.bytes(key, from, to - from);
+    if (++stringCount == ends.length) {
+      ends = Heap.copyOf(ends, ends.length * 2);
+    }
+    ends[stringCount] = bytes.size();
+    slots[slot] = ((long) hash << 32) | stringCount;
+    if (stringCount > slots.length / 8 * 5) {
+      rehashStrings();
+    }
+    return true;
+  }
+
+  boolean contains(byte[] key, int from, int to) {
+    return slots[slotOf(key, from, to, hash(key, from, to))] != 0;
+  }
+
+  private int slotOf(byte[] key, int from, int to, int hash) {
+    int mask = slots.length - 1;
+    int slot = hash & mask;
+    for (long entry = slots[slot]; entry != 0; entry = slots[slot]) {
+      int number = (int) entry;
+      if ((int) (entry >>> 32) == hash
+          && Arrays.equals(bytes.array(), ends[number - 1], ends[number], key, from, to)) {
+        break;
+      }
+      slot = (slot + 1) & mask;
+    }
+    return slot;
+  }
+
+  private void rehashStrings() {
+    long[] larger = doubled(slots);
+    int mask = larger.length - 1;
+    for (long entry : slots) {
+      if (entry != 0) {
+        int slot = (int) (entry >>> 32) & mask;
+        while (larger[slot] != 0) {
+          slot = (slot + 1) & mask;
+        }
+        larger[slot] = entry;
+      }
+    }
+    slots = larger;
+  }
+
+  /** Adds a key as {@link ComparisonFunctions#key} makes it; false if it was there. */
+  boolean add(Object key, ByteWriter scratch) {
+    if (key instanceof Long number) {
+      return add(number.longValue());
+    }
+    if (key instanceof Double number) {
+      return add(Double.doubleToLongBits(number));
+    }
+    if (key instanceof ByteBuffer string) {
+      return add(string.array(), 0, string.limit());
+    }
+    scratch.clear();
+    encode(key, scratch);
+    return add(scratch.array(), 0, scratch.size());
+  }
+
+  /** Appends a key so that different keys of one type have different bytes. */
+  static void encode(Object key, ByteWriter to) {
+    if (key instanceof Long number) {
+      to.u8(1).u64(number);
+    } else if (key instanceof Double number) {
+      to.u8(1).u64(Double.doubleToLongBits(number));
+    } else if (key instanceof BigInteger number) {
+      byte[] digits = number.toByteArray();
+      to.u8(1).varUInt(digits.length).bytes(digits);
+    } else if (key instanceof ByteBuffer string) {
+      to.u8(1).varUInt(string.limit()).bytes(string.array(), 0, string.limit());
+    } else if (key instanceof List<?> elements) {
+      to.u8(1).varUInt(elements.size());
+      elements.forEach(element -> encode(element, to));
+    } else {
+      to.u8(0); // NULL
+    }
+  }
+
+  long heapBytes() {
+    return 8L * numbers.length + 8L * slots.length + 4L * ends.length + bytes.array().length;
+  }
+
+  private static long[] doubled(long[] table) {
+    if (table.length == MOST_SLOTS) {
+      throw EngineException.of(
+          ErrorCode.MEMORY_LIMIT_EXCEEDED,
+          "the set of IN has more than %d values",
+          MOST_SLOTS / 8 * 5);
+    }
+    return Heap.longs(table.length * 2);
+  }
+
+  private static int hash(long key) {
+    long mixed = (key ^ (key >>> 32)) * 0x9E3779B97F4A7C15L;
+    return (int) (((mixed ^ (mixed >>> 32)) * 0xBF58476D1CE4E5B9L) >>> 32);
+  }
+
+  private static int hash(byte[] key, int from, int to) {
+    long sum = to - from;
+    for (int i = from; i < to; i++) {
+      sum = (sum + key[i]) * 0x100000001B3L;
+    }
+    return hash(sum);
+  }
+}

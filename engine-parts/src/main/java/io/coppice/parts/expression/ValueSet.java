@@ -1,0 +1,279 @@
+package io.coppice.parts.expression;
+
+import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.QueryBody;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.NullableType;
+import io.coppice.language.type.DataType.TupleType;
+import io.coppice.language.type.PlainType;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.LongConsumer;
+import org.apache.arrow.vector.FieldVector;
+
+/**
+ * The distinct rows of a query, as a typed hash set for {@code IN}. In an expression it stands
+ * where the subquery stood: see {@link #expression}. Rows with a NULL are no members.
+ *
+ * <p>One thread adds rows; afterwards any thread may compile and evaluate expressions with it.
+ */
+public final class ValueSet implements QueryBody {
+  private static final Set<String> IN = Set.of("in", "globalIn");
+  private static final Set<String> NOT_IN = Set.of("notIn", "globalNotIn");
+
+  private final String name;
+  private final List<DataType> columns;
+  private final DataType type;
+  private final LongConsumer account;
+  private final KeyLookup own = new KeyLookup();
+
+  /** The members, kept to convert them to other types and to find their ranges. */
+  private final List<Values> chunks = new ArrayList<>();
+
+  private final Map<DataType, KeyLookup> converted = new HashMap<>();
+  private final Map<Integer, List<SetRanges.Range>> ranges = new HashMap<>();
+  private long size;
+  private long heldBytes;
+
+  /**
+   * An empty set.
+   *
+   * @param name tells it from other sets in the same expression
+   * @param columns the types of the query's columns; several make a tuple
+   * @param account is told each growth in bytes, and may refuse it by throwing
+   */
+  public ValueSet(String name, List<DataType> columns, LongConsumer account) {
+    this.name = name;
+    this.columns = List.copyOf(columns);
+    this.account = account;
+    this.type = plain(columns.size() == 1 ? columns.get(0) : tuple(columns));
+  }
+
+  /** The set that an expression stands for, if it stands for one. */
+  public static Optional<ValueSet> of(Expression expression) {
+    return expression.bare() instanceof Expression.Subquery subquery
+            && subquery.body() instanceof ValueSet set
+        ? Optional.of(set)
+        : Optional.empty();
+  }
+
+  /** This set as the right side of {@code IN}. */
+  public Expression expression() {
+    return new Expression.Subquery(this, false);
+  }
+
+  @Override
+  public String text(int indent) {
+    return name;
+  }
+
+  /** The number of members. */
+  public long size() {
+    return size;
+  }
+
+  /** What the set takes on the heap. */
+  public synchronized long heapBytes() {
+    return heldBytes;
+  }
+
+  /**
+   * Adds the rows of a batch.
+   *
+   * @param vectors one for each column; borrowed
+   * @return the rows that were new members
+   */
+  public synchronized int[] add(List<FieldVector> vectors, int rows) {
+    List<Values> read = new ArrayList<>();
+    for (int i = 0; i < columns.size(); i++) {
+      read.add(Values.of(vectors.get(i), columns.get(i)));
+    }
+    Values values = read.size() == 1 ? read.get(0) : new Values.Tuples(rows, read, false, null);
+    long before = own.heapBytes();
+    ByteWriter scratch = new ByteWriter();
+    int[] fresh = Heap.ints(rows);
+    int count = 0;
+    for (int row = 0; row < rows; row++) {
+      if (!holdsNull(values, row) && add(values, row, scratch)) {
+        fresh[count++] = row;
+      }
+    }
+    if (count > 0) {
+      Values chunk = count == values.size() ? values : values.pick(fresh, count);
+      chunks.add(chunk);
+      size += count;
+      grown(own.heapBytes() - before + ValueSizes.of(chunk));
+    }
+    return count == rows ? fresh : Arrays.copyOf(fresh, count);
+  }
+
+  private boolean add(Values values, int row, ByteWriter scratch) {
+    if (values instanceof Values.Longs longs) {
+      return own.add(longs.values[row]);
+    }
+    if (values instanceof Values.Strings strings) {
+      return own.add(strings.bytes, strings.from(row), strings.to(row));
+    }
+    return own.add(ComparisonFunctions.key(values, row, type), scratch);
+  }
+
+  private void grown(long moreBytes) {
+    heldBytes += moreBytes;
+    account.accept(moreBytes);
+  }
+
+  private static boolean holdsNull(Values values, int row) {
+    if (values instanceof Values.Tuples tuples) {
+      for (Values element : tuples.elements) {
+        if (element.isNull(tuples.at(row))) {
+          return true;
+        }
+      }
+    }
+    return values.isNull(row);
+  }
+
+  /**
+   * A condition that holds for every value of {@code subject} in this set and that an index can
+   * use: a bounded number of ranges that cover the members. Empty when none is known.
+   */
+  public Optional<Expression> covering(Expression subject, ExpressionCompiler compiler) {
+    boolean tuple = type instanceof TupleType;
+    List<Expression> sides = tuple ? subject.keyElements() : List.of(subject);
+    if (sides.size() != (type instanceof TupleType of ? of.elements().size() : 1)) {
+      return Optional.empty();
+    }
+    List<Expression> conditions = new ArrayList<>();
+    for (int i = 0; i < sides.size(); i++) {
+      DataType member = tuple ? ((TupleType) type).elements().get(i).type() : type;
+      DataType side = plain(compiler.typeOf(sides.get(i)));
+      if (SetRanges.supports(member)
+          && (side.equals(member) || (!tuple && smallIntegers(side, member)))) {
+        conditions.add(SetRanges.condition(sides.get(i), ranges(i, member)));
+      }
+    }
+    return conditions.stream().reduce((a, b) -> Expression.FunctionCall.of("and", a, b));
+  }
+
+  private synchronized List<SetRanges.Range> ranges(int element, DataType member) {
+    return ranges.computeIfAbsent(
+        element,
+        i ->
+            SetRanges.of(
+                chunks.stream()
+                    .map(chunk -> chunk instanceof Values.Tuples of ? of.elements.get(i) : chunk)
+                    .toList(),
+                member));
+  }
+
+  /** Whether a function is {@code IN} or {@code NOT IN}. */
+  static boolean isMembership(String function) {
+    return IN.contains(function) || NOT_IN.contains(function);
+  }
+
+  /** The second argument of a compiled {@code IN}: it names the set, and its value is not read. */
+  TypedExpression placeholder() {
+    return new TypedExpression.Constant(Values.Longs.constant(0), PlainType.UINT8, name);
+  }
+
+  /** {@code IN} or {@code NOT IN} this set, for the first argument of a call. */
+  Function.Resolved resolve(Function.Call call) {
+    DataType left = Types.bare(call.type(0));
+    DataType side = plain(left);
+    if (side == PlainType.NOTHING) {
+      return new Function.Resolved(left, (args, rows) -> Values.Nothings.of(1, true));
+    }
+    boolean in = IN.contains(call.name());
+    boolean nullable = left instanceof NullableType;
+    boolean integers = smallIntegers(side, type);
+    // The same bits are another number in UInt64 than in a signed type.
+    boolean signsDiffer = integers && (side == PlainType.UINT64) != (type == PlainType.UINT64);
+    KeyLookup lookup = integers || side.equals(type) ? own : convertedTo(side, call);
+    return new Function.Resolved(
+        nullable ? new NullableType(PlainType.UINT8) : PlainType.UINT8,
+        (args, rows) -> {
+          Values values = args[0];
+          long[] out = new long[values.constant() ? 1 : rows];
+          ByteWriter scratch = new ByteWriter();
+          for (int row = 0; row < out.length; row++) {
+            boolean found;
+            if (values.isNull(row)) {
+              found = !in;
+            } else if (values instanceof Values.Longs longs) {
+              long value = longs.values[row];
+              found = !(signsDiffer && value < 0) && lookup.contains(value);
+            } else {
+              found = contains(lookup, values, row, side, scratch);
+            }
+            out[row] = found == in ? 1 : 0;
+          }
+          return new Values.Longs(out, values.constant(), nullable ? values.nulls() : null);
+        });
+  }
+
+  private static boolean contains(
+      KeyLookup lookup, Values values, int row, DataType type, ByteWriter scratch) {
+    if (values instanceof Values.Strings strings) {
+      return lookup.contains(strings.bytes, strings.from(row), strings.to(row));
+    }
+    Object key = ComparisonFunctions.key(values, row, type);
+    if (key instanceof Double number) {
+      return lookup.contains(Double.doubleToLongBits(number));
+    }
+    scratch.clear();
+    KeyLookup.encode(key, scratch);
+    return lookup.contains(scratch.array(), 0, scratch.size());
+  }
+
+  /** The members as values of another type, by the rules for a list of constants. */
+  private synchronized KeyLookup convertedTo(DataType side, Function.Call call) {
+    KeyLookup lookup = converted.get(side);
+    if (lookup == null) {
+      lookup = new KeyLookup();
+      ByteWriter scratch = new ByteWriter();
+      Set<Object> keys = new HashSet<>();
+      for (Values chunk : chunks) {
+        long before = lookup.heapBytes();
+        for (int row = 0; row < chunk.size(); row++) {
+          keys.clear();
+          ComparisonFunctions.member(call, chunk, row, type, side, keys);
+          for (Object key : keys) {
+            lookup.add(key, scratch);
+          }
+        }
+        grown(lookup.heapBytes() - before);
+      }
+      converted.put(side, lookup);
+    }
+    return lookup;
+  }
+
+  private static boolean smallIntegers(DataType a, DataType b) {
+    return Types.integer(a) && Types.integer(b) && !Types.big(a) && !Types.big(b);
+  }
+
+  /** A type without Nullable and LowCardinality, also around the elements of a tuple. */
+  private static DataType plain(DataType given) {
+    DataType bare = Types.notNull(Types.bare(given));
+    return bare instanceof TupleType of
+        ? tuple(of.elements().stream().map(e -> elementType(e.type())).toList())
+        : bare;
+  }
+
+  private static DataType elementType(DataType element) {
+    return Types.notNull(Types.bare(element));
+  }
+
+  private static DataType tuple(List<DataType> elements) {
+    return new TupleType(
+        elements.stream().map(type -> new DataType.Element(Optional.empty(), type)).toList());
+  }
+}

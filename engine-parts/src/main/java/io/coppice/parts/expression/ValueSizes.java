@@ -1,0 +1,54 @@
+package io.coppice.parts.expression;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.type.DataType;
+
+/** Estimates of the heap that {@link Values} take. Stateless. */
+final class ValueSizes {
+  /** A BigInteger of 256 bits with its array and its reference. */
+  private static final int BIG_BYTES = 96;
+
+  private ValueSizes() {}
+
+  static long of(Values values) {
+    if (values instanceof Values.Strings strings) {
+      return strings.bytes.length + 4L * strings.offsets.length;
+    }
+    if (values instanceof Values.Lists lists) {
+      return 4L * lists.offsets.length + of(lists.elements);
+    }
+    if (values instanceof Values.Tuples tuples) {
+      return tuples.elements.stream().mapToLong(ValueSizes::of).sum();
+    }
+    return (long) values.size() * (values instanceof Values.Bigs ? BIG_BYTES : Long.BYTES);
+  }
+
+  /** What a function is expected to allocate: a value a row, and as much as its largest array. */
+  static long ofResult(DataType type, Values[] arguments, int rows) {
+    long largest = 0;
+    for (Values argument : arguments) {
+      largest = argument instanceof Values.Lists ? Math.max(largest, of(argument)) : largest;
+    }
+    return largest + ofRows(type, rows);
+  }
+
+  /**
+   * A number of elements of all arrays of a batch.
+   *
+   * @throws EngineException MEMORY_LIMIT_EXCEEDED when no batch can hold so many
+   */
+  static int elementCount(long total) {
+    if (total > Integer.MAX_VALUE - 16) {
+      throw EngineException.of(
+          ErrorCode.MEMORY_LIMIT_EXCEEDED,
+          "the arrays of one batch have more than 2^31 elements; lower max_block_size");
+    }
+    return (int) total;
+  }
+
+  /** So many values of a type, without the elements of arrays and the bytes of strings. */
+  static long ofRows(DataType type, int rows) {
+    return (long) rows * (Types.big(Types.notNull(Types.bare(type))) ? BIG_BYTES : Long.BYTES);
+  }
+}
