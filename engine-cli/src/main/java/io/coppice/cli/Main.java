@@ -49,12 +49,13 @@ public final class Main {
    */
   static int run(Shell shell, String... arguments) {
     boolean debug = List.of(arguments).contains("--debug");
-    if (System.getProperty(LOG_FORMAT) == null) {
-      System.setProperty(LOG_FORMAT, "coppice: %4$s: %5$s%n"); // read once, at the first message
-    }
     String[] given =
         Arrays.stream(arguments).filter(a -> !a.equals("--debug")).toArray(String[]::new);
     String asked = given.length == 0 ? "" : given[0];
+    if (System.getProperty(LOG_FORMAT) == null) { // read once, at the first message
+      boolean timed = asked.equals("server") || asked.equals("load");
+      System.setProperty(LOG_FORMAT, (timed ? LOG_TIME : "") + "coppice: %4$s: %5$s%n");
+    }
     if (asked.equals("local") || asked.equals("demo")) {
       Ahead.begin();
     }
@@ -64,6 +65,7 @@ public final class Main {
   }
 
   private static final String LOG_FORMAT = "java.util.logging.SimpleFormatter.format";
+  private static final String LOG_TIME = "%1$tFT%1$tT.%1$tL%1$tz ";
 
   private static int local(Shell shell, boolean debug, LocalOptions options) {
     try {

@@ -48,6 +48,7 @@ final class ServerCommand implements Callable<Integer> {
     ServerConfig config = ReplicaOptions.with(replica.read(), "path", path);
     config =
         ReplicaOptions.with(ReplicaOptions.with(config, "listen_host", host), "http_port", port);
+    HeapWatchdog.start();
     try (CoppiceServer server = new CoppiceServer(config)) {
       Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(server), "coppice-stop"));
       server.addresses().forEach(address -> shell.line("ready for statements at " + address));

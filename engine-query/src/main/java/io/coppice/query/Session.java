@@ -215,6 +215,14 @@ public final class Session {
     return Settings.readOnly(settings);
   }
 
+  /**
+   * The longest statement that a server is to read for this session, in bytes: {@code
+   * max_query_size}. The rows of an INSERT do not count.
+   */
+  public int maxQueryBytes() {
+    return Settings.queryBytes(settings);
+  }
+
   private void requireAllowed(Statement statement) {
     if (readOnly()
         && statement instanceof SetSettings set

@@ -3,6 +3,7 @@ package io.coppice.query;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.Parser;
 import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.text.FormatSetting;
 import io.coppice.parts.text.FormatSettings;
@@ -26,6 +27,11 @@ final class Settings {
 
   /** Seconds after which a statement ends as if it were killed; 0 for never. */
   static final String MAX_EXECUTION_TIME = "max_execution_time";
+
+  static final String MAX_QUERY_SIZE = "max_query_size";
+
+  /** Leaves the parser room for the beginning of a statement in a URL. */
+  private static final int MOST_QUERY_BYTES = Parser.MAX_TEXT_CHARS - (1 << 20);
 
   private static final String MAX_RESULT_ROWS = "max_result_rows";
   private static final String RESULT_OVERFLOW_MODE = "result_overflow_mode";
@@ -115,6 +121,7 @@ final class Settings {
         || name.equals(MAX_EXECUTION_TIME)
         || name.equals(MAX_RESULT_ROWS)
         || name.equals(RESULT_OVERFLOW_MODE)
+        || name.equals(MAX_QUERY_SIZE)
         || name.equals(READONLY)
         || WITHOUT_EFFECT.contains(name)
         || ALLOWING.contains(name)
@@ -144,6 +151,13 @@ final class Settings {
     BigInteger bytes = new BigDecimal(text(value)).toBigInteger();
     boolean limited = bytes.signum() > 0 && bytes.bitLength() < 64;
     return limited ? bytes.longValue() : Long.MAX_VALUE;
+  }
+
+  /** The longest statement, bytes; 0 and larger values stand for what the parser can read. */
+  static int queryBytes(Map<String, Literal> settings) {
+    Literal value = settings.get(MAX_QUERY_SIZE);
+    double bytes = value == null ? 256 << 10 : new SettingValue(MAX_QUERY_SIZE, value).decimal();
+    return (int) (bytes == 0 ? MOST_QUERY_BYTES : Math.min(MOST_QUERY_BYTES, bytes));
   }
 
   /** The most rows of a result; 0 for any number. */

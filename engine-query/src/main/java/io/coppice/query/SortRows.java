@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.LowCardinalityType;
 import io.coppice.language.type.DataType.NullableType;
@@ -74,7 +75,9 @@ final class SortRows implements Rows {
         Gather.appendRange(from.batch().getVector(i), 0, count, held.get(i), rows);
       }
       rows = Math.addExact(rows, count);
-      sorting.growTo((long) rows * (ROW_BYTES + KEY_BYTES * keys.size()));
+      if (sortingBytes() > Heap.budgetBytes()) {
+        sorting.growTo(sortingBytes()); // fails now instead of after the last row
+      }
       if (rows >= FEWEST_HELD && rows / 2 > limit) {
         sort();
       }
@@ -85,12 +88,17 @@ final class SortRows implements Rows {
     return rows > 0;
   }
 
+  private long sortingBytes() {
+    return (long) rows * (ROW_BYTES + KEY_BYTES * keys.size());
+  }
+
   /** Puts the held rows in order and lets go of those that are not wanted. */
   private void sort() {
     held.forEach(vector -> Vectors.finish(vector, rows));
     List<SortOrder.Key> order = new ArrayList<>();
     List<FieldVector> flags = new ArrayList<>();
     try {
+      sorting.growTo(sortingBytes());
       addKeys(order, flags);
       Optional<int[]> few = SortOrder.candidates(order, rows, limit);
       if (few.isPresent()) {

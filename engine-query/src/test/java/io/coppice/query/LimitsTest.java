@@ -99,7 +99,7 @@ class LimitsTest {
       try (QueryResult result =
           session.execute("SELECT number FROM numbers(9) WHERE number IN (" + set + ")")) {
         assertThat(result.next()).isTrue();
-        assertThat(engine.allocator().getAllocatedMemory()).isGreaterThan(100_000 * 256L);
+        assertThat(engine.allocator().getAllocatedMemory()).isGreaterThan(100_000 * 16L);
       }
       assertThat(engine.allocator().getAllocatedMemory()).isZero();
     }

@@ -13,6 +13,9 @@ final class HeapGauge {
   /** The old generation may hold this much garbage above a level before a collection is forced. */
   private static final double SLACK = 0.1;
 
+  /** The same for both generations together. */
+  private static final double SLACK_WITH_YOUNG = 0.25;
+
   /** Only the pool of old objects supports a usage threshold. */
   private static final Optional<MemoryPoolMXBean> OLD =
       ManagementFactory.getMemoryPoolMXBeans().stream()
@@ -29,20 +32,25 @@ final class HeapGauge {
   /** Whether live data stays below a level with so many more bytes. */
   static boolean hasRoom(long moreBytes, double level) {
     long limit = (long) (CAPACITY_BYTES * level);
-    long trigger = (long) (CAPACITY_BYTES * (level + SLACK));
     if (moreBytes > limit) {
       return false;
     }
-    if (oldBytes() + moreBytes <= trigger) {
+    if (!looksFull(moreBytes, level)) {
       return true;
     }
     synchronized (HeapGauge.class) {
-      if (oldBytes() + moreBytes <= limit) {
+      if (!looksFull(moreBytes, level)) {
         return true; // another thread has collected meanwhile
       }
       System.gc();
       return usedBytes() + moreBytes <= limit;
     }
+  }
+
+  /** Judges without a collection. Young objects may all be alive, so they count too. */
+  private static boolean looksFull(long moreBytes, double level) {
+    return oldBytes() + moreBytes > CAPACITY_BYTES * (level + SLACK)
+        || usedBytes() + moreBytes > CAPACITY_BYTES * (level + SLACK_WITH_YOUNG);
   }
 
   private static long oldBytes() {

@@ -158,7 +158,9 @@ public final class HttpInterface implements AutoCloseable {
                     ? ErrorCode.MEMORY_LIMIT_EXCEEDED
                     : ErrorCode.LOGICAL_ERROR;
     LOG.log(
-        code == ErrorCode.LOGICAL_ERROR ? Level.ERROR : Level.DEBUG,
+        code == ErrorCode.LOGICAL_ERROR || failure instanceof OutOfMemoryError
+            ? Level.ERROR
+            : Level.DEBUG,
         "a request failed: " + failure,
         failure);
     return new EngineException(code, failure.toString(), failure);

@@ -1,5 +1,6 @@
 package io.coppice.server.http;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.Engine;
@@ -114,6 +115,7 @@ final class QueryCall {
   }
 
   private ByteBuffer carryOut(InputStream body, long mostBytes) throws IOException {
+    Heap.beginStatement();
     asked.configure(session);
     Optional<String> database = asked.either("database", "X-ClickHouse-Database");
     if (database.isPresent()) {
@@ -134,7 +136,8 @@ final class QueryCall {
               asked.flag("decompress")
                   ? Bodies.bounded(Bodies.unframed(bounded, engine.allocator()), mostBytes)
                   : bounded,
-              asked.values());
+              asked.values(),
+              session.maxQueryBytes());
       Statement statement = text.item().statement();
       place.admit(statement, session.database());
       listed =

@@ -1,5 +1,7 @@
 package io.coppice.server.http;
 
+import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -10,6 +12,7 @@ import io.coppice.language.text.Quoted;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.PushbackInputStream;
 import java.io.SequenceInputStream;
 import java.util.Map;
 import java.util.Optional;
@@ -21,9 +24,11 @@ import java.util.regex.Pattern;
  * follow an INSERT.
  */
 record StatementText(Script.Item item, InputStream data) {
-  /** ClickHouse's {@code max_query_size}. */
-  private static final int MOST_BYTES = 256 << 10;
+  /** The bytes of a statement, their copy, its text and the lexer's code points. */
+  private static final int HEAP_PER_BYTE = 10;
 
+  private static final int CHUNK_BYTES = 1 << 18;
+  private static final Pattern INSERT = Pattern.compile("(?i)\\bINSERT\\b");
   private static final String QUOTED =
       "'(?:[^'\\\\]++|\\\\.)*+'|\"(?:[^\"\\\\]++|\\\\.)*+\"|`(?:[^`\\\\]++|\\\\.)*+`";
   private static final Pattern TOKEN =
@@ -37,30 +42,40 @@ record StatementText(Script.Item item, InputStream data) {
   /**
    * Reads as much of a body as a statement may be long.
    *
-   * @throws EngineException SYNTAX_ERROR
+   * @param mostBytes the setting {@code max_query_size}
+   * @throws EngineException SYNTAX_ERROR, also for a statement that is longer
    */
-  static StatementText read(Optional<String> query, InputStream body, Map<String, String> values)
+  static StatementText read(
+      Optional<String> query, InputStream all, Map<String, String> values, int mostBytes)
       throws IOException {
-    byte[] head =
-        query.filter(ROWS_FOLLOW.asMatchPredicate()).isPresent()
-            ? new byte[0]
-            : body.readNBytes(MOST_BYTES);
+    boolean onlyRows = query.filter(ROWS_FOLLOW.asMatchPredicate()).isPresent();
+    PushbackInputStream body = new PushbackInputStream(all);
+    byte[] head = onlyRows ? new byte[0] : head(body, mostBytes);
+    boolean cut = !onlyRows && head.length == mostBytes && hasMore(body);
     String text =
-        filled(
-            query.map(first -> first.endsWith("\n") ? first : first + "\n").orElse("")
-                + ByteText.of(head),
-            values);
-    Script script = new Script(text);
-    Script.Item item =
-        script
-            .next()
-            .orElseThrow(() -> EngineException.of(ErrorCode.SYNTAX_ERROR, "an empty query"));
+        query.map(first -> first.endsWith("\n") ? first : first + "\n").orElse("")
+            + ByteText.of(head);
+    if (cut && !INSERT.matcher(text).find()) {
+      throw tooLong(mostBytes, "");
+    }
+    Script script = new Script(filled(text, values));
+    Script.Item item;
+    try {
+      item =
+          script
+              .next()
+              .orElseThrow(() -> EngineException.of(ErrorCode.SYNTAX_ERROR, "an empty query"));
+    } catch (EngineException e) {
+      throw cut && e.code() == ErrorCode.SYNTAX_ERROR
+          ? tooLong(mostBytes, "; or it has an error before its rows: " + e.getMessage())
+          : e;
+    }
     if (item.data().isEmpty()) {
+      if (cut) {
+        throw tooLong(mostBytes, "");
+      }
       if (script.next().isPresent() || body.read() >= 0) {
-        throw EngineException.of(
-            ErrorCode.SYNTAX_ERROR,
-            "expected one statement of at most %d bytes, found more",
-            MOST_BYTES);
+        throw EngineException.of(ErrorCode.SYNTAX_ERROR, "expected one statement, found more");
       }
       return new StatementText(item, InputStream.nullInputStream());
     }
@@ -68,6 +83,34 @@ record StatementText(Script.Item item, InputStream data) {
     return new StatementText(
         new Script.Item(item.statement(), item.text(), Optional.of("")),
         new SequenceInputStream(new ByteArrayInputStream(rows), body));
+  }
+
+  private static byte[] head(InputStream body, int mostBytes) throws IOException {
+    ByteWriter head = new ByteWriter();
+    byte[] chunk;
+    do {
+      chunk = body.readNBytes(Math.min(CHUNK_BYTES, mostBytes - head.size()));
+      head.bytes(chunk);
+    } while (chunk.length == CHUNK_BYTES);
+    Heap.takingIfLarge((long) head.size() * HEAP_PER_BYTE);
+    return head.toByteArray();
+  }
+
+  private static boolean hasMore(PushbackInputStream body) throws IOException {
+    int next = body.read();
+    if (next >= 0) {
+      body.unread(next);
+    }
+    return next >= 0;
+  }
+
+  private static EngineException tooLong(int mostBytes, String more) {
+    return EngineException.of(
+        ErrorCode.SYNTAX_ERROR,
+        "the statement is longer than max_query_size, %d bytes; raise that setting in the URL or"
+            + " the profile%s",
+        mostBytes,
+        more);
   }
 
   /**
