@@ -8,3 +8,221 @@ ALTER TABLE t DELETE WHERE v = 9 SETTINGS mutations_sync = 1;
 SELECT * FROM t;
 -- expect:
 -- 2	2
+
+-- case mutation_zone: a mutation reads times in the session's zone
+CREATE TABLE shifts (id Int8, at DateTime) ENGINE = MergeTree ORDER BY id;
+SET session_timezone = 'Asia/Dubai';
+INSERT INTO shifts VALUES (1, '2025-04-10 09:00:00'), (2, '2025-04-10 13:00:00');
+SELECT id FROM shifts WHERE at < '2025-04-10 12:00:00';
+ALTER TABLE shifts DELETE WHERE at < '2025-04-10 12:00:00' SETTINGS mutations_sync = 1;
+SELECT id FROM shifts;
+-- expect:
+-- 1
+-- 2
+
+-- case lightweight_delete_lost: a DELETE FROM that is batched with an ALTER DELETE takes effect
+CREATE TABLE t (k UInt8) ENGINE = MergeTree ORDER BY k;
+INSERT INTO t VALUES (11), (12), (13);
+SYSTEM STOP MERGES t;
+ALTER TABLE t DELETE WHERE k = 12 SETTINGS mutations_sync = 0;
+DELETE FROM t WHERE k = 11 SETTINGS lightweight_deletes_sync = 0, mutations_sync = 0;
+SYSTEM START MERGES t;
+ALTER TABLE t DELETE WHERE k = 99 SETTINGS mutations_sync = 1;
+SELECT k FROM t ORDER BY k;
+-- expect:
+-- 13
+
+-- case subcolumn_materialized: UPDATE of a tuple computes the MATERIALIZED columns of its elements again
+CREATE TABLE sizes (id Int8, box Tuple(w Int32, h Int32), area Int64 MATERIALIZED box.w * box.h) ENGINE = MergeTree ORDER BY id;
+INSERT INTO sizes VALUES (1, (2, 3));
+ALTER TABLE sizes UPDATE box = (5, 7) WHERE id = 1 SETTINGS mutations_sync = 1;
+SELECT area FROM sizes;
+-- expect:
+-- 35
+
+-- case subcolumn_index: UPDATE of a tuple rebuilds the skip indexes of its elements
+CREATE TABLE marks (id Int8, p Tuple(lo Int32, hi Int32), INDEX ix p.hi TYPE minmax GRANULARITY 1) ENGINE = MergeTree ORDER BY id SETTINGS min_bytes_for_wide_part = 0;
+INSERT INTO marks VALUES (1, (1, 2));
+ALTER TABLE marks UPDATE p = (1, 64) WHERE id = 1 SETTINGS mutations_sync = 1;
+SELECT id FROM marks WHERE p.hi = 64;
+-- expect:
+-- 1
+
+-- case nested_update_shifts_rows: UPDATE of one array of a Nested to another length fails
+CREATE TABLE t (k UInt8, n Nested(a UInt8, b String)) ENGINE = MergeTree ORDER BY k SETTINGS min_bytes_for_wide_part = 0;
+INSERT INTO t VALUES (1, [5], ['p']), (2, [6, 7], ['q', 'r']);
+ALTER TABLE t UPDATE `n.a` = [8, 9, 10] WHERE k = 1 SETTINGS mutations_sync = 1;
+SELECT * FROM t ORDER BY k;
+-- expect:
+-- error 341
+-- 1	[5]	['p']
+-- 2	[6,7]	['q','r']
+
+-- case clear_column_stale_materialized: CLEAR COLUMN computes the MATERIALIZED columns again
+CREATE TABLE t (price UInt16, twice UInt32 MATERIALIZED price * 2 + 7) ENGINE = MergeTree ORDER BY tuple();
+INSERT INTO t VALUES (40);
+ALTER TABLE t CLEAR COLUMN price;
+SELECT price, twice FROM t;
+-- expect:
+-- 0	7
+
+-- case ttl_wrap: a TTL beyond the range of DateTime does not wrap round
+CREATE TABLE deeds (id Int8, signed DateTime('UTC')) ENGINE = MergeTree ORDER BY id;
+INSERT INTO deeds VALUES (1, '2026-02-03 00:00:00'), (2, '2026-08-09 00:00:00');
+ALTER TABLE deeds MODIFY TTL signed + INTERVAL 90 YEAR SETTINGS mutations_sync = 1;
+SELECT count() FROM deeds;
+-- expect:
+-- 2
+
+-- case ttl_recalculate_only_deletes: with materialize_ttl_recalculate_only, MODIFY TTL deletes nothing
+CREATE TABLE t (day Date) ENGINE = MergeTree ORDER BY day SETTINGS materialize_ttl_recalculate_only = 1, min_bytes_for_wide_part = 0;
+SYSTEM STOP TTL MERGES t;
+INSERT INTO t VALUES ('2003-03-03'), ('2099-09-09');
+ALTER TABLE t MODIFY TTL day + INTERVAL 3 DAY SETTINGS mutations_sync = 1;
+SELECT count() FROM t;
+-- expect:
+-- 2
+
+-- case summing_map_low_cardinality_key: a summed map may have LowCardinality keys
+CREATE TABLE t (k UInt8, n UInt32, treeMap Nested(kind LowCardinality(String), cut UInt32)) ENGINE = SummingMergeTree ORDER BY k;
+INSERT INTO t VALUES (1, 1, ['oak'], [20]);
+INSERT INTO t VALUES (1, 1, ['oak'], [300]);
+OPTIMIZE TABLE t FINAL;
+SELECT * FROM t;
+-- expect:
+-- 1	2	['oak']	[320]
+
+-- case merged_wide_parts_become_compact: a merge of Wide parts is Wide
+CREATE TABLE t (k UInt8) ENGINE = MergeTree ORDER BY k SETTINGS min_bytes_for_wide_part = 0, min_rows_for_wide_part = 0;
+INSERT INTO t VALUES (1);
+INSERT INTO t VALUES (2);
+ALTER TABLE t MODIFY SETTING min_rows_for_wide_part = 500;
+OPTIMIZE TABLE t FINAL;
+SELECT part_type FROM system.parts WHERE database = currentDatabase() AND table = 't' AND active;
+-- expect:
+-- Wide
+
+-- case sparse_threshold_at_the_edge: the sparse ratio is compared as a Float32
+CREATE TABLE t (k UInt32, v UInt64) ENGINE = MergeTree ORDER BY k SETTINGS ratio_of_defaults_for_sparse_serialization = 0.7;
+INSERT INTO t SELECT number, number < 3 FROM numbers(10);
+SELECT serialization_kind FROM system.parts_columns WHERE database = currentDatabase() AND table = 't' AND column = 'v';
+-- expect:
+-- Sparse
+
+-- case materialized_chain: UPDATE reaches MATERIALIZED columns through aliases and through each other
+CREATE TABLE t (k UInt8, c UInt32 MATERIALIZED b + 1, a UInt8, b UInt32 MATERIALIZED e * 2, e UInt32 ALIAS a + 5, INDEX i c TYPE minmax GRANULARITY 1) ENGINE = MergeTree ORDER BY k SETTINGS min_bytes_for_wide_part = 0, enable_block_number_column = 1, enable_block_offset_column = 1;
+INSERT INTO t VALUES (1, 1);
+ALTER TABLE t UPDATE a = 10 WHERE 1;
+SELECT b, c FROM t WHERE c = 31;
+UPDATE t SET a = 20 WHERE 1;
+SELECT b, c FROM t WHERE c = 51;
+-- expect:
+-- 30	31
+-- 50	51
+
+-- case update_reaching_a_key: a column is not changed when a key is computed from it
+CREATE TABLE t (p Tuple(x Int8, y Int8), a Int8, b Int8 MATERIALIZED a + 1, c Int8 MATERIALIZED b + 1) ENGINE = MergeTree ORDER BY (p.x, c);
+INSERT INTO t VALUES ((1, 2), 3);
+ALTER TABLE t UPDATE p = (4, 2) WHERE 1;
+ALTER TABLE t UPDATE a = 9 WHERE 1;
+ALTER TABLE t CLEAR COLUMN a;
+ALTER TABLE t MATERIALIZE COLUMN b;
+SELECT p, a, b, c, (SELECT count() FROM system.mutations) FROM t;
+-- expect:
+-- error 420
+-- error 420
+-- error 524
+-- error 420
+-- (1,2)	3	4	5	0
+
+-- case update_reaching_an_ephemeral: a column that needs an EPHEMERAL one is neither left stale nor overwritten
+CREATE TABLE t (k UInt8, a UInt8, e UInt8 EPHEMERAL, f UInt8 MATERIALIZED e + a) ENGINE = MergeTree ORDER BY k;
+INSERT INTO t (k, a, e) VALUES (1, 1, 50);
+ALTER TABLE t UPDATE a = 10 WHERE 1;
+ALTER TABLE t MATERIALIZE COLUMN f;
+SELECT a, f FROM t;
+-- expect:
+-- error 420
+-- error 420
+-- 1	51
+
+-- case clear_that_cannot_be_computed: CLEAR COLUMN is refused before it is queued when a MATERIALIZED column would fail
+CREATE TABLE t (k UInt8, a UInt8, m UInt8 MATERIALIZED intDiv(8, a)) ENGINE = MergeTree ORDER BY k;
+INSERT INTO t VALUES (1, 2);
+ALTER TABLE t CLEAR COLUMN a;
+SELECT a, m, (SELECT count() FROM system.mutations) FROM t;
+-- expect:
+-- error 153
+-- 2	4	0
+
+-- case nested_update_of_all: all arrays of a Nested may get new lengths together
+CREATE TABLE t (k UInt8, n Nested(a UInt8, b String)) ENGINE = MergeTree ORDER BY k SETTINGS min_bytes_for_wide_part = 0, enable_block_number_column = 1, enable_block_offset_column = 1;
+INSERT INTO t VALUES (1, [5], ['p']), (2, [6, 7], ['q', 'r']);
+ALTER TABLE t UPDATE `n.a` = [8, 9], `n.b` = ['x', 'y'] WHERE k = 1;
+UPDATE t SET `n.a` = [1] WHERE k = 2;
+SELECT * FROM t ORDER BY k;
+-- expect:
+-- error 190
+-- 1	[8,9]	['x','y']
+-- 2	[6,7]	['q','r']
+
+-- case nested_ttl: an expired array of a Nested keeps its length (26.7 shifts the other arrays)
+CREATE TABLE t (k UInt8, d Date, `n.a` Array(UInt8) TTL d + 1, `n.b` Array(UInt8)) ENGINE = MergeTree ORDER BY k SETTINGS min_bytes_for_wide_part = 0;
+INSERT INTO t VALUES (1, '2001-01-01', [1, 2], [3, 4]), (2, '2099-01-01', [5], [6]);
+OPTIMIZE TABLE t FINAL;
+SELECT k, n.a, n.b FROM t;
+-- expect:
+-- 1	[0,0]	[3,4]
+-- 2	[5]	[6]
+
+-- case ttl_far_ahead: no form of TTL wraps round, and old rows still expire
+CREATE TABLE t (k UInt8, d Date, at DateTime, n DateTime64(9), a UInt8 TTL d + INTERVAL 150 YEAR, b UInt8 TTL toStartOfDay(at + INTERVAL 90 YEAR), c UInt8 TTL n + INTERVAL 250 YEAR, e UInt8 TTL toDateTime(n) + INTERVAL 36500 DAY, f UInt8 TTL at + 3000000000, g UInt8 TTL toStartOfMonth(addYears(d, 150)), old UInt8 TTL d - INTERVAL 5 YEAR) ENGINE = MergeTree ORDER BY k TTL d + 50000;
+INSERT INTO t VALUES (1, '2024-02-03', '2024-02-03 00:00:00', '2024-02-03 00:00:00', 1, 1, 1, 1, 1, 1, 1);
+OPTIMIZE TABLE t FINAL;
+ALTER TABLE t MATERIALIZE TTL;
+SELECT a, b, c, e, f, g, old FROM t;
+-- expect:
+-- 1	1	1	1	1	1	0
+
+-- case ttl_over_subcolumn: UPDATE of a tuple moves the TTL of its element
+CREATE TABLE t (k UInt8, p Tuple(until Date, n UInt8)) ENGINE = MergeTree ORDER BY k TTL p.until SETTINGS min_bytes_for_wide_part = 0;
+INSERT INTO t VALUES (1, ('2099-01-01', 0)), (2, ('2099-01-01', 0));
+ALTER TABLE t UPDATE p = ('2001-01-01', 0) WHERE k = 1;
+SELECT k FROM t;
+-- expect:
+-- 2
+
+-- case deleted_rows_are_not_rolled_up: a TTL GROUP BY in the same batch does not sum deleted rows
+CREATE TABLE t (g UInt8, k UInt8, v UInt64, d Date) ENGINE = MergeTree ORDER BY (g, k) TTL d GROUP BY g SET v = sum(v);
+INSERT INTO t VALUES (1, 1, 1, '2099-01-01'), (1, 2, 10, '2099-01-01'), (1, 3, 100, '2099-01-01');
+SYSTEM STOP MERGES t;
+DELETE FROM t WHERE k = 2 SETTINGS lightweight_deletes_sync = 0;
+ALTER TABLE t UPDATE d = '2001-01-01' WHERE 1 SETTINGS mutations_sync = 0;
+SYSTEM START MERGES t;
+ALTER TABLE t DELETE WHERE k = 9;
+SELECT sum(v) FROM t;
+-- expect:
+-- 101
+
+-- case summing_keeps_key_columns: a column is not summed when a key has its subcolumn
+CREATE TABLE t (n Nullable(UInt8), v UInt32) ENGINE = SummingMergeTree ORDER BY n.null;
+INSERT INTO t VALUES (5, 1);
+INSERT INTO t VALUES (5, 2);
+SELECT v FROM t FINAL;
+OPTIMIZE TABLE t FINAL;
+SELECT * FROM t;
+-- expect:
+-- 3
+-- 5	3
+
+-- case update_in_zone: assignments and lightweight statements use the session's zone too
+CREATE TABLE t (k UInt8, at DateTime, h UInt8, s String) ENGINE = MergeTree ORDER BY k SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1;
+SET session_timezone = 'Asia/Dubai';
+INSERT INTO t VALUES (1, '2025-04-10 01:00:00', 0, ''), (2, '2025-04-09 23:00:00', 0, ''), (3, '2025-04-11 02:00:00', 0, '');
+ALTER TABLE t UPDATE h = toHour(at), s = toString(at), at = '2025-05-01 00:30:00' WHERE toDate(at) = '2025-04-10';
+UPDATE t SET h = toHour(at) WHERE at = toDateTime('2025-04-09 23:00:00');
+DELETE FROM t WHERE toDayOfMonth(at) = 11;
+SELECT * FROM t ORDER BY k;
+-- expect:
+-- 1	2025-05-01 00:30:00	1	2025-04-10 01:00:00
+-- 2	2025-04-09 23:00:00	23	

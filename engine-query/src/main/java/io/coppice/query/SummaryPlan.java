@@ -11,6 +11,7 @@ import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.scan.PartSummaries;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -65,8 +66,14 @@ final class SummaryPlan {
     Map<String, DataType> types = PartSummaries.types(definition);
     Set<String> told = new LinkedHashSet<>(types.keySet());
     definition.storedColumns().forEach(column -> told.remove(column.name()));
-    definition.partitionKey().forEach(key -> told.add(PartSummaries.element(key)));
-    Rewriting rewriting = new Rewriting(definition, told);
+    // Parts hold what their partition key gave in UTC; in another zone it means other values.
+    boolean utc = context.surroundings().zone().getRules().equals(ZoneOffset.UTC.getRules());
+    List<Expression> elements =
+        definition.partitionKey().stream()
+            .filter(key -> utc || key.bare() instanceof Identifier)
+            .toList();
+    elements.forEach(key -> told.add(PartSummaries.element(key)));
+    Rewriting rewriting = new Rewriting(elements, told);
     ExpressionCompiler before = context.compiler(table.types());
     ExpressionCompiler after = context.compiler(types);
     List<Expression> newKeys = new ArrayList<>();
@@ -116,14 +123,13 @@ final class SummaryPlan {
   }
 
   /** Makes expressions over rows ones over parts. */
-  private record Rewriting(TableDefinition table, Set<String> told) {
+  private record Rewriting(List<Expression> elements, Set<String> told) {
     Optional<Expression> of(Expression expression) {
       if (expression instanceof Literal) {
         return Optional.of(expression);
       }
       String name = PartSummaries.element(expression);
-      boolean element =
-          table.partitionKey().stream().anyMatch(key -> PartSummaries.element(key).equals(name));
+      boolean element = elements.stream().anyMatch(key -> PartSummaries.element(key).equals(name));
       if (element || expression instanceof Identifier && told.contains(name)) {
         return Optional.of(Identifier.of(name));
       }

@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -29,12 +30,21 @@ final class DirectoryLock implements AutoCloseable {
   private static final String CLICKHOUSE_FILE = "status";
   private static final int LIMIT_BYTES = 4096;
 
+  /**
+   * Prefix of the system properties that name the directories which this JVM holds. Closing any
+   * descriptor of a file releases the process's POSIX locks on it, so a second engine must be
+   * refused before it opens the file. Properties are shared by all class loaders.
+   */
+  private static final String HELD = "io.coppice.lock.";
+
   private final FileChannel channel;
   private final FileLock lock;
+  private final String key;
 
-  private DirectoryLock(FileChannel channel, FileLock lock) {
+  private DirectoryLock(FileChannel channel, FileLock lock, String key) {
     this.channel = channel;
     this.lock = lock;
+    this.key = key;
   }
 
   /**
@@ -45,30 +55,47 @@ final class DirectoryLock implements AutoCloseable {
    */
   static DirectoryLock take(Path directory, Instant now) throws IOException {
     refuseClickHouse(directory);
-    Path file = directory.resolve(FILE);
+    String text =
+        "pid: " + ProcessHandle.current().pid() + "\nhost: " + host() + "\nstarted: " + now + "\n";
+    Object identity = Files.readAttributes(directory, BasicFileAttributes.class).fileKey();
+    String key = HELD + (identity != null ? identity : directory.toRealPath());
+    Object holder = System.getProperties().putIfAbsent(key, text);
+    if (holder != null) {
+      throw held(directory, holder.toString());
+    }
+    try {
+      return lock(directory, text, key);
+    } catch (Throwable e) {
+      System.getProperties().remove(key);
+      throw e;
+    }
+  }
+
+  private static EngineException held(Path directory, String owner) {
+    return EngineException.of(
+        ErrorCode.ABORTED,
+        "%s is open for writing by %s; close that one, or open this one to read only",
+        directory,
+        owner.isBlank()
+            ? "a process that has not said who it is"
+            : owner.strip().replace("\n", ", "));
+  }
+
+  private static DirectoryLock lock(Path directory, String text, String key) throws IOException {
     FileChannel channel =
         FileChannel.open(
-            file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
+            directory.resolve(FILE),
+            StandardOpenOption.CREATE,
+            StandardOpenOption.READ,
+            StandardOpenOption.WRITE);
     try {
       FileLock lock = tryLock(channel);
       if (lock == null) {
-        throw EngineException.of(
-            ErrorCode.ABORTED,
-            "%s is open for writing by %s; close that one, or open this one to read only",
-            directory,
-            owner(channel));
+        throw held(directory, owner(channel));
       }
-      String text =
-          "pid: "
-              + ProcessHandle.current().pid()
-              + "\nhost: "
-              + host()
-              + "\nstarted: "
-              + now
-              + "\n";
       channel.truncate(0);
       channel.write(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)), 0);
-      return new DirectoryLock(channel, lock);
+      return new DirectoryLock(channel, lock, key);
     } catch (Throwable e) {
       channel.close();
       throw e;
@@ -79,17 +106,14 @@ final class DirectoryLock implements AutoCloseable {
     try {
       return channel.tryLock();
     } catch (OverlappingFileLockException e) {
-      return null; // another engine of this JVM
+      return null; // other code of this JVM
     }
   }
 
   private static String owner(FileChannel channel) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(LIMIT_BYTES);
     channel.read(bytes, 0);
-    String text = new String(bytes.array(), 0, bytes.position(), StandardCharsets.UTF_8);
-    return text.isBlank()
-        ? "a process that has not said who it is"
-        : text.strip().replace("\n", ", ");
+    return new String(bytes.array(), 0, bytes.position(), StandardCharsets.UTF_8);
   }
 
   private static String host() {
@@ -126,10 +150,13 @@ final class DirectoryLock implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    try {
+    if (!channel.isOpen()) {
+      return;
+    }
+    try (channel) {
       lock.release();
     } finally {
-      channel.close();
+      System.getProperties().remove(key);
     }
   }
 }

@@ -7,6 +7,8 @@ import io.coppice.base.duty.Scheduler;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.alter.RowRules;
+import io.coppice.engine.alter.SessionZone;
+import io.coppice.engine.alter.ViewRules;
 import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.DatabaseEntry;
 import io.coppice.engine.catalog.Layout;
@@ -659,6 +661,12 @@ public final class Engine implements AutoCloseable {
     catalog.requireDatabase(name.database().orElseThrow());
     catalog.requireNotUnserved(name);
     Optional<TableEntry> old = catalog.table(name);
+    if (old.isEmpty() && create.mustExist()) {
+      throw EngineException.of(
+          ErrorCode.UNKNOWN_TABLE,
+          "table %s does not exist; CREATE OR REPLACE TABLE creates it too",
+          name.text());
+    }
     if (old.isPresent() && create.ifNotExists()) {
       return false;
     }
@@ -1017,6 +1025,7 @@ public final class Engine implements AutoCloseable {
     refuseIfReadOnly("alter table " + name.text());
     Table table = table(name);
     table.refuseIfReadOnly("alter");
+    ViewRules.check(name, alter.commands(), unserved());
     List<Alter.Command> definition = new ArrayList<>();
     List<Alter.Command> rows = new ArrayList<>();
     for (Alter.Command command : alter.commands()) {
@@ -1062,8 +1071,12 @@ public final class Engine implements AutoCloseable {
   }
 
   private void mutate(
-      Table table, List<Alter.Command> commands, Map<String, Literal> settings, String sync) {
+      Table table, List<Alter.Command> given, Map<String, Literal> settings, String sync) {
     table.refuseIfReadOnly("change rows of");
+    List<Alter.Command> commands =
+        given.stream()
+            .map(command -> SessionZone.pin(table.definition(), command, settings))
+            .toList();
     if (table.replicated().isPresent()) {
       table.replicated().get().mutate(commands, TableReplica.awaited(settings, sync));
       return;
@@ -1100,7 +1113,8 @@ public final class Engine implements AutoCloseable {
             delete.partition(),
             delete.where());
     if (patches(table, delete)) {
-      onParts("delete from table " + name.text(), () -> table.updates().run(update));
+      onParts(
+          "delete from table " + name.text(), () -> table.updates().run(update, delete.settings()));
     } else {
       mutate(table, List.of(update), delete.settings(), "lightweight_deletes_sync");
     }
@@ -1153,7 +1167,9 @@ public final class Engine implements AutoCloseable {
       }
     }
     Table table = table(name);
-    onParts("update table " + name.text(), () -> table.updates().run(update.update()));
+    onParts(
+        "update table " + name.text(),
+        () -> table.updates().run(update.update(), update.settings()));
   }
 
   /** Renames directories of parts at once, and says so to their sets. */

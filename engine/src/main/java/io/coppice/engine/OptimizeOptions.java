@@ -10,6 +10,7 @@ import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -91,8 +92,7 @@ public record OptimizeOptions(
       compared.addAll(meant);
     }
     Set<String> keys = new LinkedHashSet<>();
-    table.sortingKey().forEach(key -> key.collectNames(keys));
-    table.partitionKey().forEach(key -> key.collectNames(keys));
+    keys.addAll(TableDependencies.of(table).keyColumns());
     for (String key : keys) {
       if (!compared.contains(key)) {
         throw EngineException.of(

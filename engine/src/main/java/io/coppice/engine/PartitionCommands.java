@@ -77,6 +77,7 @@ final class PartitionCommands {
     private final Map<String, String> renames = new LinkedHashMap<>();
     private final Map<Table, List<Part>> staged = new LinkedHashMap<>();
     private final List<String> temporary = new ArrayList<>();
+    private final List<String> replaced = new ArrayList<>();
 
     private String path(Table table, String directory) {
       return Layout.store(table.uuid()) + "/" + directory;
@@ -97,6 +98,23 @@ final class PartitionCommands {
           table,
           directory,
           new PartName(old.partition(), block, block, attachedLevel(table, old), 0, old.days()));
+    }
+
+    /** A part of {@code detached/} comes back, as the table's definition is now. */
+    void attachDetached(Table table, PartAdaptation adaptation, String detached)
+        throws IOException {
+      PartName old = detachedPart(table, detached);
+      String adapted = table.temporary();
+      temporary.add(path(table, adapted));
+      if (!adaptation.detached(detached, old, adapted)) {
+        attach(table, "detached/" + detached, old);
+        return;
+      }
+      attach(table, adapted, old);
+      String leaving = path(table, "detached/deleting_" + detached);
+      root.deleteRecursively(leaving);
+      renames.put(path(table, "detached/" + detached), leaving);
+      replaced.add(leaving);
     }
 
     /** The active part goes: a part without rows takes its place. */
@@ -125,11 +143,20 @@ final class PartitionCommands {
     void copy(Table from, Part part, Table to) throws IOException {
       long block = to.nextBlock();
       PartName old = part.name();
+      if (part.loaded().orElseThrow().markFormat().rows()
+          && !to.definition().settings().adaptive()) {
+        throw EngineException.of(
+            ErrorCode.BAD_ARGUMENTS,
+            "part %s has adaptive granularity and table %s has index_granularity_bytes = 0; use INSERT SELECT",
+            old,
+            to.name().text());
+      }
       PartName name = new PartName(old.partition(), block, block, old.level(), 0, old.days());
       String directory = CLONING + name.text();
       temporary.add(path(to, directory));
       root.deleteRecursively(path(to, directory));
       from.copy(part, root, path(to, directory));
+      new PartAdaptation(to).copied(from, directory, name);
       place(to, directory, name);
     }
 
@@ -137,7 +164,7 @@ final class PartitionCommands {
     void detach(Table table, Part part) throws IOException {
       PartSet.Clone clone = table.partSet().cloneToDetached(part);
       temporary.add(path(table, clone.path()));
-      if (!table.changes(part).isEmpty()) { // nothing would tell of them when it is attached
+      if (!table.pending(part).isEmpty()) { // nothing would tell of them when it is attached
         String followed = path(table, table.temporary());
         temporary.add(followed);
         try {
@@ -146,10 +173,15 @@ final class PartitionCommands {
           renames.put(followed, path(table, clone.wanted()));
           return;
         } catch (EngineException e) {
+          if (e.code().kind() != ErrorCode.Kind.CORRUPTION) {
+            throw e.within(
+                "can't detach part " + part.name() + " before its mutations are done or killed");
+          }
+          // Detaching is how an operator gets rid of a damaged part.
           System.getLogger(PartitionCommands.class.getName())
               .log(
                   System.Logger.Level.WARNING,
-                  "part {0} is detached with the columns that it had: {1}",
+                  "damaged part {0} is detached without its pending mutations: {1}",
                   part.name(),
                   e.getMessage());
         }
@@ -213,6 +245,9 @@ final class PartitionCommands {
       }
     }
     change.carryOut(of);
+    for (String path : change.replaced) {
+      root.deleteRecursively(path);
+    }
   }
 
   /** Works on a table alone. */
@@ -448,8 +483,9 @@ final class PartitionCommands {
           change(
               List.of(table),
               change -> {
+                PartAdaptation adaptation = new PartAdaptation(table);
                 for (String directory : chosen) {
-                  change.attach(table, "detached/" + directory, detachedPart(table, directory));
+                  change.attachDetached(table, adaptation, directory);
                 }
               });
         });

@@ -1,10 +1,10 @@
 package io.coppice.engine;
 
-import io.coppice.language.statement.CreateTable;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -58,23 +58,8 @@ final class Patches {
     if (patches.isEmpty()) {
       return part;
     }
-    Set<String> hidden = new TreeSet<>();
-    for (CreateTable.Index index : table.indexes()) {
-      Set<String> columns = new TreeSet<>();
-      index.expression().collectNames(columns);
-      if (columns.stream().anyMatch(c -> updated(c, patches, table))) {
-        hidden.add(index.name());
-      }
-    }
-    return part.patched(patches, hidden);
-  }
-
-  private static boolean updated(String column, List<LoadedPart> patches, TableDefinition table) {
-    if (patches.stream().anyMatch(patch -> patch.holds(column))) {
-      return true;
-    }
-    Set<String> inputs = new TreeSet<>();
-    table.column(column).flatMap(c -> c.expression()).ifPresent(e -> e.collectNames(inputs));
-    return inputs.stream().anyMatch(input -> updated(input, patches, table));
+    Set<String> updated = new TreeSet<>();
+    patches.forEach(patch -> updated.addAll(patch.columns().keySet()));
+    return part.patched(patches, TableDependencies.of(table).indexesOver(updated, part::holds));
   }
 }

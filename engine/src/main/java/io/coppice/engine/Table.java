@@ -24,7 +24,6 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.MarkCache;
 import io.coppice.parts.scan.Scan;
-import io.coppice.parts.scan.StoredColumns;
 import io.coppice.parts.set.LoadReport;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartCleaner;
@@ -34,7 +33,6 @@ import io.coppice.parts.set.PartSnapshot;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings;
 import io.coppice.parts.write.PartBuilder;
-import io.coppice.parts.write.PartChange;
 import io.coppice.parts.write.WrittenPart;
 import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.replica.ReplicaSettings;
@@ -762,10 +760,25 @@ public final class Table {
         : mutations.changesSince(part.name().dataVersion(), part.name());
   }
 
-  /** Gives a part that the caller holds second names below the engine's root, as it reads now. */
+  /** What a copy of a part has to go through: mutations do not follow it out of the table. */
+  List<Alter.Command> pending(Part part) {
+    if (ofReplicatedEngine) {
+      return changes(part);
+    }
+    mutating.requireServed(List.of(part.name()));
+    return mutations.pending(part.name()).stream()
+        .flatMap(mutation -> mutation.commands().orElseThrow().stream())
+        .filter(command -> mutating.concerns(command, part.name(), definition()))
+        .toList();
+  }
+
+  /**
+   * Copies a part that the caller holds to a path below the engine's root, with its pending
+   * mutations applied. Unchanged files are hard-linked.
+   */
   void copy(Part part, Disk root, String to) throws IOException {
     String from = Layout.store(uuid()) + "/" + part.name();
-    List<Alter.Command> changes = changes(part);
+    List<Alter.Command> changes = pending(part);
     if (changes.isEmpty()) {
       SecondNames.ofDirectory(root, from, to);
       return;
@@ -1257,7 +1270,8 @@ public final class Table {
           Optional<Mutation> mutation;
           commits.writeLock().lock();
           try {
-            mutation = Optional.of(begin(create(), commands, commit));
+            RowRules.check(definition(), commands); // an ALTER may have come between
+            mutation = Optional.of(begin(create(), commands, Map.of(), commit));
           } finally {
             commits.writeLock().unlock();
           }
@@ -1266,13 +1280,14 @@ public final class Table {
   }
 
   /** Refuses commands about rows that could not be carried out. */
-  void checkRows(List<Alter.Command> commands) {
+  void checkRows(List<Alter.Command> commands) throws IOException {
     TableDefinition now = definition();
     RowRules.check(now, commands);
     for (Alter.Command command : commands) {
       TableMutations.partition(command)
           .ifPresent(partition -> PartitionIds.meant(now, partition, allocator));
     }
+    new AlterPreflight(this).checkMutation(commands);
   }
 
   /** Lightweight UPDATEs. */
@@ -1289,34 +1304,10 @@ public final class Table {
     }
   }
 
-  /** Refuses new types that values which are there do not have. */
+  /** Refuses an ALTER that a part could not follow. */
   void requireConvertible(Alteration alteration) throws IOException {
-    List<String> columns = alteration.converted();
-    if (columns.isEmpty()) {
-      return;
-    }
-    TableDefinition after = definition(alteration.create(), durability, profile);
-    try (PartSnapshot snapshot = parts.snapshot()) {
-      for (Part part : snapshot.parts()) {
-        LoadedPart loaded = part.loaded().orElseThrow();
-        PartChange change = PartChange.none(loaded.columns());
-        for (Alter.Command command : changes(part)) {
-          change = change.then(command);
-        }
-        for (Alter.Command command : alteration.mutation()) {
-          change = change.then(command);
-        }
-        LoadedPart seen = change.seen(loaded, after);
-        try (StoredColumns stored = new StoredColumns(seen, allocator)) {
-          for (String column : columns) {
-            for (int i = 0; seen.holds(column) && i < seen.granuleCount(); i++) {
-              stored.read(column, i, i + 1).close();
-            }
-            stored.forget(column);
-          }
-        }
-      }
-    }
+    new AlterPreflight(this)
+        .checkAlter(alteration, definition(alteration.create(), durability, profile));
   }
 
   private Optional<Mutation> alterAlone(
@@ -1330,7 +1321,9 @@ public final class Table {
     }
     mutating.requireServed();
     requireColumnsLeft(alteration);
-    return Optional.of(begin(alteration.create(), alteration.mutation(), commit));
+    Map<String, String> missed =
+        DetachedHistory.after(this, alteration.create(), alteration.mutation());
+    return Optional.of(begin(alteration.create(), alteration.mutation(), missed, commit));
   }
 
   /** Refuses to leave a part without columns. */
@@ -1347,13 +1340,15 @@ public final class Table {
   }
 
   /** Makes a mutation durable together with the definition. */
-  private Mutation begin(CreateTable after, List<Alter.Command> commands, Commit commit) {
+  private Mutation begin(
+      CreateTable after, List<Alter.Command> commands, Map<String, String> others, Commit commit) {
     Instant now = Instant.ofEpochSecond(time.wallMillis() / 1000);
     Mutation mutation = Mutation.of(lastBlock.incrementAndGet(), now, commands);
+    Map<String, String> files = new LinkedHashMap<>(others);
+    files.put(mutation.file(), mutation.content());
     boolean committed = false;
     try {
-      commit.run(
-          after, Map.of(mutation.file(), mutation.content()), altered -> begun(altered, mutation));
+      commit.run(after, files, altered -> begun(altered, mutation));
       committed = true;
       return mutation;
     } catch (EngineException e) {

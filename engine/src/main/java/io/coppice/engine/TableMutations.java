@@ -416,7 +416,7 @@ final class TableMutations {
     requireServed(parts());
   }
 
-  private void requireServed(List<PartName> todo) {
+  void requireServed(List<PartName> todo) {
     for (PartName part : todo) {
       Optional<Mutation> first =
           mutations.pending(part).stream().filter(m -> !m.served()).findFirst();

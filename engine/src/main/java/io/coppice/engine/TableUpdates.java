@@ -5,6 +5,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
 import io.coppice.engine.alter.RowRules;
+import io.coppice.engine.alter.SessionZone;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -26,6 +27,7 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -78,7 +80,7 @@ final class TableUpdates {
    * @throws EngineException with ClickHouse's code for what it would refuse; nothing is changed
    *     then
    */
-  void run(Alter.Update update) throws IOException {
+  void run(Alter.Update update, Map<String, Literal> settings) throws IOException {
     obstacle()
         .ifPresent(
             why -> {
@@ -90,7 +92,7 @@ final class TableUpdates {
           () -> {
             table.commits().readLock().lock();
             try {
-              patch(update);
+              patch((Alter.Update) SessionZone.pin(table.definition(), update, settings));
             } finally {
               table.commits().readLock().unlock();
             }

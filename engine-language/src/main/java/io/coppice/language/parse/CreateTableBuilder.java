@@ -94,7 +94,8 @@ final class CreateTableBuilder {
         ttl,
         settings,
         comment,
-        source);
+        source,
+        tree.REPLACE() != null && tree.CREATE() == null);
   }
 
   private Optional<CreateTable.Source> source(ClickHouseParser.CreateTableContext tree) {

@@ -18,6 +18,7 @@ import java.util.Optional;
  * @param columns none where {@code source} says them
  * @param settings in the order written
  * @param source what AS takes the columns from
+ * @param mustExist whether it is {@code REPLACE TABLE}, which needs a table to replace
  */
 public record CreateTable(
     boolean attach,
@@ -38,8 +39,53 @@ public record CreateTable(
     List<TtlElement> ttl,
     Map<String, Literal> settings,
     Optional<String> comment,
-    Optional<Source> source)
+    Optional<Source> source,
+    boolean mustExist)
     implements Statement {
+
+  /** Any statement but {@code REPLACE TABLE}. */
+  public CreateTable(
+      boolean attach,
+      boolean orReplace,
+      boolean ifNotExists,
+      Optional<String> database,
+      String table,
+      Optional<String> uuid,
+      List<Column> columns,
+      List<Index> indexes,
+      List<Projection> projections,
+      List<Constraint> constraints,
+      Optional<Definition> engine,
+      Optional<Expression> partitionBy,
+      Optional<Expression> primaryKey,
+      Optional<SortingKey> orderBy,
+      Optional<Expression> sampleBy,
+      List<TtlElement> ttl,
+      Map<String, Literal> settings,
+      Optional<String> comment,
+      Optional<Source> source) {
+    this(
+        attach,
+        orReplace,
+        ifNotExists,
+        database,
+        table,
+        uuid,
+        columns,
+        indexes,
+        projections,
+        constraints,
+        engine,
+        partitionBy,
+        primaryKey,
+        orderBy,
+        sampleBy,
+        ttl,
+        settings,
+        comment,
+        source,
+        false);
+  }
 
   public CreateTable {
     columns = List.copyOf(columns);
@@ -137,7 +183,8 @@ public record CreateTable(
         ttl,
         newSettings,
         comment,
-        newSource);
+        newSource,
+        mustExist);
   }
 
   /** What comes after AS. */

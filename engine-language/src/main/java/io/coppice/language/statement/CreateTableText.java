@@ -29,7 +29,9 @@ final class CreateTableText {
     out.append(
         table.attach()
             ? "ATTACH TABLE "
-            : table.orReplace() ? "CREATE OR REPLACE TABLE " : "CREATE TABLE ");
+            : table.mustExist()
+                ? "REPLACE TABLE "
+                : table.orReplace() ? "CREATE OR REPLACE TABLE " : "CREATE TABLE ");
     if (table.ifNotExists()) {
       out.append("IF NOT EXISTS ");
     }

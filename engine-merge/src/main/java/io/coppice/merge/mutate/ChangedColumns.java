@@ -10,6 +10,7 @@ import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
 import io.coppice.parts.write.ColumnRewriter;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -57,13 +58,9 @@ final class ChangedColumns implements PartMaker {
     LoadedPart part = source.part();
     Set<String> rebuilt = new TreeSet<>();
     Set<String> given = new LinkedHashSet<>(plan.written().keySet());
-    for (CreateTable.Index index : table.indexes()) {
-      boolean changes = MutationPlan.uses(index.expression(), plan.written().keySet());
-      boolean there = ColumnRewriter.hasIndex(part, index.name());
-      if (there ? changes : plan.materialized().contains(index.name())) {
-        rebuilt.add(index.name());
-        index.expression().collectNames(given);
-      }
+    for (CreateTable.Index index : plan.builtIndexes(part, table)) {
+      rebuilt.add(index.name());
+      given.addAll(TableDependencies.of(table).named(index.expression()));
     }
     if (plan.ttl()) {
       given.addAll(plan.ttlColumns(table));

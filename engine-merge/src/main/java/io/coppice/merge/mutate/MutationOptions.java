@@ -12,15 +12,24 @@ import java.util.Map;
  * @param blockOffset {@code enable_block_offset_column}: the same of the row's place there
  * @param onlyDropParts {@code ttl_only_drop_parts}: whether {@code MATERIALIZE TTL} lets rows go
  *     only with all others of their part
+ * @param recalculateOnly {@code materialize_ttl_recalculate_only}: whether {@code MATERIALIZE TTL}
+ *     only finds out when rows expire, and leaves deleting them to merges
  */
-public record MutationOptions(boolean blockNumber, boolean blockOffset, boolean onlyDropParts) {
+public record MutationOptions(
+    boolean blockNumber, boolean blockOffset, boolean onlyDropParts, boolean recalculateOnly) {
+
+  /** Options by which {@code MATERIALIZE TTL} deletes what has expired. */
+  public MutationOptions(boolean blockNumber, boolean blockOffset, boolean onlyDropParts) {
+    this(blockNumber, blockOffset, onlyDropParts, false);
+  }
 
   /** What the settings of a CREATE TABLE say. */
   public static MutationOptions of(Map<String, Literal> settings) {
     return new MutationOptions(
         on(settings, "enable_block_number_column"),
         on(settings, "enable_block_offset_column"),
-        on(settings, "ttl_only_drop_parts"));
+        on(settings, "ttl_only_drop_parts"),
+        on(settings, "materialize_ttl_recalculate_only"));
   }
 
   private static boolean on(Map<String, Literal> settings, String name) {

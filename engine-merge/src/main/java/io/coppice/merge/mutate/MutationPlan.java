@@ -19,7 +19,12 @@ import io.coppice.parts.scan.Scan;
 import io.coppice.parts.scan.VirtualColumns;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
+import io.coppice.parts.write.ColumnRewriter;
+import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -98,6 +103,7 @@ record MutationPlan(
   private static final class Planner {
     private final Predicate<String> held;
     private final TableDefinition table;
+    private final TableDependencies dependencies;
     private final ExpressionCompiler compiler;
     private final List<RowStep> steps = new ArrayList<>();
     private final Map<String, ColumnDefinition> written = new LinkedHashMap<>();
@@ -110,6 +116,7 @@ record MutationPlan(
     Planner(Predicate<String> held, TableDefinition table, Surroundings surroundings) {
       this.held = held;
       this.table = table;
+      this.dependencies = TableDependencies.of(table);
       Map<String, DataType> schema = new LinkedHashMap<>();
       table.columns().forEach(c -> schema.put(c.name(), c.type()));
       Scan.virtualColumns(table).forEach(schema::putIfAbsent);
@@ -171,9 +178,7 @@ record MutationPlan(
       if (written.isEmpty()) {
         return;
       }
-      Set<String> names = new LinkedHashSet<>();
-      expression.collectNames(names);
-      for (String name : names) {
+      for (String name : dependencies.named(expression)) {
         Optional<ColumnDefinition> alias =
             table.column(name).filter(c -> c.defaultKind() == DefaultKind.ALIAS);
         if (alias.isPresent()) {
@@ -247,19 +252,23 @@ record MutationPlan(
           : table.column(name).orElseThrow();
     }
 
-    /** MATERIALIZED columns of what was updated. */
+    /** Computes the MATERIALIZED columns of what was updated, each after those that it needs. */
     private void recompute(Set<String> updated) {
-      List<RowStep.Value> values = new ArrayList<>();
-      for (ColumnDefinition column : table.columns()) {
-        if (column.defaultKind() == DefaultKind.MATERIALIZED
-            && uses(column.expression().orElseThrow(), updated)) {
-          values.add(value(column, Optional.empty()));
-          written.put(column.name(), column);
+      Set<String> changed = new HashSet<>(updated);
+      for (ColumnDefinition column : dependencies.materializedFrom(updated)) {
+        // Only a mutation that ClickHouse wrote gets here with such a column; it leaves it too.
+        if (dependencies.obstacleToRecomputing(column).isEmpty()) {
+          compute(column);
+          changed.add(column.name());
         }
       }
-      if (!values.isEmpty()) {
-        steps.add(new RowStep.Assign(Optional.empty(), values));
-      }
+      dependencies.nestedGroups(changed).forEach(group -> steps.add(new RowStep.CheckSizes(group)));
+    }
+
+    private void compute(ColumnDefinition column) {
+      refreshAliases(column.expression().orElseThrow());
+      steps.add(new RowStep.Assign(Optional.empty(), List.of(value(column, Optional.empty()))));
+      written.put(column.name(), column);
     }
 
     /** Values that were given stay; those that were always computed are so again. */
@@ -270,7 +279,8 @@ record MutationPlan(
       }
       written.put(column.name(), column);
       if (column.expression().isPresent()) {
-        steps.add(new RowStep.Assign(Optional.empty(), List.of(value(column, Optional.empty()))));
+        compute(column);
+        recompute(Set.of(column.name()));
       }
     }
 
@@ -290,9 +300,7 @@ record MutationPlan(
       boolean expires = false;
       boolean found = false;
       for (TableDefinition.TtlRule rule : table.ttl()) {
-        boolean affected =
-            uses(rule.expression(), updated)
-                || rule.where().filter(w -> uses(w, updated)).isPresent();
+        boolean affected = !Collections.disjoint(dependencies.ttlInputs(rule), updated);
         if (!ttl && !affected) {
           continue;
         }
@@ -312,6 +320,15 @@ record MutationPlan(
 
     MutationPlan plan() {
       boolean expires = expire();
+      if (expires
+          && marksDeleted(steps)
+          && table.ttl().stream().anyMatch(r -> r.kind() == TableDefinition.TtlKind.GROUP_BY)) {
+        // Deleted rows must not be summed into their groups.
+        steps.add(
+            new RowStep.Delete(
+                compiler.compile(
+                    FunctionCall.of("not", Expression.Identifier.of(VirtualColumns.ROW_EXISTS)))));
+      }
       Optional<Expression> touched =
           everyPart
               ? Optional.empty()
@@ -347,26 +364,52 @@ record MutationPlan(
     return deletes || expires;
   }
 
-  /** What the rules of TTL look at. */
+  /** Whether a lightweight DELETE is among the commands. */
+  boolean marksDeleted() {
+    return marksDeleted(steps);
+  }
+
+  private static boolean marksDeleted(List<RowStep> steps) {
+    return steps.stream()
+        .anyMatch(
+            step ->
+                step instanceof RowStep.Assign assign
+                    && assign.values().stream()
+                        .anyMatch(
+                            value -> value.column().name().equals(VirtualColumns.ROW_EXISTS)));
+  }
+
+  /** What the rules of TTL look at, and what the defaults of expired values are computed from. */
   Set<String> ttlColumns(TableDefinition table) {
+    TableDependencies dependencies = TableDependencies.of(table);
     Set<String> names = new LinkedHashSet<>();
     for (TableDefinition.TtlRule rule : table.ttl()) {
-      rule.expression().collectNames(names);
-      rule.where().ifPresent(where -> where.collectNames(names));
+      names.addAll(dependencies.ttlInputs(rule));
+      table
+          .column(rule.column())
+          .flatMap(ColumnDefinition::expression)
+          .ifPresent(value -> names.addAll(dependencies.inputs(value)));
     }
     return names;
+  }
+
+  /** The skip indexes that the new part gets built anew. */
+  List<CreateTable.Index> builtIndexes(LoadedPart part, TableDefinition table) throws IOException {
+    Set<String> stale = TableDependencies.of(table).indexesOver(written.keySet(), part::holds);
+    List<CreateTable.Index> built = new ArrayList<>();
+    for (CreateTable.Index index : table.indexes()) {
+      boolean there = ColumnRewriter.hasIndex(part, index.name());
+      if (there && (whole(part) || stale.contains(index.name()))
+          || !there && materialized.contains(index.name())) {
+        built.add(index);
+      }
+    }
+    return built;
   }
 
   /** A column of the table, or one that parts have besides. */
   static ColumnDefinition definition(String name, TableDefinition table) {
     return table.column(name).orElseGet(() -> VirtualColumns.stored(name));
-  }
-
-  /** Whether an expression looks at one of some columns. */
-  static boolean uses(Expression expression, Set<String> columns) {
-    Set<String> names = new TreeSet<>();
-    expression.collectNames(names);
-    return names.stream().anyMatch(columns::contains);
   }
 
   /** Columns that the steps look at. */

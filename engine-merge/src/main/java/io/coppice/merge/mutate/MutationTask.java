@@ -14,6 +14,7 @@ import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
 import io.coppice.parts.write.EmptyPart;
 import io.coppice.parts.write.PartChange;
 import io.coppice.parts.write.PartRewriter;
@@ -55,6 +56,7 @@ public final class MutationTask implements AutoCloseable {
   private final BufferAllocator allocator;
   private final Optional<PartChange> change;
   private final Optional<MutationPlan> plan;
+  private final boolean dropsExpired;
   private Source source;
   private Optional<BatchStream> search = Optional.empty();
   private Optional<PartMaker> maker = Optional.empty();
@@ -142,9 +144,12 @@ public final class MutationTask implements AutoCloseable {
     Surroundings now = surroundings.atThisMoment();
     PartChange change = PartChange.none(source.part().columns());
     List<Command> aboutRows = new ArrayList<>();
+    boolean changes = false;
     for (Command command : commands) {
       if (PartChange.serves(command) && !expires(command, table, options)) {
         change = change.then(command);
+        changes = true;
+        aboutRows.addAll(afterClearing(command, table));
       } else {
         aboutRows.add(command);
       }
@@ -158,18 +163,67 @@ public final class MutationTask implements AutoCloseable {
     return new MutationTask(
         source,
         name,
-        commands.size() > aboutRows.size() ? Optional.of(change) : Optional.empty(),
+        changes ? Optional.of(change) : Optional.empty(),
         plan,
+        !options.recalculateOnly(),
         table,
         disk,
         now,
         allocator.newChildAllocator("mutation " + name, 0, Long.MAX_VALUE));
   }
 
+  /** What computes the MATERIALIZED columns of a column again that a command clears. */
+  private static List<Command> afterClearing(Command command, TableDefinition table) {
+    if (!(command instanceof Alter.ClearElement clear) || clear.element() != Alter.Element.COLUMN) {
+      return List.of();
+    }
+    TableDependencies dependencies = TableDependencies.of(table);
+    return dependencies.materializedFrom(dependencies.columnsNamed(clear.name())).stream()
+        .filter(column -> dependencies.obstacleToRecomputing(column).isEmpty())
+        .<Command>map(
+            column ->
+                new Alter.MaterializeElement(
+                    Alter.Element.COLUMN, column.name(), true, Optional.empty()))
+        .toList();
+  }
+
+  /**
+   * Refuses commands for which a part would need a column or a skip index written that is not
+   * supported. No data is read.
+   *
+   * @param part as it reads under {@code table}
+   * @throws EngineException NOT_IMPLEMENTED naming the column or index
+   */
+  public static void checkSupported(
+      LoadedPart part, List<Command> commands, TableDefinition table, MutationOptions options)
+      throws IOException {
+    List<Command> aboutRows = new ArrayList<>();
+    boolean rewritesCompact = false;
+    for (Command command : commands) {
+      if (PartChange.serves(command) && !expires(command, table, options)) {
+        aboutRows.addAll(afterClearing(command, table));
+        rewritesCompact |= part.compact() && SupportCheck.rewritesColumns(command, part);
+      } else {
+        aboutRows.add(command);
+      }
+    }
+    if (rewritesCompact) {
+      SupportCheck.columns(
+          part,
+          part.columns().keySet().stream().filter(name -> table.column(name).isPresent()).toList(),
+          table);
+    }
+    if (!aboutRows.isEmpty()) {
+      SupportCheck.plan(
+          part, MutationPlan.of(part, table, aboutRows, options, Surroundings.system()), table);
+    }
+  }
+
   /** Whether a command is to carry out the TTL that the table has. */
   private static boolean expires(Command command, TableDefinition table, MutationOptions options) {
     return command instanceof Alter.MaterializeTtl
         && !table.ttl().isEmpty()
+        && !options.recalculateOnly()
         && !(options.onlyDropParts()
             && table.ttl().stream().allMatch(rule -> rule.kind() == TableDefinition.TtlKind.ROWS));
   }
@@ -178,6 +232,7 @@ public final class MutationTask implements AutoCloseable {
   private boolean expired(String written) throws IOException {
     long now = Math.floorDiv(surroundings.time().wallMillis(), 1000);
     return change.orElseThrow().ttl()
+        && dropsExpired
         && LoadedPart.open(
                 disk.within(written), source.part().name(), LoadedPart.Hints.NONE, allocator)
             .ttl()
@@ -191,6 +246,7 @@ public final class MutationTask implements AutoCloseable {
       String name,
       Optional<PartChange> change,
       Optional<MutationPlan> plan,
+      boolean dropsExpired,
       TableDefinition table,
       Disk disk,
       Surroundings surroundings,
@@ -198,6 +254,7 @@ public final class MutationTask implements AutoCloseable {
     this.source = source;
     this.change = change;
     this.plan = plan;
+    this.dropsExpired = dropsExpired;
     this.table = table;
     this.disk = disk;
     this.directory = "tmp_mut_" + name;

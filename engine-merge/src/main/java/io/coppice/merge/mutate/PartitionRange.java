@@ -8,6 +8,7 @@ import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -76,8 +77,7 @@ final class PartitionRange implements AutoCloseable {
   PartitionRange(LoadedPart part, TableDefinition table, BufferAllocator allocator) {
     this.part = part;
     this.allocator = allocator;
-    TreeSet<String> names = new TreeSet<>();
-    table.partitionKey().forEach(key -> key.collectNames(names));
+    TreeSet<String> names = new TreeSet<>(TableDependencies.of(table).named(table.partitionKey()));
     for (String name : names) {
       table.column(name).ifPresent(column -> ranges.put(name, new Range(column)));
     }

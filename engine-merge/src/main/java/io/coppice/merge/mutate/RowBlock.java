@@ -3,6 +3,7 @@ package io.coppice.merge.mutate;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.table.ArrowMapping;
+import io.coppice.parts.write.NestedSizes;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;
@@ -46,6 +47,8 @@ final class RowBlock implements AutoCloseable {
     }
     if (step instanceof RowStep.Delete delete) {
       delete(delete);
+    } else if (step instanceof RowStep.CheckSizes check) {
+      NestedSizes.check(check.nested(), columns(check.columns()), rows);
     } else {
       assign((RowStep.Assign) step);
     }

@@ -45,6 +45,16 @@ sealed interface RowStep {
     }
   }
 
+  /** The arrays of a Nested must have equal lengths in each row. */
+  record CheckSizes(List<ColumnDefinition> nested) implements RowStep {
+    @Override
+    public Set<String> columns() {
+      Set<String> names = new LinkedHashSet<>();
+      nested.forEach(column -> names.add(column.name()));
+      return names;
+    }
+  }
+
   /** A column's new values. */
   record Value(ColumnDefinition column, ColumnExpression expression) {}
 }

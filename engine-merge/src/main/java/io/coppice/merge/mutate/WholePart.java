@@ -17,11 +17,13 @@ import io.coppice.parts.scan.Scan;
 import io.coppice.parts.scan.VirtualColumns;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
-import io.coppice.parts.write.ColumnRewriter;
+import io.coppice.parts.table.TableDependencies;
 import io.coppice.parts.write.EmptyPart;
+import io.coppice.parts.write.NestedSizes;
 import io.coppice.parts.write.PartAppender;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -44,6 +46,7 @@ final class WholePart implements PartMaker {
   private final MutationPlan plan;
   private final TableDefinition table;
   private final BufferAllocator allocator;
+  private final List<ColumnDefinition> columns;
   private final Set<String> names = new LinkedHashSet<>();
   private final Optional<Expiring> expiring;
   private final BatchStream rows;
@@ -70,6 +73,7 @@ final class WholePart implements PartMaker {
     this.allocator = allocator;
     this.rows = rows;
     this.to = to;
+    this.columns = definition.columns();
     definition.columns().forEach(c -> names.add(c.name()));
     this.expiring =
         plan.ttl()
@@ -131,9 +135,19 @@ final class WholePart implements PartMaker {
   /** The table as the new part has it. */
   private static TableDefinition definition(
       LoadedPart part, MutationPlan plan, TableDefinition table) throws IOException {
+    List<CreateTable.Index> indexes = plan.builtIndexes(part, table);
+    // Indexes and TTL rules are evaluated over the columns that are written.
+    Set<String> needed =
+        new HashSet<>(
+            TableDependencies.of(table)
+                .named(indexes.stream().map(CreateTable.Index::expression).toList()));
+    if (plan.ttl()) {
+      needed.addAll(plan.ttlColumns(table));
+    }
     List<ColumnDefinition> columns = new ArrayList<>();
     for (ColumnDefinition column : table.storedColumns()) {
       if (plan.deletes()
+          || needed.contains(column.name())
           || part.holds(column.name())
           || plan.written().containsKey(column.name())) {
         columns.add(column);
@@ -149,17 +163,10 @@ final class WholePart implements PartMaker {
     }
     others.putAll(plan.written());
     table.columns().forEach(c -> others.remove(c.name()));
-    if (plan.deletes()) {
+    if (plan.deletes() && !plan.marksDeleted()) {
       others.remove(VirtualColumns.ROW_EXISTS);
     }
     VirtualColumns.ordered(table, others.keySet()).forEach(name -> columns.add(others.get(name)));
-    List<CreateTable.Index> indexes = new ArrayList<>();
-    for (CreateTable.Index index : table.indexes()) {
-      if (plan.materialized().contains(index.name())
-          || ColumnRewriter.hasIndex(part, index.name())) {
-        indexes.add(index);
-      }
-    }
     return table
         .with(columns, indexes)
         .with(
@@ -201,9 +208,9 @@ final class WholePart implements PartMaker {
     try (RowBlock block = new RowBlock(rows.batch(), allocator)) {
       plan.steps().forEach(block::apply);
       if (block.rows() > 0) {
-        List<FieldVector> columns = block.columns(names);
+        List<FieldVector> vectors = block.columns(names);
         List<SharedDictionaries> shared = names.stream().map(rows::shared).toList();
-        MergedBlock changed = MergedBlock.borrowed(columns, block.rows(), shared);
+        MergedBlock changed = MergedBlock.borrowed(vectors, block.rows(), shared);
         write(expiring.isPresent() ? expiring.get().apply(changed) : changed);
       }
     }
@@ -214,6 +221,7 @@ final class WholePart implements PartMaker {
     try (left) {
       int count = left.rows();
       if (count > 0) {
+        NestedSizes.check(columns, left.columns(), count);
         to.add(left.columns(), count, to.bytes(left.columns(), count, left.shared()));
         range.add(left.columns(), count);
       }

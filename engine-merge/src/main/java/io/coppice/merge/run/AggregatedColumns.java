@@ -4,6 +4,7 @@ import io.coppice.language.type.DataType.AggregateType;
 import io.coppice.language.type.DataType.SimpleAggregateType;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -20,7 +21,7 @@ final class AggregatedColumns {
   static List<FoldedColumn> of(
       TableDefinition table, List<ColumnDefinition> columns, BufferAllocator allocator) {
     Set<String> keys = new HashSet<>(RowOrigin.COLUMNS);
-    table.sortingKey().forEach(k -> k.collectNames(keys));
+    keys.addAll(TableDependencies.of(table).named(table.sortingKey()));
     List<FoldedColumn> folded = new ArrayList<>();
     List<Integer> first = new ArrayList<>();
     for (int i = 0; i < columns.size(); i++) {

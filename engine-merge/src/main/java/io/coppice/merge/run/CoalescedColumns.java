@@ -5,6 +5,7 @@ import io.coppice.language.type.DataType.SimpleAggregateType;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -24,8 +25,7 @@ final class CoalescedColumns {
     Set<String> named = new HashSet<>();
     Set<String> keys = new HashSet<>(RowOrigin.COLUMNS);
     table.engineArguments().forEach(a -> a.collectNames(named));
-    table.sortingKey().forEach(k -> k.collectNames(keys));
-    table.partitionKey().forEach(k -> k.collectNames(keys));
+    keys.addAll(TableDependencies.of(table).keyColumns());
     List<FoldedColumn> folded = new ArrayList<>();
     List<Integer> first = new ArrayList<>();
     List<Integer> last = new ArrayList<>();

@@ -1,20 +1,26 @@
 package io.coppice.merge.run;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.ColumnExpression;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.write.NestedSizes;
 import io.coppice.parts.write.TtlExpression;
+import java.util.List;
 import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.complex.ListVector;
 
 /** TTL of a column: values that have expired become what the column has by default. */
 final class ExpiredColumn implements ExpiryRule {
   private final int index;
   private final ColumnDefinition column;
+  private final boolean nested;
   private final Optional<ColumnExpression> otherwise;
   private final TtlExpression expression;
   private final Due due;
@@ -24,12 +30,15 @@ final class ExpiredColumn implements ExpiryRule {
 
   /**
    * @param index of the column in blocks
+   * @param nested whether it shares its sizes with other arrays: expired arrays keep their lengths
+   *     then
    * @param otherwise its DEFAULT
    * @param times of the values that remain
    */
   ExpiredColumn(
       int index,
       ColumnDefinition column,
+      boolean nested,
       Optional<ColumnExpression> otherwise,
       TtlExpression expression,
       Due due,
@@ -37,6 +46,7 @@ final class ExpiredColumn implements ExpiryRule {
       BufferAllocator allocator) {
     this.index = index;
     this.column = column;
+    this.nested = nested;
     this.otherwise = otherwise;
     this.expression = expression;
     this.due = due;
@@ -73,6 +83,9 @@ final class ExpiredColumn implements ExpiryRule {
       defaults = defaults(rows);
       FieldVector changed =
           MergedBlock.either(block.columns().get(index), defaults, from, from.length, allocator);
+      if (nested) {
+        requireSameLengths(block, changed);
+      }
       done = true;
       return block.with(index, changed);
     } finally {
@@ -82,6 +95,16 @@ final class ExpiredColumn implements ExpiryRule {
       if (!done) {
         block.close();
       }
+    }
+  }
+
+  private void requireSameLengths(MergedBlock block, FieldVector changed) {
+    try {
+      NestedSizes.check(
+          List.of(column, column), List.of(block.columns().get(index), changed), block.rows());
+    } catch (EngineException e) {
+      changed.close();
+      throw e.within("the DEFAULT of expired values");
     }
   }
 
@@ -99,8 +122,16 @@ final class ExpiredColumn implements ExpiryRule {
     FieldVector values = ArrowMapping.field(column.name(), column.type()).createVector(allocator);
     boolean done = false;
     try {
-      Defaults.of(column.type()).append(values, 0, rows.getRowCount());
-      Vectors.finish(values, rows.getRowCount());
+      if (nested) {
+        Vectors.fillArrays(
+            values,
+            ((ArrayType) column.type()).element(),
+            (ListVector) rows.getVector(index),
+            rows.getRowCount());
+      } else {
+        Defaults.of(column.type()).append(values, 0, rows.getRowCount());
+        Vectors.finish(values, rows.getRowCount());
+      }
       done = true;
       return values;
     } finally {

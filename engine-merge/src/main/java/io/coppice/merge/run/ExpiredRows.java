@@ -11,37 +11,34 @@ import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
-/** TTL of rows: those that have expired go, of a rule with a condition those that fulfil it. */
+/**
+ * TTL of rows: those that have expired go, of a rule with a condition those that fulfil it. Each
+ * row is judged by its own values: the times in ttl.txt may be of an earlier rule, or have wrapped
+ * round.
+ */
 final class ExpiredRows implements ExpiryRule {
   private final TtlExpression expression;
   private final Due due;
   private final PartExpiry.Times times;
-  private final boolean everything;
+
   private final BufferAllocator allocator;
 
   /**
    * @param times of the rows that remain
-   * @param everything whether all rows are known to have expired
    */
   ExpiredRows(
-      TtlExpression expression,
-      Due due,
-      PartExpiry.Times times,
-      boolean everything,
-      BufferAllocator allocator) {
+      TtlExpression expression, Due due, PartExpiry.Times times, BufferAllocator allocator) {
+
     this.expression = expression;
     this.due = due;
     this.times = times;
-    this.everything = everything;
+
     this.allocator = allocator;
   }
 
   @Override
   public MergedBlock apply(MergedBlock block) {
-    if (everything) {
-      block.close();
-      return new MergedBlock(List.of(), 0);
-    }
+
     if (!due.first()) {
       return block;
     }
@@ -60,6 +57,7 @@ final class ExpiredRows implements ExpiryRule {
         kept[count++] = row;
         if (its) {
           times.see(seconds[row]);
+          times.finish(false);
         }
       }
       if (count == kept.length) {

@@ -10,6 +10,7 @@ import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDefinition.TtlKind;
 import io.coppice.parts.table.TableDefinition.TtlRule;
+import io.coppice.parts.table.TableDependencies;
 import io.coppice.parts.write.TtlExpression;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -82,8 +83,7 @@ public final class Expiring implements AutoCloseable {
               if (!due.first()) {
                 times.keep(known);
               }
-              boolean everything = kind == TtlKind.ROWS && due.last();
-              rules.add(new ExpiredRows(expression, due, times, everything, allocator));
+              rules.add(new ExpiredRows(expression, due, times, allocator));
             }
             case GROUP_BY -> {
               if (!due.last()) {
@@ -118,8 +118,11 @@ public final class Expiring implements AutoCloseable {
                                     column.type(),
                                     e,
                                     compiler));
+                boolean nested =
+                    !TableDependencies.of(table).nestedGroups(Set.of(column.name())).isEmpty();
                 rules.add(
-                    new ExpiredColumn(index, column, otherwise, expression, due, times, allocator));
+                    new ExpiredColumn(
+                        index, column, nested, otherwise, expression, due, times, allocator));
               }
             }
             case MOVE, RECOMPRESSION -> rules.add(new SeenExpiry(expression, times, allocator));

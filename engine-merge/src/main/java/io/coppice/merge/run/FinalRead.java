@@ -16,6 +16,7 @@ import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
 import io.coppice.parts.write.TableKeys;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -166,7 +167,7 @@ public final class FinalRead implements BatchStream {
   /** The columns of parts that are needed to give some of them. */
   public static List<String> columns(TableDefinition table, List<String> wanted) {
     Set<String> needed = new HashSet<>(wanted);
-    table.sortingKey().forEach(key -> key.collectNames(needed));
+    needed.addAll(TableDependencies.of(table).named(table.sortingKey()));
     table.engineArguments().forEach(argument -> argument.collectNames(needed));
     // Whether a row remains is told by all that is summed, and by the whole path, time and version.
     boolean all = table.kind() == MergingKind.SUMMING || table.kind() == MergingKind.GRAPHITE;

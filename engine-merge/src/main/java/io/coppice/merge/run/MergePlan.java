@@ -1,5 +1,6 @@
 package io.coppice.merge.run;
 
+import io.coppice.language.statement.CreateTable;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.parts.format.ChecksumsFile;
@@ -8,6 +9,7 @@ import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
 import io.coppice.parts.table.TableSettings;
 import io.coppice.parts.write.PartAppender;
 import io.coppice.parts.write.TableKeys;
@@ -32,11 +34,12 @@ import java.util.Set;
  */
 record MergePlan(boolean vertical, PartAppender.Form form, long rowCount, long uncompressedBytes) {
 
-  /** Whether parts become a Compact one. */
+  /** Whether parts become a Compact one. As in ClickHouse, a Wide source makes the result Wide. */
   static boolean compact(List<LoadedPart> parts, TableSettings settings) {
     long rows = parts.stream().mapToLong(LoadedPart::rowCount).sum();
     long bytes = parts.stream().mapToLong(MergePlan::uncompressedBytes).sum();
     return settings.adaptive()
+        && parts.stream().allMatch(LoadedPart::compact)
         && (bytes < settings.minBytesForWidePart() || rows < settings.minRowsForWidePart());
   }
 
@@ -108,16 +111,13 @@ record MergePlan(boolean vertical, PartAppender.Form form, long rowCount, long u
     if (first.isEmpty()) {
       first.add(table.storedColumns().get(0).name());
     }
-    table
-        .indexes()
-        .forEach(
-            index -> {
-              Set<String> used = new HashSet<>();
-              index.expression().collectNames(used);
-              if (used.size() > 1) {
-                first.addAll(used);
-              }
-            });
+    TableDependencies dependencies = TableDependencies.of(table);
+    for (CreateTable.Index index : table.indexes()) {
+      Set<String> used = dependencies.named(index.expression());
+      if (used.size() > 1) {
+        first.addAll(used);
+      }
+    }
     return first;
   }
 
@@ -200,7 +200,7 @@ record MergePlan(boolean vertical, PartAppender.Form form, long rowCount, long u
       elements = Optional.of(chosen);
     } else {
       // Recorded whatever the type; types that are never sparse are written in full all the same.
-      sparse = sum.rowCount() > 0 && (double) sum.defaultCount() / sum.rowCount() > ratio;
+      sparse = sum.rowCount() > 0 && (double) sum.defaultCount() / sum.rowCount() > (float) ratio;
     }
     return new SerializationFile.Info(
         sparse ? SerializationFile.Kind.SPARSE : SerializationFile.Kind.DEFAULT,

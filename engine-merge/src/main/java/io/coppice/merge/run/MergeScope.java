@@ -6,6 +6,7 @@ import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDefinition.TtlKind;
+import io.coppice.parts.table.TableDependencies;
 import io.coppice.parts.table.TableSettings.Profile;
 import java.util.HashSet;
 import java.util.List;
@@ -82,13 +83,14 @@ record MergeScope(
   /** Columns that say when values expire, and what takes their place. */
   private static Set<String> askedAtExpiry(TableDefinition table) {
     Set<String> asked = new HashSet<>();
+    TableDependencies dependencies = TableDependencies.of(table);
     table.ttl().stream()
         .filter(rule -> rule.kind() == TtlKind.COLUMN)
-        .forEach(rule -> rule.expression().collectNames(asked));
+        .forEach(rule -> asked.addAll(dependencies.ttlInputs(rule)));
     if (!asked.isEmpty()) {
-      table
-          .columns()
-          .forEach(column -> column.expression().ifPresent(value -> value.collectNames(asked)));
+      for (ColumnDefinition column : table.columns()) {
+        column.expression().ifPresent(value -> asked.addAll(dependencies.named(value)));
+      }
     }
     return asked;
   }
@@ -96,17 +98,13 @@ record MergeScope(
   /** Columns that parts cannot be without. */
   private static Set<String> needed(TableDefinition table) {
     Set<String> needed = new HashSet<>(RowOrigin.COLUMNS);
-    table.sortingKey().forEach(key -> key.collectNames(needed));
-    table.partitionKey().forEach(key -> key.collectNames(needed));
-    table.engineArguments().forEach(argument -> argument.collectNames(needed));
-    table.indexes().forEach(index -> index.expression().collectNames(needed));
+    TableDependencies dependencies = TableDependencies.of(table);
+    needed.addAll(dependencies.keyColumns());
+    needed.addAll(dependencies.named(table.engineArguments()));
+    table.indexes().forEach(index -> needed.addAll(dependencies.named(index.expression())));
     table.ttl().stream()
         .filter(rule -> rule.kind() != TtlKind.COLUMN)
-        .forEach(
-            rule -> {
-              rule.expression().collectNames(needed);
-              rule.where().ifPresent(where -> where.collectNames(needed));
-            });
+        .forEach(rule -> needed.addAll(dependencies.ttlInputs(rule)));
     return needed;
   }
 }

@@ -3,8 +3,10 @@ package io.coppice.merge.run;
 import io.coppice.base.check.Check;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.AggregateType;
+import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.RewrittenStates;
+import io.coppice.parts.column.Encodings;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.SharedDictionaries;
 import io.coppice.parts.column.Vectors;
@@ -16,6 +18,8 @@ import io.coppice.parts.scan.StoredColumns;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
+import io.coppice.parts.write.NestedSizes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -170,9 +174,37 @@ final class MergeSource implements AutoCloseable {
           new VectorSchemaRoot(inputs.stream().map(FieldVector::getField).toList(), inputs, rows);
       FieldVector values =
           expression.evaluate(batch, ArrowMapping.field(column.name(), column.type()), allocator);
+      requireLengthsOfNested(column, values, granule);
       return stored.patched(column.name(), column.type(), granule, granule + 1, values);
     } finally {
       Vectors.close(inputs);
+    }
+  }
+
+  /**
+   * A Wide part stores the sizes of a Nested once, so a default of other lengths would damage the
+   * other arrays. The values are closed if they are refused.
+   */
+  private void requireLengthsOfNested(ColumnDefinition column, FieldVector values, int granule)
+      throws IOException {
+    if (!(column.type() instanceof ArrayType) || Encodings.nestedTable(column.name()).isEmpty()) {
+      return;
+    }
+    Optional<ColumnDefinition> sibling =
+        TableDependencies.of(table).nestedGroups(Set.of(column.name())).stream()
+            .flatMap(List::stream)
+            .filter(other -> part.holds(other.name()))
+            .findFirst();
+    if (sibling.isEmpty()) {
+      return;
+    }
+    try (FieldVector like =
+        stored.read(sibling.get().name(), sibling.get().type(), granule, granule + 1)) {
+      NestedSizes.check(
+          List.of(sibling.get(), column), List.of(like, values), part.rowsIn(granule));
+    } catch (IOException | RuntimeException e) {
+      values.close();
+      throw e;
     }
   }
 

@@ -10,6 +10,7 @@ import io.coppice.language.type.DataType.SimpleAggregateType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -37,8 +38,7 @@ final class SummedColumns {
     this.columns = columns;
     this.allocator = allocator;
     table.engineArguments().forEach(a -> a.collectNames(named));
-    table.sortingKey().forEach(k -> k.collectNames(keys));
-    table.partitionKey().forEach(k -> k.collectNames(keys));
+    keys.addAll(TableDependencies.of(table).keyColumns());
   }
 
   static List<FoldedColumn> of(
@@ -105,7 +105,8 @@ final class SummedColumns {
   }
 
   private DataType element(int column) {
-    return ((ArrayType) columns.get(column).type()).element();
+    DataType element = ((ArrayType) columns.get(column).type()).element();
+    return element instanceof DataType.LowCardinalityType low ? low.inner() : element;
   }
 
   private static boolean mayBeKey(DataType type) {

@@ -32,7 +32,7 @@ public record SparseChoice(boolean sparse, long rows, long defaults, List<Sparse
    *
    * @param rows numbers of the column's rows in the vector, in the order in which they were
    *     inserted: an estimate depends on it
-   * @param ratio share of defaults above which a column is sparse
+   * @param ratio share of defaults above which a column is sparse; ClickHouse holds it as a Float32
    * @param exact whether all rows are counted whatever their number
    * @param sparseNullable whether Nullable columns may be sparse
    */
@@ -89,7 +89,7 @@ public record SparseChoice(boolean sparse, long rows, long defaults, List<Sparse
       return new SparseChoice(false, rows.length, defaults, elements);
     }
     // Recorded whatever the type; types that are never sparse are written in full all the same.
-    boolean sparse = rows.length > 0 && (double) defaults / rows.length > ratio;
+    boolean sparse = rows.length > 0 && (double) defaults / rows.length > (float) ratio;
     return new SparseChoice(sparse, rows.length, defaults, List.of());
   }
 

@@ -34,6 +34,12 @@ final class CodecRules {
       if (column.codec().isEmpty()) {
         continue;
       }
+      if (column.codec().get().contains("Default(")) {
+        throw EngineException.of(
+            ErrorCode.BAD_ARGUMENTS,
+            "column %s: the codec Default takes no arguments",
+            column.name());
+      }
       if (column.defaultKind() == DefaultKind.ALIAS) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,

@@ -9,12 +9,14 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DateTime64Type;
 import io.coppice.language.type.DataType.DateTimeType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.compress.CodecChain;
 import io.coppice.parts.expression.ColumnExpression;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
 import io.coppice.parts.table.TableSettings.Profile;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -22,7 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
@@ -97,6 +98,7 @@ public final class CreateCheck {
       if (modern) {
         TypeRules.check(table, create.settings());
         CodecRules.check(table, create.settings());
+        StreamRules.check(table);
       }
       check.defaults();
       EngineRules.check(table, create.settings());
@@ -104,8 +106,12 @@ public final class CreateCheck {
         EngineRules.checkDimensions(table, create.settings());
       }
       new KeyRules(create, table, check.compiler).check();
+      for (CreateTable.Index index : table.indexes()) {
+        check.requireStored(
+            TableDependencies.of(table).named(index.expression()), "index " + index.name());
+      }
       IndexRules.check(
-          create.indexes(),
+          table.indexes().subList(0, create.indexes().size()),
           TypeRules.allowed(create.settings(), "allow_suspicious_indices"),
           check.compiler);
       check.constraints();
@@ -196,7 +202,18 @@ public final class CreateCheck {
           given,
           keys);
     }
+    Set<String> assigned = new HashSet<>();
     for (CreateTable.Assignment assignment : group.assignments()) {
+      if (!assigned.add(assignment.column())) {
+        throw EngineException.of(
+            ErrorCode.BAD_TTL_EXPRESSION, "TTL GROUP BY sets column %s twice", assignment.column());
+      }
+      if (!aggregates(assignment.expression())) {
+        throw EngineException.of(
+            ErrorCode.BAD_TTL_EXPRESSION,
+            "TTL GROUP BY sets column %s without an aggregate function",
+            assignment.column());
+      }
       if (table.column(assignment.column()).filter(ColumnDefinition::stored).isEmpty()) {
         throw EngineException.of(
             ErrorCode.NO_SUCH_COLUMN_IN_TABLE,
@@ -206,20 +223,28 @@ public final class CreateCheck {
     }
   }
 
+  private static boolean aggregates(Expression expression) {
+    return expression instanceof Expression.FunctionCall call
+            && (AggregateFunctions.known(call.name())
+                || ExpressionCompiler.aggregate(call.name()).isPresent())
+        || expression.children().stream().anyMatch(CreateCheck::aggregates);
+  }
+
   private void constraints() {
     for (CreateTable.Constraint constraint : create.constraints()) {
-      Set<String> names = new TreeSet<>();
-      constraint.expression().collectNames(names);
-      for (String name : names) {
-        if (table.column(name).isPresent() && !table.column(name).orElseThrow().stored()) {
-          throw EngineException.of(
-              ErrorCode.UNKNOWN_IDENTIFIER,
-              "constraint %s uses column %s, which is not stored",
-              constraint.name(),
-              name);
-        }
-      }
+      requireStored(
+          TableDependencies.of(table).named(constraint.expression()),
+          "constraint " + constraint.name());
       compiled(compiler, constraint.expression(), "constraint " + constraint.name());
+    }
+  }
+
+  private void requireStored(Set<String> names, String user) {
+    for (String name : names) {
+      if (table.column(name).filter(column -> !column.stored()).isPresent()) {
+        throw EngineException.of(
+            ErrorCode.UNKNOWN_IDENTIFIER, "%s uses column %s, which is not stored", user, name);
+      }
     }
   }
 
@@ -243,9 +268,8 @@ public final class CreateCheck {
             recompress.codecs().stream().map(Definition::text).collect(Collectors.joining(", ")));
       }
     }
-    Set<String> keys = new TreeSet<>();
-    table.sortingKey().forEach(e -> e.collectNames(keys));
-    table.partitionKey().forEach(e -> e.collectNames(keys));
+    TableDependencies dependencies = TableDependencies.of(table);
+    Set<String> keys = dependencies.keyColumns();
     for (TableDefinition.TtlRule rule : table.ttl()) {
       if (rule.kind() == TableDefinition.TtlKind.COLUMN) {
         if (keys.contains(rule.column())) {
@@ -255,6 +279,7 @@ public final class CreateCheck {
               rule.column());
         }
       }
+      requireStored(dependencies.ttlInputs(rule), "TTL " + rule.expression().text());
       Optional<TypedExpression> compiled = compiled(compiler, rule.expression(), "TTL");
       rule.where().ifPresent(w -> compiled(compiler, w, "TTL WHERE"));
       if (compiled.isEmpty()) {

@@ -10,6 +10,7 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -65,8 +66,7 @@ final class EngineRules {
       return;
     }
     Set<String> keys = new TreeSet<>();
-    table.sortingKey().forEach(e -> e.collectNames(keys));
-    table.partitionKey().forEach(e -> e.collectNames(keys));
+    keys.addAll(TableDependencies.of(table).keyColumns());
     List<String> others =
         table.columns().stream()
             .filter(c -> c.defaultKind() == DefaultKind.DEFAULT && !aggregate(c))
@@ -197,8 +197,7 @@ final class EngineRules {
   private static void folded(
       TableDefinition table, Map<String, Literal> settings, Expression argument) {
     Set<String> keys = new TreeSet<>();
-    table.sortingKey().forEach(e -> e.collectNames(keys));
-    table.partitionKey().forEach(e -> e.collectNames(keys));
+    keys.addAll(TableDependencies.of(table).keyColumns());
     for (Expression element : argument.keyElements()) {
       String name = name(table, "summed", element);
       boolean nested = table.columns().stream().anyMatch(c -> c.name().startsWith(name + "."));

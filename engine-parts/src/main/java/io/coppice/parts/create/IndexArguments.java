@@ -17,6 +17,8 @@ import java.util.Optional;
 
 /** What ClickHouse asks of the arguments of skip indexes made of bloom filters. */
 final class IndexArguments {
+  private static final long MAX_FILTER_BYTES = 1L << 30;
+
   private final CreateTable.Index index;
   private final List<Expression> arguments;
 
@@ -87,13 +89,18 @@ final class IndexArguments {
             "argument %s, expected a whole number%s",
             of.arguments.get(i).text(), i < last ? " above 0" : "");
       }
+      if (i == last - 2 && number.compareTo(BigInteger.valueOf(MAX_FILTER_BYTES)) > 0) {
+        throw of.bad("a filter of %s bytes, expected at most %d", number, MAX_FILTER_BYTES);
+      }
     }
   }
 
   private static boolean hasTokens(DataType given) {
     DataType type = given.storage();
     if (type instanceof DataType.ArrayType array) {
-      return string(array.element().storage());
+      DataType element = array.element().storage();
+      return string(
+          element instanceof DataType.LowCardinalityType low ? low.inner().storage() : element);
     }
     return string(type instanceof DataType.LowCardinalityType low ? low.inner().storage() : type);
   }

@@ -154,6 +154,9 @@ final class KeyRules {
     if (type instanceof TupleType tuple) {
       return tuple.elements().stream().anyMatch(e -> holdsNull(e.type()));
     }
+    if (type instanceof DataType.MapType map) {
+      return holdsNull(map.key()) || holdsNull(map.value());
+    }
     return type instanceof NullableType;
   }
 

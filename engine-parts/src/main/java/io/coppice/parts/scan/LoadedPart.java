@@ -271,6 +271,13 @@ public final class LoadedPart {
     return new LoadedPart(this, as, withoutIndexes);
   }
 
+  /** This part as if it did not store some columns: a scan computes them from their defaults. */
+  public LoadedPart without(Set<String> hidden) {
+    Map<String, DataType> kept = new LinkedHashMap<>(columns);
+    kept.keySet().removeAll(hidden);
+    return new LoadedPart(this, disk, patches, hiddenIndexes, Collections.unmodifiableMap(kept));
+  }
+
   /**
    * This part with the updates of patch parts, which a scan then heeds.
    *
@@ -284,6 +291,15 @@ public final class LoadedPart {
   }
 
   private LoadedPart(LoadedPart part, Disk disk, List<LoadedPart> by, Set<String> hidden) {
+    this(part, disk, by, hidden, part.columns);
+  }
+
+  private LoadedPart(
+      LoadedPart part,
+      Disk disk,
+      List<LoadedPart> by,
+      Set<String> hidden,
+      Map<String, DataType> columns) {
     this.patches = List.copyOf(by);
     this.hiddenIndexes = Set.copyOf(hidden);
     this.seen = part.seen;
@@ -292,7 +308,7 @@ public final class LoadedPart {
     this.files = part.files;
     this.sizeBytes = part.sizeBytes;
     this.checksums = part.checksums;
-    this.columns = part.columns;
+    this.columns = columns;
     this.kinds = part.kinds;
     this.serialization = part.serialization;
     this.markFormat = part.markFormat;

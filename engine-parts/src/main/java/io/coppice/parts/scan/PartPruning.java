@@ -20,6 +20,7 @@ import io.coppice.parts.skip.SkipIndex;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -56,6 +57,7 @@ final class PartPruning implements Pruning {
   private static final int MOST_SIDES = 50;
 
   private final TableDefinition table;
+  private final TableDependencies dependencies;
   private final Map<String, DataType> types;
   private final BufferAllocator allocator;
   private final MarkCache cache;
@@ -166,6 +168,7 @@ final class PartPruning implements Pruning {
       Asking asking,
       BufferAllocator allocator) {
     this.table = table;
+    this.dependencies = TableDependencies.of(table);
     this.types = types;
     this.cache = cache;
     this.asking = asking;
@@ -185,7 +188,7 @@ final class PartPruning implements Pruning {
     this.primarySpace =
         space(table.primaryKey(), KeySpace.Ends.NEIGHBOURS)
             .descending(table.descending().subList(0, table.primaryKeySize()));
-    Expression simplified = FilterSimplifier.simplify(filter, types);
+    Expression simplified = FilterSimplifier.simplify(dependencies.withoutAliases(filter), types);
     this.filter = new Asked(simplified, filter);
     this.opposite =
         asking.certain()
@@ -197,8 +200,7 @@ final class PartPruning implements Pruning {
 
   /** The types of those elements of the primary key that a condition may be about. */
   private Stream<DataType> askedOf(Expression condition) {
-    Set<String> names = new HashSet<>();
-    condition.collectNames(names);
+    Set<String> names = dependencies.inputs(condition);
     return table.primaryKey().stream()
         .map(compiler::compile)
         .filter(key -> key.columns().stream().anyMatch(names::contains))
@@ -709,7 +711,8 @@ final class PartPruning implements Pruning {
 
   private List<GranuleRange> byIndex(IndexUse use, List<GranuleRange> ranges, Reading reading)
       throws IOException {
-    Optional<ByteReader> content = reading.index(use.index());
+    Optional<ByteReader> content =
+        describes(use.declared(), reading.part) ? reading.index(use.index()) : Optional.empty();
     if (content.isEmpty()) {
       return ranges; // added after the part was written
     }
@@ -729,6 +732,22 @@ final class PartPruning implements Pruning {
       }
     }
     return kept;
+  }
+
+  /**
+   * Whether an index that a part has was built from the values that the part gives now. Those of a
+   * column that it does not store follow the table's default, and functions of a column follow its
+   * type.
+   */
+  private boolean describes(CreateTable.Index index, LoadedPart part) {
+    for (String column : dependencies.named(index.expression())) {
+      if (!part.holds(column)
+          || TableDependencies.reinterpreted(part.stored(column).storedType(), types.get(column))
+              && dependencies.indexesComputedFrom(column).contains(index.name())) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** Least and greatest values of all blocks as rows 2i and 2i + 1. */

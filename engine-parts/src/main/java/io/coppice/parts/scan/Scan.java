@@ -199,14 +199,18 @@ public final class Scan {
     return columns(List.of(names));
   }
 
-  /** Keeps rows for which an expression in ClickHouse's dialect is true. */
+  /** Keeps rows for which an expression in ClickHouse's dialect is true, and earlier ones too. */
   public Scan where(String condition) {
     return where(Parser.expression(condition));
   }
 
-  /** Keeps rows for which an expression is true. */
+  /** Keeps rows for which an expression is true, and earlier ones too. */
   public Scan where(Expression condition) {
-    return with(w -> w.filter = Optional.of(condition));
+    return with(w -> w.filter = both(w.filter, condition));
+  }
+
+  private static Optional<Expression> both(Optional<Expression> earlier, Expression condition) {
+    return Optional.of(earlier.map(first -> Where.and(first, condition)).orElse(condition));
   }
 
   /**
@@ -215,7 +219,7 @@ public final class Scan {
    * have the same key.
    */
   public Scan nearKey(Expression condition) {
-    return with(w -> w.keyFilter = Optional.of(condition));
+    return with(w -> w.keyFilter = both(w.keyFilter, condition));
   }
 
   /** Stops after so many rows. */

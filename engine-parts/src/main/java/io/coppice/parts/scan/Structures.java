@@ -8,13 +8,13 @@ import io.coppice.parts.format.ColumnsFile;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
@@ -43,6 +43,7 @@ record Structures(Optional<TableDefinition> table) {
     }
     for (LoadedPart part : parts) {
       if (table.isPresent()
+          && !part.columns().isEmpty()
           && table.get().columns().stream().noneMatch(c -> part.holds(c.name()))) {
         throw EngineException.of(
             ErrorCode.INCOMPATIBLE_COLUMNS,
@@ -95,10 +96,9 @@ record Structures(Optional<TableDefinition> table) {
 
   /** Columns that keys and skip indexes are computed from. */
   private static Set<String> keyColumns(TableDefinition definition) {
-    Set<String> names = new TreeSet<>();
-    definition.sortingKey().forEach(e -> e.collectNames(names));
-    definition.partitionKey().forEach(e -> e.collectNames(names));
-    definition.indexes().forEach(i -> i.expression().collectNames(names));
+    TableDependencies dependencies = TableDependencies.of(definition);
+    Set<String> names = dependencies.keyColumns();
+    definition.indexes().forEach(index -> names.addAll(dependencies.named(index.expression())));
     return names;
   }
 

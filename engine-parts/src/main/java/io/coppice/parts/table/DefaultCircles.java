@@ -26,21 +26,15 @@ final class DefaultCircles {
     for (ColumnDefinition column : columns) {
       Set<String> names = new TreeSet<>();
       column.expression().ifPresent(e -> e.collectNames(names));
-      needs.put(column.name(), new TreeSet<>(names.stream().map(n -> column(n, all)).toList()));
+      needs.put(
+          column.name(),
+          new TreeSet<>(
+              names.stream().map(n -> TableDependencies.owner(n, all::contains)).toList()));
     }
     Set<String> done = new HashSet<>();
     for (ColumnDefinition column : columns) {
       walk(table, column.name(), needs, done, new ArrayList<>());
     }
-  }
-
-  /** The column that a name means: itself, or the tuple that it is an element of. */
-  private static String column(String name, Set<String> all) {
-    String column = name;
-    while (!all.contains(column) && column.lastIndexOf('.') > 0) {
-      column = column.substring(0, column.lastIndexOf('.'));
-    }
-    return column;
   }
 
   private static void walk(

@@ -38,7 +38,8 @@ import java.util.stream.Collectors;
  * @param descending per element of the sorting key
  * @param primaryKeySize how many elements of the sorting key the primary index holds
  * @param partitionKey elements of PARTITION BY, with moduloLegacy for modulo as ClickHouse has it
- * @param indexes skip indexes, implicit ones at the end
+ * @param indexes skip indexes, implicit ones at the end; ALIAS columns in them are replaced by
+ *     their expressions
  * @param projections names of projections
  * @param oldSyntax whether it was created as {@code MergeTree(date, key, granularity)}: parts have
  *     old names and fewer files
@@ -179,8 +180,8 @@ public record TableDefinition(
     for (Column column : create.columns()) {
       addColumn(table, column, columns);
     }
-    List<CreateTable.Index> indexes = new ArrayList<>(create.indexes());
-    indexes.addAll(implicitIndexes(columns, create.indexes(), settingTexts));
+    List<CreateTable.Index> indexes = storedIndexes(table, create.indexes(), columns);
+    indexes.addAll(implicitIndexes(columns, indexes, settingTexts));
     return new TableDefinition(
         table,
         columns,
@@ -199,6 +200,18 @@ public record TableDefinition(
         create.constraints(),
         settings,
         create.attach() ? Optional.empty() : Optional.of(create));
+  }
+
+  private static List<CreateTable.Index> storedIndexes(
+      String table, List<CreateTable.Index> declared, List<ColumnDefinition> columns) {
+    List<CreateTable.Index> indexes = new ArrayList<>();
+    if (!declared.isEmpty()) {
+      DefaultCircles.refuse(table, columns);
+      Map<String, ColumnDefinition> byName = new LinkedHashMap<>();
+      columns.forEach(column -> byName.put(column.name(), column));
+      declared.forEach(index -> indexes.add(AliasExpansion.stored(index, byName)));
+    }
+    return indexes;
   }
 
   private static <T> List<T> with(List<T> list, T last) {

@@ -1,5 +1,9 @@
 package io.coppice.parts.write;
 
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.ArrayType;
+import io.coppice.language.type.DataType.MapType;
+import io.coppice.language.type.DataType.TupleType;
 import io.coppice.parts.column.Encoding.Substream;
 import io.coppice.parts.compress.CodecChain;
 import io.coppice.parts.table.ColumnDefinition;
@@ -20,7 +24,23 @@ final class ColumnStreams {
     }
     CodecChain chain =
         CodecChain.parse(
-            codec.get(), stream.service() ? column.type() : stream.type(), defaultChain);
+            codec.get(),
+            stream.service() ? firstValue(column.type()) : stream.type(),
+            defaultChain);
     return stream.service() ? chain.generalPart() : chain;
+  }
+
+  /** A type that the column's codecs are known to take: that of its first values. */
+  private static DataType firstValue(DataType given) {
+    DataType type = given.bare();
+    if (type instanceof ArrayType array) {
+      return firstValue(array.element());
+    }
+    if (type instanceof MapType map) {
+      return firstValue(map.key());
+    }
+    return type instanceof TupleType tuple && !tuple.elements().isEmpty()
+        ? firstValue(tuple.elements().get(0).type())
+        : type;
   }
 }

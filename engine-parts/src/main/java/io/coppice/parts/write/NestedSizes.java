@@ -12,15 +12,15 @@ import java.util.Optional;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.complex.ListVector;
 
-/** What arrays of one Nested must keep to. Stateless. */
-final class NestedSizes {
+/** What arrays of one Nested must keep to. Internal; stateless. */
+public final class NestedSizes {
   private NestedSizes() {}
 
   /**
    * Columns of one Nested share their sizes: a row with arrays of unequal length has no form in a
    * part.
    */
-  static void check(List<ColumnDefinition> columns, List<FieldVector> stored, int rows) {
+  public static void check(List<ColumnDefinition> columns, List<FieldVector> stored, int rows) {
     Map<String, Integer> first = new LinkedHashMap<>();
     for (int i = 0; i < columns.size(); i++) {
       int at = i;

@@ -2,7 +2,6 @@ package io.coppice.parts.write;
 
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Alter;
-import io.coppice.language.statement.CreateTable;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.NullableType;
@@ -12,6 +11,7 @@ import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -176,30 +176,9 @@ public record PartChange(
 
   /** Skip indexes that go: those that are dropped, and those over values that change. */
   Set<String> indexesGone(TableDefinition table) {
-    Set<String> changed = changedColumns();
-    int before;
-    do {
-      before = changed.size();
-      for (ColumnDefinition column : table.columns()) {
-        boolean computed = !columns.containsKey(column.name());
-        if (computed && column.expression().filter(e -> uses(e, changed)).isPresent()) {
-          changed.add(column.name());
-        }
-      }
-    } while (changed.size() > before);
     Set<String> dropped = new TreeSet<>(droppedIndexes);
-    for (CreateTable.Index index : table.indexes()) {
-      if (uses(index.expression(), changed)) {
-        dropped.add(index.name());
-      }
-    }
+    dropped.addAll(TableDependencies.of(table).indexesOver(changedColumns(), columns::containsKey));
     return dropped;
-  }
-
-  private static boolean uses(Expression expression, Set<String> columns) {
-    Set<String> names = new TreeSet<>();
-    expression.collectNames(names);
-    return names.stream().anyMatch(columns::contains);
   }
 
   /**

@@ -28,11 +28,17 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 public final class TtlExpression {
   private static final long SECONDS_PER_DAY = 86_400;
 
+  /** The last DateTime, in 2106. */
+  private static final long LAST_SAFE_SECONDS = 0xFFFFFFFFL;
+
   private final TypedExpression time;
+  private final Optional<TypedExpression> wide;
   private final Optional<TypedExpression> where;
 
-  private TtlExpression(TypedExpression time, Optional<TypedExpression> where) {
+  private TtlExpression(
+      TypedExpression time, Optional<TypedExpression> wide, Optional<TypedExpression> where) {
     this.time = time;
+    this.wide = wide;
     this.where = where;
   }
 
@@ -56,7 +62,8 @@ public final class TtlExpression {
           rule.expression().text(),
           type.text());
     }
-    return new TtlExpression(time, rule.where().map(compiler::compile));
+    return new TtlExpression(
+        time, WideTimes.of(rule.expression(), compiler), rule.where().map(compiler::compile));
   }
 
   /** The columns that it looks at. */
@@ -66,8 +73,25 @@ public final class TtlExpression {
     return columns;
   }
 
-  /** Seconds since 1970 at which each row expires; 0 is never. The batch is borrowed. */
+  /**
+   * Seconds since 1970 at which each row expires; 0 is never. A time beyond the range of Date or
+   * DateTime does not wrap round into the past. The batch is borrowed.
+   */
   public long[] seconds(VectorSchemaRoot batch, BufferAllocator allocator) {
+    long[] seconds = seconds(time, batch, allocator);
+    if (wide.isPresent()) {
+      long[] unwrapped = seconds(wide.get(), batch, allocator);
+      for (int row = 0; row < seconds.length; row++) {
+        if (unwrapped[row] > LAST_SAFE_SECONDS) {
+          seconds[row] = Math.max(seconds[row], unwrapped[row]);
+        }
+      }
+    }
+    return seconds;
+  }
+
+  private static long[] seconds(
+      TypedExpression time, VectorSchemaRoot batch, BufferAllocator allocator) {
     FieldVector vector = time.evaluate(batch, allocator);
     try {
       long[] seconds = new long[batch.getRowCount()];

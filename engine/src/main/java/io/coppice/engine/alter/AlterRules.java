@@ -20,6 +20,7 @@ import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -44,6 +45,7 @@ final class AlterRules {
 
   private final CreateTable create;
   private final TableDefinition table;
+  private final TableDependencies dependencies;
 
   /** Columns that are elements of the sorting key themselves. */
   private final Set<String> sorting = new TreeSet<>();
@@ -53,7 +55,7 @@ final class AlterRules {
 
   private final Set<String> partition = new TreeSet<>();
 
-  /** What keys have of columns that they do not have whole. */
+  /** Subcolumns that are elements of keys, by their columns. */
   private final Map<String, String> holding = new HashMap<>();
 
   /** What an engine calls the columns that it needs, by their names. */
@@ -68,12 +70,10 @@ final class AlterRules {
   AlterRules(CreateTable create, TableDefinition table) {
     this.create = create;
     this.table = table;
+    this.dependencies = TableDependencies.of(table);
     collect(table.sortingKey(), sorting);
     collect(table.partitionKey(), partition);
-    create.sampleBy().ifPresent(e -> e.collectNames(inside));
-    holders(sorting);
-    holders(partition);
-    holders(Set.copyOf(inside));
+    create.sampleBy().ifPresent(e -> inside.addAll(dependencies.named(e)));
     List<Expression> arguments = table.engineArguments();
     for (int i = 0; i < arguments.size(); i++) {
       int at = i;
@@ -87,26 +87,14 @@ final class AlterRules {
 
   private void collect(List<Expression> key, Set<String> direct) {
     for (Expression element : key) {
-      if (element.bare() instanceof Expression.Identifier column) {
+      if (element.bare() instanceof Expression.Identifier column
+          && table.column(column.name()).isPresent()) {
         direct.add(column.name());
-      } else {
-        element.collectNames(inside);
+        continue;
       }
-    }
-  }
-
-  /** Of names that are no columns but parts of them, as elements of tuples, the columns count. */
-  private void holders(Set<String> names) {
-    for (String name : names) {
-      if (table.column(name).isEmpty()) {
-        table.columns().stream()
-            .map(ColumnDefinition::name)
-            .filter(column -> name.startsWith(column + "."))
-            .forEach(
-                column -> {
-                  inside.add(column);
-                  holding.put(column, name);
-                });
+      inside.addAll(dependencies.named(element));
+      if (element.bare() instanceof Expression.Identifier subcolumn) {
+        dependencies.named(element).forEach(owner -> holding.put(owner, subcolumn.name()));
       }
     }
   }
@@ -218,7 +206,10 @@ final class AlterRules {
             ErrorCode.SUPPORT_IS_DISABLED,
             "PARTITION ALL is for DROP, DETACH and ATTACH PARTITION only; leave IN PARTITION out");
       }
-      refuseNeeded("clear", clear.name(), true);
+      for (String column : dependencies.columnsNamed(clear.name())) {
+        refuseNeeded("clear", column, true);
+      }
+      refuseRecomputing("clear", dependencies, dependencies.columnsNamed(clear.name()));
     } else if (command instanceof Alter.DropElement drop
         && drop.element() == Alter.Element.COLUMN
         && draft.at(drop.name()).isPresent()) {
@@ -227,7 +218,37 @@ final class AlterRules {
             ErrorCode.BAD_ARGUMENTS, "column %s is the only one, it can't be dropped", drop.name());
       }
       refuseNeeded("drop", drop.name(), false);
+    } else if (command instanceof Alter.ModifyColumnSetting modify) {
+      refuseSign(modify.column());
+    } else if (command instanceof Alter.ResetColumnSetting reset) {
+      refuseSign(reset.column());
     }
+  }
+
+  private void refuseSign(String column) {
+    if ("sign".equals(special.get(column))) {
+      throw forbidden("column %s is the sign column and keeps its settings", column);
+    }
+  }
+
+  /**
+   * Refuses a change of columns from which a MATERIALIZED column is computed that cannot be
+   * computed again.
+   */
+  static void refuseRecomputing(String what, TableDependencies dependencies, Set<String> changed) {
+    for (ColumnDefinition column : dependencies.materializedFrom(changed)) {
+      Optional<String> obstacle = dependencies.obstacleToRecomputing(column);
+      if (obstacle.isPresent()) {
+        throw forbidden(
+            "can't %s column %s: column %s is computed from it and %s",
+            what, String.join(", ", changed), column.name(), obstacle.get());
+      }
+    }
+  }
+
+  /** Whether an earlier command of the same statement has added the column. */
+  boolean wasAdded(String column) {
+    return added.contains(column);
   }
 
   private void refuseNeeded(String what, String column, boolean keys) {
@@ -255,12 +276,8 @@ final class AlterRules {
     } else {
       return;
     }
-    Pattern mention =
-        Pattern.compile(
-            "(?<!\\w)%s(?!\\w)|%s|(?i:SELECT|,)\\s*\\*"
-                .formatted(Pattern.quote(column), Pattern.quote(Identifiers.backQuote(column))));
     for (CreateTable.Projection projection : draft.projections) {
-      if (mention.matcher(projection.select()).find()) {
+      if (mentions(projection.select(), column)) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
             "%s: projection %s may need the column as it is; DROP PROJECTION first",
@@ -268,6 +285,15 @@ final class AlterRules {
             projection.name());
       }
     }
+  }
+
+  /** Whether the text of a query names a column, or has a star in the place of a column. */
+  static boolean mentions(String query, String column) {
+    return Pattern.compile(
+            "(?<!\\w)%s(?!\\w)|%s|(?i:SELECT|,)\\s*\\*"
+                .formatted(Pattern.quote(column), Pattern.quote(Identifiers.backQuote(column))))
+        .matcher(query)
+        .find();
   }
 
   @FormatMethod
@@ -280,7 +306,8 @@ final class AlterRules {
     for (Column column : draft.columns) {
       Set<String> names = new TreeSet<>();
       column.defaults().flatMap(Column.Default::expression).ifPresent(e -> e.collectNames(names));
-      if (!column.name().equals(name) && names.contains(name)) {
+      if (!column.name().equals(name)
+          && (names.contains(name) || draft.owners(names).contains(name))) {
         throw EngineException.of(
             ErrorCode.ILLEGAL_COLUMN,
             "can't drop column %s: column %s depends on it",
@@ -324,6 +351,7 @@ final class AlterRules {
     DataType from = old.type().orElseThrow();
     DataType to = said.get();
     String name = old.name();
+    EnumChanges.check(name, from, to);
     if (inside.contains(name)) {
       later(forbidden("column %s is in an expression of a key and keeps its type", name));
     }
@@ -418,11 +446,20 @@ final class AlterRules {
       boolean same =
           i < before.size() && before.get(i).bare().text().equals(after.get(i).bare().text());
       if (same) {
+        boolean descending =
+            draft.orderBy.map(key -> key.descending()).orElse(table.descending()).get(i);
+        if (descending != table.descending().get(i)) {
+          throw EngineException.of(
+              ErrorCode.BAD_ARGUMENTS,
+              "existing parts are sorted by %s %s, so its direction can't be changed",
+              before.get(i).text(),
+              descending ? "ascending" : "descending");
+        }
         continue;
       }
       Set<String> names = new TreeSet<>();
       after.get(i).collectNames(names);
-      for (String name : names) {
+      for (String name : draft.owners(names)) {
         if (draft.at(name).isPresent() && !added.contains(name)) {
           throw EngineException.of(
               ErrorCode.BAD_ARGUMENTS,

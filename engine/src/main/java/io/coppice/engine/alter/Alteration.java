@@ -74,12 +74,13 @@ public record Alteration(CreateTable create, List<Command> mutation) {
       }
     }
     rules.checkSortingKey(draft);
-    if (ttlChanges) {
-      mutation.add(new Alter.MaterializeTtl(Optional.empty()));
-    }
     CreateTable after = draft.finish();
     rules.checkKeyTypes(TableDefinition.of(allowing(after, settings), profile));
     check(create, after, profile, settings);
+    mutation.addAll(Recomputation.of(before, TableDefinition.of(after, profile), commands));
+    if (ttlChanges) {
+      mutation.add(new Alter.MaterializeTtl(Optional.empty()));
+    }
     if (commands.stream().anyMatch(Alter.MaterializeTtl.class::isInstance)
         && TableDefinition.of(after, profile).ttl().isEmpty()) {
       throw EngineException.of(

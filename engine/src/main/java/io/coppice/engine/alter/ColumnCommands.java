@@ -140,6 +140,10 @@ final class ColumnCommands {
     Column column = add.column();
     boolean taken = draft.at(column.name()).isPresent() || draft.hasNested(column.name());
     if (taken && add.ifNotExists()) {
+      if (rules.wasAdded(column.name())) {
+        throw EngineException.of(
+            ErrorCode.ILLEGAL_COLUMN, "column %s is added twice in one statement", column.name());
+      }
       return;
     }
     refuseTaken(column.name(), "add");
@@ -313,7 +317,10 @@ final class ColumnCommands {
   private void drop(Alter.DropElement drop) {
     boolean nested = draft.at(drop.name()).isEmpty() && draft.hasNested(drop.name());
     if (nested) {
-      draft.columns.removeIf(c -> Draft.nested(drop.name(), c));
+      List<Column> members =
+          draft.columns.stream().filter(c -> Draft.nested(drop.name(), c)).toList();
+      draft.columns.removeAll(members);
+      members.forEach(member -> rules.checkUnused(draft, member.name()));
     } else {
       find(drop.name(), "drop", drop.ifExists())
           .ifPresent(

@@ -2,6 +2,7 @@ package io.coppice.engine.alter;
 
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.CreateTable;
+import io.coppice.parts.table.ColumnReferences;
 import java.util.List;
 
 /**
@@ -12,25 +13,8 @@ import java.util.List;
  */
 record ColumnRenaming(String from, String to) {
   Expression in(Expression expression) {
-    if (expression instanceof Expression.Identifier identifier) {
-      return identifier.name().equals(from) ? Expression.Identifier.of(to) : identifier;
-    }
-    if (expression instanceof Expression.FunctionCall call) {
-      return new Expression.FunctionCall(
-          call.name(), call.parameters(), in(call.arguments()), call.operator());
-    }
-    if (expression instanceof Expression.Parenthesized p) {
-      return new Expression.Parenthesized(in(p.inner()));
-    }
-    if (expression instanceof Expression.Aliased aliased) {
-      return new Expression.Aliased(in(aliased.inner()), aliased.alias());
-    }
-    if (expression instanceof Expression.Lambda lambda) {
-      return lambda.parameters().contains(from)
-          ? lambda
-          : new Expression.Lambda(lambda.parameters(), in(lambda.body()));
-    }
-    return expression;
+    return ColumnReferences.replace(
+        expression, name -> name.name().equals(from) ? Expression.Identifier.of(to) : name);
   }
 
   private List<Expression> in(List<Expression> expressions) {

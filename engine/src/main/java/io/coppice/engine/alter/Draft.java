@@ -5,12 +5,16 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.type.DataType.ArrayType;
+import io.coppice.parts.table.TableDependencies;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /** A table's definition while commands change it. Confined to one thread. */
 final class Draft {
@@ -75,6 +79,13 @@ final class Draft {
   Optional<Column> column(String name) {
     OptionalInt at = at(name);
     return at.isPresent() ? Optional.of(columns.get(at.getAsInt())) : Optional.empty();
+  }
+
+  /** The columns that some names are, or are subcolumns of. */
+  Set<String> owners(Set<String> names) {
+    return names.stream()
+        .map(name -> TableDependencies.owner(name, column -> at(column).isPresent()))
+        .collect(Collectors.toCollection(TreeSet::new));
   }
 
   /** Whether a column is of the Nested {@code table}. */

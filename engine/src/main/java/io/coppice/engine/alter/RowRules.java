@@ -13,6 +13,8 @@ import io.coppice.parts.scan.Scan;
 import io.coppice.parts.scan.VirtualColumns;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -57,15 +59,15 @@ public final class RowRules {
 
   private static void checkAssignments(TableDefinition table, Alter.Update update) {
     Set<String> assigned = new HashSet<>();
-    Set<String> keys = keyColumns(table);
+    TableDependencies dependencies = TableDependencies.of(table);
+    Set<String> keys = dependencies.fixedColumns();
     for (CreateTable.Assignment assignment : update.assignments()) {
       String name = assignment.column();
       if (!assigned.add(name)) {
         throw EngineException.of(
             ErrorCode.MULTIPLE_ASSIGNMENTS_TO_COLUMN, "column %s is assigned twice", name);
       }
-      Optional<ColumnDefinition> column =
-          table.column(name).filter(c -> c.defaultKind() != DefaultKind.ALIAS);
+      Optional<ColumnDefinition> column = table.column(name).filter(ColumnDefinition::stored);
       boolean virtual = column.isEmpty() && Scan.virtualColumns(table).containsKey(name);
       if (virtual && !name.equals(VirtualColumns.ROW_EXISTS)) {
         throw EngineException.of(
@@ -87,42 +89,28 @@ public final class RowRules {
             name,
             table.name());
       }
-      for (ColumnDefinition made : table.columns()) {
-        if (made.defaultKind() == DefaultKind.MATERIALIZED && keys.contains(made.name())) {
-          Set<String> sources = new HashSet<>();
-          made.expression().orElseThrow().collectNames(sources);
-          if (sources.contains(name)) {
-            throw EngineException.of(
-                ErrorCode.CANNOT_UPDATE_COLUMN,
-                "column %s can't be updated: column %s, which is of a key of table %s, is computed"
-                    + " from it",
-                name,
-                made.name(),
-                table.name());
-          }
-        }
+      for (ColumnDefinition made : dependencies.materializedFrom(Set.of(name))) {
+        refuseRecomputing(dependencies, name, made);
       }
+    }
+  }
+
+  private static void refuseRecomputing(
+      TableDependencies dependencies, String changed, ColumnDefinition made) {
+    Optional<String> obstacle = dependencies.obstacleToRecomputing(made);
+    if (obstacle.isPresent()) {
+      throw EngineException.of(
+          ErrorCode.CANNOT_UPDATE_COLUMN,
+          "column %s can't be updated: column %s is computed from it and %s",
+          changed,
+          made.name(),
+          obstacle.get());
     }
   }
 
   private static EngineException missing(TableDefinition table, String column) {
     return EngineException.of(
         ErrorCode.NO_SUCH_COLUMN_IN_TABLE, "table %s has no column %s", table.name(), column);
-  }
-
-  /** Columns by whose values rows are placed, told apart or folded. */
-  private static Set<String> keyColumns(TableDefinition table) {
-    Set<String> names = new TreeSet<>();
-    table.sortingKey().forEach(key -> key.collectNames(names));
-    table.partitionKey().forEach(key -> key.collectNames(names));
-    switch (table.kind()) {
-      case COLLAPSING, VERSIONED_COLLAPSING, REPLACING ->
-          table.engineArguments().forEach(argument -> argument.collectNames(names));
-      default -> {
-        // Columns to sum may be given other values.
-      }
-    }
-    return names;
   }
 
   private static void checkMaterialized(
@@ -142,9 +130,8 @@ public final class RowRules {
                 .anyMatch(
                     key ->
                         key.bare() instanceof Expression.Identifier own && own.name().equals(name));
-        boolean computed =
-            column.expression().isPresent() && column.defaultKind() != DefaultKind.ALIAS;
-        if (sorting || computed && keyColumns(table).contains(name)) {
+        boolean computed = column.expression().isPresent() && column.stored();
+        if (sorting || computed && TableDependencies.of(table).fixedColumns().contains(name)) {
           throw EngineException.of(
               ErrorCode.CANNOT_UPDATE_COLUMN,
               "column %s is of a key: with other values its rows might be in no order",
@@ -155,6 +142,22 @@ public final class RowRules {
               ErrorCode.BAD_ARGUMENTS,
               "column %s has no DEFAULT or MATERIALIZED expression that could be written out",
               name);
+        }
+        TableDependencies dependencies = TableDependencies.of(table);
+        if (column.defaultKind() == DefaultKind.MATERIALIZED) {
+          dependencies
+              .obstacleToRecomputing(column)
+              .ifPresent(
+                  why -> {
+                    throw EngineException.of(
+                        ErrorCode.CANNOT_UPDATE_COLUMN,
+                        "column %s can't be computed again: it %s",
+                        name,
+                        why);
+                  });
+          dependencies
+              .materializedFrom(Set.of(name))
+              .forEach(made -> refuseRecomputing(dependencies, name, made));
         }
       }
       default ->
@@ -181,20 +184,28 @@ public final class RowRules {
   /** The first of some commands that changes what earlier ones about rows read or write. */
   public static Optional<Command> affecting(
       TableDefinition table, List<Command> commands, List<Command> earlier) {
-    Set<String> needed = new TreeSet<>();
-    earlier.forEach(command -> collect(command, needed));
-    // What a part does not hold is computed from other columns.
-    for (int known = 0; known < needed.size(); ) {
-      known = needed.size();
-      List.copyOf(needed)
-          .forEach(
-              name ->
-                  table
-                      .column(name)
-                      .flatMap(ColumnDefinition::expression)
-                      .ifPresent(value -> value.collectNames(needed)));
+    Set<String> names = new TreeSet<>();
+    earlier.forEach(command -> collect(command, names));
+    TableDependencies dependencies = TableDependencies.of(table);
+    Set<String> touched = new TreeSet<>();
+    names.forEach(
+        name -> touched.add(TableDependencies.owner(name, c -> table.column(c).isPresent())));
+    // An UPDATE also writes MATERIALIZED columns.
+    Set<String> assigned = new TreeSet<>();
+    for (Command command : earlier) {
+      if (command instanceof Alter.Update update) {
+        update.assignments().forEach(assignment -> assigned.add(assignment.column()));
+      }
     }
-    return commands.stream().filter(command -> needed.contains(changed(command))).findFirst();
+    dependencies.materializedFrom(assigned).forEach(column -> touched.add(column.name()));
+    // What a part does not hold is computed from other columns.
+    Set<String> needed = dependencies.closure(touched, column -> true);
+    return commands.stream()
+        .filter(
+            command ->
+                needed.contains(changed(command))
+                    || !Collections.disjoint(needed, dependencies.columnsNamed(changed(command))))
+        .findFirst();
   }
 
   private static String changed(Command command) {

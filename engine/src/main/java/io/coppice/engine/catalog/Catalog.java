@@ -156,7 +156,13 @@ public final class Catalog {
       Optional<String> other = OtherKinds.of(text);
       if (other.isPresent()) {
         Optional<TableName> source = OtherKinds.fedBy(text, database.name());
-        unservedTables.put(name, new Unserved(name.text(), other.get(), source));
+        unservedTables.put(
+            name,
+            new Unserved(
+                name.text(),
+                other.get(),
+                source,
+                source.isPresent() ? OtherKinds.query(text) : ""));
         continue;
       }
       try {
@@ -428,7 +434,8 @@ public final class Catalog {
       if (table.database().equals(Optional.of(from))) {
         Unserved there = unservedTables.remove(table);
         TableName under = TableName.of(to, table.table());
-        unservedTables.put(under, new Unserved(under.text(), there.reason(), there.fedBy()));
+        unservedTables.put(
+            under, new Unserved(under.text(), there.reason(), there.fedBy(), there.query()));
       }
     }
     for (TableEntry table : moved.values()) {

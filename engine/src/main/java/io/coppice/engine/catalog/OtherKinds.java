@@ -44,6 +44,12 @@ final class OtherKinds {
         : Optional.empty();
   }
 
+  /** The text of a materialized view from its SELECT on. */
+  static String query(String sql) {
+    Matcher source = SOURCE.matcher(sql);
+    return source.find() ? sql.substring(source.start()) : "";
+  }
+
   /**
    * The table whose new rows a materialized view is to get.
    *

@@ -9,8 +9,14 @@ import java.util.Optional;
  * @param name of the database or table
  * @param reason why it is not served
  * @param fedBy the table whose new rows it is to get, if it is a materialized view
+ * @param query the SELECT of a materialized view; empty text for all else
  */
-public record Unserved(String name, String reason, Optional<TableName> fedBy) {
+public record Unserved(String name, String reason, Optional<TableName> fedBy, String query) {
+  /** One whose query is not known. */
+  public Unserved(String name, String reason, Optional<TableName> fedBy) {
+    this(name, reason, fedBy, "");
+  }
+
   /** What gets no rows of others. */
   public Unserved(String name, String reason) {
     this(name, reason, Optional.empty());

@@ -1,0 +1,62 @@
+package io.coppice.parts.table;
+
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.Definition;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.expression.ExpressionCompiler;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+
+/** Replaces ALIAS columns in expressions by what they stand for. Immutable. */
+final class AliasExpansion {
+  private final Map<String, ColumnDefinition> columns;
+  private final boolean converting;
+
+  private AliasExpansion(Map<String, ColumnDefinition> columns, boolean converting) {
+    this.columns = columns;
+    this.converting = converting;
+  }
+
+  /** Keeps the values: an expression of another type than its column is converted. */
+  static AliasExpansion exact(Map<String, ColumnDefinition> columns) {
+    return new AliasExpansion(columns, true);
+  }
+
+  /** A skip index as ClickHouse stores it: over the expressions of aliases, not converted. */
+  static CreateTable.Index stored(CreateTable.Index index, Map<String, ColumnDefinition> columns) {
+    return new CreateTable.Index(
+        index.name(),
+        new AliasExpansion(columns, false).of(index.expression()),
+        new Definition(index.type().name().toLowerCase(Locale.ROOT), index.type().arguments()),
+        index.granularity());
+  }
+
+  Expression of(Expression expression) {
+    return ColumnReferences.replace(expression, this::expanded);
+  }
+
+  private Expression expanded(Expression.Identifier identifier) {
+    String name = identifier.name();
+    ColumnDefinition column = columns.get(TableDependencies.owner(name, columns::containsKey));
+    if (column == null || column.defaultKind() != DefaultKind.ALIAS) {
+      return identifier;
+    }
+    Expression value = of(column.expression().orElseThrow());
+    boolean whole = name.equals(column.name());
+    if (!whole || converting && !column.type().equals(typeOf(value))) {
+      value = FunctionCall.of("CAST", value, new Literal.StringLiteral(column.type().text()));
+    }
+    return whole ? value : ColumnReferences.subcolumn(value, column.name(), identifier);
+  }
+
+  private DataType typeOf(Expression value) {
+    Map<String, DataType> types = new LinkedHashMap<>();
+    columns.forEach((name, column) -> types.put(name, column.type()));
+    return ExpressionCompiler.of(types).typeOf(value);
+  }
+}

@@ -1,0 +1,103 @@
+package io.coppice.parts.write;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.DateTime64Type;
+import io.coppice.language.type.DataType.DateTimeType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.TypedExpression;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * A TTL expression computed in Date32 and DateTime64. Date ends in 2149 and DateTime in 2106, and
+ * sums beyond that wrap round to 1970, which would make the rows expire at once. Stateless.
+ */
+final class WideTimes {
+  /** Functions whose results are narrow whatever their argument, and the unit that they cut to. */
+  private static final Map<String, String> STARTS =
+      Map.of(
+          "toStartOfYear", "year",
+          "toStartOfQuarter", "quarter",
+          "toStartOfMonth", "month",
+          "toMonday", "week",
+          "toStartOfDay", "day",
+          "toStartOfHour", "hour",
+          "toStartOfMinute", "minute");
+
+  private WideTimes() {}
+
+  /** The wide form; empty if it would be the same, or its functions do not take the wide types. */
+  static Optional<TypedExpression> of(Expression expression, ExpressionCompiler compiler) {
+    if (!(expression.bare() instanceof FunctionCall)) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(compiler.compile(widened(expression, compiler)));
+    } catch (EngineException e) {
+      return Optional.empty(); // the expression as it was written decides alone
+    }
+  }
+
+  private static Expression widened(Expression given, ExpressionCompiler compiler) {
+    Expression expression = given.bare();
+    if (expression instanceof Expression.Lambda || !time(compiler.typeOf(expression))) {
+      return expression;
+    }
+    if (expression instanceof FunctionCall call) {
+      List<Expression> arguments =
+          call.arguments().stream().map(a -> widened(a, compiler)).toList();
+      expression = wideCall(call, arguments, compiler);
+    }
+    DataType type = compiler.typeOf(expression).bare();
+    if (type == PlainType.DATE) {
+      return FunctionCall.of("toDate32", expression);
+    }
+    // Nanoseconds in 64 bits end in 2262, so whole seconds are used.
+    return type == PlainType.DATE32
+        ? expression
+        : FunctionCall.of("toDateTime64", expression, Literal.IntegerLiteral.of(0));
+  }
+
+  private static Expression wideCall(
+      FunctionCall call, List<Expression> arguments, ExpressionCompiler compiler) {
+    String name = ExpressionCompiler.canonicalName(call.name());
+    List<Expression> changed = new ArrayList<>(arguments);
+    if (STARTS.containsKey(name)) {
+      changed.add(0, new Literal.StringLiteral(STARTS.get(name)));
+      return new FunctionCall("dateTrunc", List.of(), changed, false);
+    }
+    if (name.equals("toDate")) {
+      return new FunctionCall("toDate32", List.of(), changed, false);
+    }
+    if (name.equals("toDateTime")) {
+      changed.add(1, Literal.IntegerLiteral.of(0));
+      return new FunctionCall("toDateTime64", List.of(), changed, false);
+    }
+    Expression same = new FunctionCall(call.name(), call.parameters(), changed, call.operator());
+    // Other functions with a narrow result would cut a wide argument: only the order of magnitude
+    // matters here, so the argument stands for them.
+    DataType result = compiler.typeOf(same).bare();
+    boolean narrow = result == PlainType.DATE || result instanceof DateTimeType;
+    return narrow
+            && !arguments.isEmpty()
+            && !(arguments.get(0) instanceof Expression.Lambda)
+            && time(compiler.typeOf(arguments.get(0)))
+        ? arguments.get(0)
+        : same;
+  }
+
+  private static boolean time(DataType given) {
+    DataType type = given.bare();
+    return type == PlainType.DATE
+        || type == PlainType.DATE32
+        || type instanceof DateTimeType
+        || type instanceof DateTime64Type;
+  }
+}

@@ -1,0 +1,68 @@
+-- case ddl_token_index_lc: a token index takes arrays of LowCardinality strings
+CREATE TABLE attrs (id Int8, m Map(LowCardinality(String), String), INDEX ix mapKeys(m) TYPE tokenbf_v1(256, 2, 0) GRANULARITY 1) ENGINE = MergeTree ORDER BY id;
+INSERT INTO attrs VALUES (1, {'zone': 'west'});
+SELECT id FROM attrs WHERE mapContains(m, 'zone');
+-- expect:
+-- 1
+
+-- case ddl_index_type_case: the type of an index is matched in any case
+CREATE TABLE kinds (id Int8, kind String, INDEX ix kind TYPE SET(5) GRANULARITY 1) ENGINE = MergeTree ORDER BY id;
+INSERT INTO kinds VALUES (1, 'x');
+SELECT id FROM kinds WHERE kind = 'x';
+-- expect:
+-- 1
+
+-- case file_names_collide: two columns cannot share a file
+CREATE TABLE t (`tags.keys` Array(String), tags Map(String, UInt8)) ENGINE = MergeTree ORDER BY tuple() SETTINGS min_bytes_for_wide_part = 0;
+INSERT INTO t VALUES (['own'], {'inner': 6});
+SELECT * FROM t;
+-- expect:
+-- error 36
+-- error 60
+-- error 60
+
+-- case token_filter_too_large: a token filter has 1 GiB at most
+CREATE TABLE t (s String, INDEX i s TYPE tokenbf_v1(3000000000, 3, 1)) ENGINE = MergeTree ORDER BY tuple();
+-- expect:
+-- error 36
+
+-- case replace_missing_table: REPLACE TABLE needs a table
+REPLACE TABLE absent (k UInt8) ENGINE = MergeTree ORDER BY k;
+EXISTS TABLE absent;
+-- expect:
+-- error 60
+-- 0
+
+-- case nullable_map_in_key: a Map with Nullable values in a key needs allow_nullable_key
+CREATE TABLE t (m Map(String, Nullable(Int8))) ENGINE = MergeTree ORDER BY m;
+-- expect:
+-- error 44
+
+-- case ttl_sets_column_twice: TTL GROUP BY sets a column once
+CREATE TABLE t (k UInt8, v UInt64, day Date) ENGINE = MergeTree ORDER BY k TTL day + INTERVAL 1 YEAR GROUP BY k SET v = sum(v), v = min(v);
+-- expect:
+-- error 450
+
+-- case t64_on_tuple: a codec of values works on a Tuple that holds an Array
+CREATE TABLE t (p Tuple(UInt16, Array(Int32)) CODEC(T64, LZ4)) ENGINE = MergeTree ORDER BY tuple() SETTINGS min_bytes_for_wide_part = 0;
+INSERT INTO t VALUES ((3, [4]));
+SELECT p FROM t;
+-- expect:
+-- (3,[4])
+
+-- case streams_collide_by_alter: ALTER does not make two columns share a file either
+CREATE TABLE t (a Tuple(x UInt8), b Array(UInt8)) ENGINE = MergeTree ORDER BY tuple();
+ALTER TABLE t ADD COLUMN `a.x` UInt64;
+ALTER TABLE t ADD COLUMN `b.y` Array(UInt64);
+-- expect:
+-- error 36
+-- error 36
+
+-- case unstored_inputs: a TTL or an index over a column that is not stored is refused at CREATE, not at INSERT
+CREATE TABLE t (d Date, a Date ALIAS d + 1) ENGINE = MergeTree ORDER BY d TTL a + INTERVAL 1 YEAR;
+CREATE TABLE t (d Date, e Date EPHEMERAL, INDEX i e TYPE minmax) ENGINE = MergeTree ORDER BY d;
+CREATE TABLE t (k UInt8, v UInt64, d Date) ENGINE = MergeTree ORDER BY k TTL d GROUP BY k SET v = v + 1;
+-- expect:
+-- error 47
+-- error 47
+-- error 450

@@ -1,0 +1,218 @@
+package io.coppice.engine;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.alter.EnumChanges;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.Alter.Command;
+import io.coppice.language.statement.Column;
+import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.language.type.DataType;
+import io.coppice.merge.mutate.MutationOptions;
+import io.coppice.merge.mutate.MutationTask;
+import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.LoadedPart;
+import io.coppice.parts.scan.Scan;
+import io.coppice.parts.set.PartSetSettings;
+import io.coppice.parts.table.ArrowMapping;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
+import io.coppice.parts.write.PartChange;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Makes a part that comes from outside a table fit the table's present definition. It applies the
+ * ALTERs that the part missed while it was detached, and converts columns of other types. The
+ * original is never changed. Confined to one thread.
+ */
+final class PartAdaptation {
+  private static final System.Logger LOG = System.getLogger(PartAdaptation.class.getName());
+
+  private final Table table;
+  private final TableDefinition definition;
+  private final DetachedHistory history;
+
+  PartAdaptation(Table table) throws IOException {
+    this.table = table;
+    this.definition = table.definition();
+    this.history = DetachedHistory.read(table.directory());
+  }
+
+  /**
+   * Writes what a directory of {@code detached/} is under the present definition.
+   *
+   * @param to a directory of the table's that does not exist
+   * @return false, and nothing is written, if the part fits as it is
+   * @throws EngineException if it cannot be made to fit
+   */
+  boolean detached(String detached, PartName name, String to) throws IOException {
+    String from = "detached/" + detached;
+    try {
+      LoadedPart part = open(from, name);
+      List<Command> commands = commands(part, history.missedBy(detached));
+      if (!commands.isEmpty()) {
+        rewrite(part, from, to, commands);
+      }
+      return !commands.isEmpty();
+    } catch (EngineException e) {
+      throw e.within("can't attach " + from);
+    }
+  }
+
+  /** Computes the TTL times of a part of another table again, in its directory in this one. */
+  void copied(Table source, String directory, PartName name) throws IOException {
+    if (definition.ttl().isEmpty()
+        || DetachedHistory.ttlRules(source.create())
+            .equals(DetachedHistory.ttlRules(table.create()))) {
+      return;
+    }
+    String adapted = table.temporary();
+    rewrite(
+        open(directory, name),
+        directory,
+        adapted,
+        List.of(new Alter.MaterializeTtl(Optional.empty())));
+    table.directory().deleteRecursively(directory);
+    table.directory().rename(adapted, directory);
+    table.directory().syncDirectory("");
+  }
+
+  private LoadedPart open(String directory, PartName name) throws IOException {
+    return LoadedPart.open(
+        table.directory().within(directory),
+        name.text(),
+        PartSetSettings.of(definition).hints(),
+        table.allocator());
+  }
+
+  /** Rows that have expired stay until a merge, as they do after an insert. */
+  private void rewrite(LoadedPart part, String from, String to, List<Command> commands)
+      throws IOException {
+    Disk directory = table.directory();
+    try (MutationTask task =
+        MutationTask.of(
+            new MutationTask.Source(part, from),
+            table.temporary(),
+            commands,
+            definition,
+            new MutationOptions(false, false, false, true),
+            directory,
+            Surroundings.system(),
+            table.allocator())) {
+      while (task.advance()) {
+        Cancellation.current().check();
+      }
+      directory.rename(task.take(), to);
+      directory.syncDirectory("");
+    }
+  }
+
+  private List<Command> commands(LoadedPart part, List<Command> missed) {
+    List<Command> commands = new ArrayList<>();
+    PartChange none = PartChange.none(part.columns());
+    PartChange change = none;
+    Set<String> recomputed = new LinkedHashSet<>();
+    for (Command command : missed) {
+      if (command instanceof Alter.MaterializeElement materialize) {
+        recomputed.add(materialize.name());
+      } else if (!(command instanceof Alter.MaterializeTtl) || !definition.ttl().isEmpty()) {
+        if (command instanceof Alter.RenameColumn rename && recomputed.remove(rename.from())) {
+          recomputed.add(rename.to());
+        }
+        change = change.then(command);
+        commands.add(command);
+      }
+    }
+    if (change.equals(none)) {
+      commands.clear();
+    }
+    commands.addAll(differences(part.name(), change));
+    for (String name : recomputed) {
+      if (definition
+          .column(name)
+          .filter(c -> c.defaultKind() == DefaultKind.MATERIALIZED)
+          .isPresent()) {
+        commands.add(
+            new Alter.MaterializeElement(Alter.Element.COLUMN, name, true, Optional.empty()));
+      }
+    }
+    return commands;
+  }
+
+  /**
+   * What no recorded ALTER explains: the part is of another table, or ClickHouse altered this one.
+   */
+  private List<Command> differences(String part, PartChange change) {
+    List<Command> commands = new ArrayList<>();
+    Set<String> keys = TableDependencies.of(definition).keyColumns();
+    for (Map.Entry<String, PartChange.Column> column : change.columns().entrySet()) {
+      String name = column.getKey();
+      DataType stored = column.getValue().wanted();
+      Optional<DataType> wanted = definition.column(name).map(ColumnDefinition::type);
+      if (wanted.isEmpty() && !Scan.virtualColumns(definition).containsKey(name)) {
+        refuseIfRenamed(name, stored, change);
+        LOG.log(
+            System.Logger.Level.WARNING,
+            "{0}: part {1} is attached without its column {2}, which the table does not have",
+            table.name().text(),
+            part,
+            name);
+        commands.add(new Alter.DropElement(Alter.Element.COLUMN, name, true));
+      } else if (wanted.isPresent() && !ArrowMapping.sameBytes(stored, wanted.get())) {
+        EnumChanges.check(name, stored, wanted.get());
+        if (ArrowMapping.readsAs(stored, wanted.get())) {
+          continue;
+        }
+        if (keys.contains(name)) {
+          throw EngineException.of(
+              ErrorCode.TYPE_MISMATCH,
+              "its key column %s has type %s, expected %s",
+              name,
+              stored.text(),
+              wanted.get().text());
+        }
+        commands.add(conversion(name, wanted.get()));
+      }
+    }
+    return commands;
+  }
+
+  private void refuseIfRenamed(String name, DataType type, PartChange change) {
+    for (ColumnDefinition column : definition.storedColumns()) {
+      if (column.type().equals(type) && !change.columns().containsKey(column.name())) {
+        throw EngineException.of(
+            ErrorCode.INCOMPATIBLE_COLUMNS,
+            "it has a column %s that the table lacks, and lacks %s of the same type. If the column was renamed, rename it back until the part is attached; if not, ADD COLUMN %s until then",
+            name,
+            column.name(),
+            name);
+      }
+    }
+  }
+
+  private static Command conversion(String name, DataType type) {
+    return new Alter.ModifyColumn(
+        new Column(
+            name,
+            Optional.of(type),
+            Optional.empty(),
+            Optional.empty(),
+            List.of(),
+            List.of(),
+            Optional.empty(),
+            Map.of()),
+        true,
+        Optional.empty(),
+        Optional.empty());
+  }
+}

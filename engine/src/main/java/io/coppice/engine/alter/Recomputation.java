@@ -1,0 +1,130 @@
+package io.coppice.engine.alter;
+
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.Alter.Command;
+import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * What an ALTER makes stale although no stored byte changes. After a new time zone, a Date that
+ * becomes a number, or a new expression of an ALIAS, functions of the column give other values.
+ * Skip indexes, TTL times and MATERIALIZED columns over it are then computed again. Stateless.
+ */
+final class Recomputation {
+  private Recomputation() {}
+
+  /**
+   * The commands to add to the mutation of an ALTER.
+   *
+   * @throws EngineException ALTER_OF_COLUMN_IS_FORBIDDEN if a column cannot be computed again
+   */
+  static List<Command> of(TableDefinition before, TableDefinition after, List<Command> commands) {
+    TableDependencies dependencies = TableDependencies.of(after);
+    Map<String, Command> retyped = new LinkedHashMap<>();
+    Set<String> revalued = new TreeSet<>();
+    for (Command command : commands) {
+      String name = modified(command);
+      Optional<ColumnDefinition> old = before.column(name);
+      Optional<ColumnDefinition> now = after.column(name);
+      if (old.isEmpty() || now.isEmpty() || old.equals(now)) {
+        continue;
+      }
+      if (alias(old.get()) || alias(now.get())) {
+        if (!old.get().type().equals(now.get().type())
+            || !old.get().expression().equals(now.get().expression())
+            || alias(old.get()) != alias(now.get())) {
+          revalued.add(name);
+        }
+      } else if (command instanceof Alter.ModifyColumn modify
+          && modify.column().type().isPresent()) {
+        DataType from = old.get().type();
+        DataType to = now.get().type();
+        if (TableDependencies.reinterpreted(from, to)) {
+          retyped.put(name, command);
+        }
+        if (!zones(from).equals(zones(to)) && !zones(from).isEmpty() && !zones(to).isEmpty()) {
+          revalued.add(name);
+        }
+      }
+    }
+    AlterRules.refuseRecomputing("modify", dependencies, revalued);
+
+    List<Command> added = new ArrayList<>();
+    Set<String> indexes = redefinedIndexes(before, after, revalued);
+    Set<String> ttlInputs = new TreeSet<>();
+    after.ttl().forEach(rule -> ttlInputs.addAll(dependencies.ttlInputs(rule)));
+    retyped.forEach(
+        (name, command) -> {
+          if (!dependencies.indexesComputedFrom(name).isEmpty()) {
+            added.add(command); // a scan uses such an index only once the part has the new type
+            indexes.addAll(dependencies.indexesOver(Set.of(name), column -> true));
+          }
+        });
+    indexes.forEach(index -> added.add(new Alter.DropElement(Alter.Element.INDEX, index, true)));
+    for (ColumnDefinition column : dependencies.materializedFrom(revalued)) {
+      added.add(
+          new Alter.MaterializeElement(
+              Alter.Element.COLUMN, column.name(), false, Optional.empty()));
+    }
+    for (String index : indexes) {
+      added.add(new Alter.MaterializeElement(Alter.Element.INDEX, index, false, Optional.empty()));
+    }
+    if (!Collections.disjoint(ttlInputs, revalued)) {
+      added.add(new Alter.MaterializeTtl(Optional.empty()));
+    }
+    return added;
+  }
+
+  private static String modified(Command command) {
+    if (command instanceof Alter.RemoveProperty remove) {
+      return remove.column();
+    }
+    return command instanceof Alter.ModifyColumn modify ? modify.column().name() : "";
+  }
+
+  private static boolean alias(ColumnDefinition column) {
+    return column.defaultKind() == DefaultKind.ALIAS;
+  }
+
+  /** The zones of the times in a type. One that names none is in UTC. */
+  private static List<String> zones(DataType type) {
+    List<String> zones = new ArrayList<>();
+    SessionZone.mapZones(
+        type,
+        zone -> {
+          zones.add(zone.orElse("UTC"));
+          return zone;
+        });
+    return zones;
+  }
+
+  /** The indexes that name a column which is or was an ALIAS, and now stands for other values. */
+  private static Set<String> redefinedIndexes(
+      TableDefinition before, TableDefinition after, Set<String> revalued) {
+    Set<String> names = new TreeSet<>();
+    if (revalued.isEmpty()) {
+      return names;
+    }
+    for (CreateTable.Index index : after.indexes()) {
+      for (CreateTable.Index old : before.indexes()) {
+        if (old.name().equals(index.name())
+            && !old.expression().text().equals(index.expression().text())) {
+          names.add(index.name());
+        }
+      }
+    }
+    return names;
+  }
+}

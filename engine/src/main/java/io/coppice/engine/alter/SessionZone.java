@@ -1,0 +1,272 @@
+package io.coppice.engine.alter;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.Alter.Command;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.ArrayType;
+import io.coppice.language.type.DataType.DateTime64Type;
+import io.coppice.language.type.DataType.DateTimeType;
+import io.coppice.language.type.DataType.LowCardinalityType;
+import io.coppice.language.type.DataType.MapType;
+import io.coppice.language.type.DataType.NullableType;
+import io.coppice.language.type.DataType.SimpleAggregateType;
+import io.coppice.language.type.DataType.TupleType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.scan.Scan;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+
+/**
+ * Writes the time zone of a session into a mutation. A mutation is stored as text and carried out
+ * later, maybe by another replica or by ClickHouse, where times without a zone are in the server's.
+ * The rewritten commands name the zone wherever it matters, so they change the rows that a SELECT
+ * of the session finds. Confined to one thread.
+ */
+public final class SessionZone {
+  /** Functions whose result has no zone, but which use one unless their argument is a time. */
+  private static final Set<String> TAKE_ZONE = Set.of("toUnixTimestamp", "toDate", "toDate32");
+
+  private final TableDefinition table;
+  private final String zone;
+  private final Map<String, DataType> types = new LinkedHashMap<>();
+
+  private SessionZone(TableDefinition table, String zone) {
+    this.table = table;
+    this.zone = zone;
+    table.columns().forEach(column -> types.put(column.name(), column.type()));
+    Scan.virtualColumns(table).forEach(types::putIfAbsent);
+  }
+
+  /**
+   * A command as it is to be stored.
+   *
+   * @param settings of the statement and its session
+   * @throws EngineException NOT_IMPLEMENTED where the zone cannot be written into an expression
+   */
+  public static Command pin(TableDefinition table, Command command, Map<String, Literal> settings) {
+    if (!(settings.get("session_timezone") instanceof Literal.StringLiteral name)
+        || name.value().isEmpty()
+        || ZoneId.of(name.value()).getRules().equals(ZoneOffset.UTC.getRules())) {
+      return command;
+    }
+    SessionZone session = new SessionZone(table, name.value());
+    if (command instanceof Alter.Delete delete) {
+      return new Alter.Delete(delete.partition(), session.pinned(delete.where()));
+    }
+    if (command instanceof Alter.Update update) {
+      return new Alter.Update(
+          update.assignments().stream().map(session::pinned).toList(),
+          update.partition(),
+          session.pinned(update.where()));
+    }
+    return command;
+  }
+
+  private CreateTable.Assignment pinned(CreateTable.Assignment assignment) {
+    Expression value = pinned(assignment.expression());
+    DataType type = types.get(assignment.column());
+    return new CreateTable.Assignment(
+        assignment.column(), type == null || !zoneless(type) ? value : cast(value, zoned(type)));
+  }
+
+  private Expression pinned(Expression expression) {
+    return pinned(TableDependencies.of(table).withoutAliases(expression), Set.of());
+  }
+
+  /**
+   * The expression with a zone on every time in it.
+   *
+   * @param parameters of the lambdas around it; their arrays have zones already
+   */
+  private Expression pinned(Expression given, Set<String> parameters) {
+    Expression expression = given.bare();
+    if (expression instanceof Expression.Identifier name) {
+      if (parameters.contains(name.parts().get(0)) || !zoneless(typeOf(name))) {
+        return name;
+      }
+      DataType type = typeOf(name).bare();
+      return type instanceof DateTimeType || type instanceof DateTime64Type
+          ? FunctionCall.of("toTimeZone", name, zoneText())
+          : cast(name, zoned(typeOf(name)));
+    }
+    if (!(expression instanceof FunctionCall call)) {
+      return expression;
+    }
+    List<Expression> arguments = new ArrayList<>();
+    for (Expression argument : call.arguments()) {
+      arguments.add(
+          argument.bare() instanceof Expression.Lambda ? argument : pinned(argument, parameters));
+    }
+    if (!arguments.isEmpty() && arguments.get(0).bare() instanceof Expression.Lambda lambda) {
+      arguments.set(0, pinned(lambda, arguments.subList(1, arguments.size()), parameters));
+    }
+    return withZone(new FunctionCall(call.name(), call.parameters(), arguments, call.operator()));
+  }
+
+  private Expression pinned(Expression.Lambda lambda, List<Expression> arrays, Set<String> outer) {
+    Map<String, DataType> around = new LinkedHashMap<>(types);
+    Map<String, DataType> elements = new LinkedHashMap<>();
+    for (int i = 0; i < Math.min(arrays.size(), lambda.parameters().size()); i++) {
+      if (typeOf(arrays.get(i)).bare() instanceof ArrayType array) {
+        elements.put(lambda.parameters().get(i), array.element());
+      }
+    }
+    Set<String> parameters = new HashSet<>(outer);
+    parameters.addAll(lambda.parameters());
+    types.putAll(elements);
+    try {
+      return new Expression.Lambda(lambda.parameters(), pinned(lambda.body(), parameters));
+    } finally {
+      types.clear();
+      types.putAll(around);
+    }
+  }
+
+  /** A call whose arguments have zones, with a zone on what it makes of text, numbers and dates. */
+  private Expression withZone(FunctionCall call) {
+    String name = ExpressionCompiler.canonicalName(call.name());
+    List<Expression> arguments = call.arguments();
+    if (name.equals("today") || name.equals("yesterday")) {
+      Expression today = FunctionCall.of("toDate", FunctionCall.of("now", zoneText()));
+      return name.equals("today")
+          ? today
+          : FunctionCall.operator("minus", today, Literal.IntegerLiteral.of(1));
+    }
+    DataType result = typeOf(call);
+    if (!zoneless(result)) {
+      boolean needsZone =
+          TAKE_ZONE.contains(name)
+                  && arguments.size() == 1
+                  && usesZone(name, typeOf(arguments.get(0)).bare())
+              || name.equals("dateDiff")
+                  && arguments.size() == 3
+                  && arguments.stream().anyMatch(this::date);
+      return needsZone ? appended(call) : call;
+    }
+    if (name.equals("CAST") || name.equals("_CAST")) {
+      return cast(arguments.get(0), zoned(result));
+    }
+    // A date that meets hours becomes a time, at midnight of the zone.
+    List<Expression> midnights =
+        arguments.stream()
+            .map(a -> date(a) ? FunctionCall.of("toDateTime", a, zoneText()) : a)
+            .toList();
+    List<Expression> precise = new ArrayList<>(arguments);
+    precise.add(Literal.IntegerLiteral.of(3));
+    for (Expression candidate :
+        List.of(
+            appended(call),
+            appended(new FunctionCall(call.name(), call.parameters(), precise, false)),
+            new FunctionCall(call.name(), call.parameters(), midnights, call.operator()))) {
+      if (hasType(candidate, zoned(result))) {
+        return candidate;
+      }
+    }
+    if (arguments.stream()
+        .noneMatch(
+            a ->
+                date(a)
+                    || !(a instanceof Expression.Lambda) && typeOf(a).bare() == PlainType.STRING)) {
+      return cast(call, zoned(result)); // the moment is right, and only lacks its zone
+    }
+    throw EngineException.of(
+        ErrorCode.NOT_IMPLEMENTED,
+        "%s depends on session_timezone, which a mutation can't keep for it; name the zone in the expression",
+        call.text());
+  }
+
+  private static boolean usesZone(String function, DataType argument) {
+    boolean number = argument instanceof PlainType plain && (plain.integer() || plain.floating());
+    return function.equals("toUnixTimestamp")
+        ? argument == PlainType.STRING || argument == PlainType.DATE || argument == PlainType.DATE32
+        : number;
+  }
+
+  private boolean date(Expression expression) {
+    return !(expression.bare() instanceof Expression.Lambda)
+        && (typeOf(expression).bare() == PlainType.DATE
+            || typeOf(expression).bare() == PlainType.DATE32);
+  }
+
+  private boolean hasType(Expression candidate, DataType type) {
+    try {
+      return typeOf(candidate).equals(type);
+    } catch (EngineException e) {
+      return false; // the function takes no such arguments
+    }
+  }
+
+  private FunctionCall appended(FunctionCall call) {
+    List<Expression> arguments = new ArrayList<>(call.arguments());
+    arguments.add(zoneText());
+    return new FunctionCall(call.name(), call.parameters(), arguments, false);
+  }
+
+  private DataType typeOf(Expression expression) {
+    return ExpressionCompiler.of(types).withZone(zone).typeOf(expression);
+  }
+
+  private Expression zoneText() {
+    return new Literal.StringLiteral(zone);
+  }
+
+  private static Expression cast(Expression value, DataType type) {
+    return FunctionCall.of("CAST", value, new Literal.StringLiteral(type.text()));
+  }
+
+  private boolean zoneless(DataType type) {
+    return !zoned(type).equals(type);
+  }
+
+  private DataType zoned(DataType type) {
+    return mapZones(type, own -> own.or(() -> Optional.of(zone)));
+  }
+
+  /** A type with the zones of its times replaced, at any depth. */
+  static DataType mapZones(DataType type, UnaryOperator<Optional<String>> zones) {
+    if (type instanceof DateTimeType time) {
+      return new DateTimeType(zones.apply(time.zone()));
+    }
+    if (type instanceof DateTime64Type time) {
+      return new DateTime64Type(time.scale(), zones.apply(time.zone()));
+    }
+    if (type instanceof NullableType nullable) {
+      return new NullableType(mapZones(nullable.inner(), zones));
+    }
+    if (type instanceof LowCardinalityType low) {
+      return new LowCardinalityType(mapZones(low.inner(), zones));
+    }
+    if (type instanceof ArrayType array) {
+      return new ArrayType(mapZones(array.element(), zones));
+    }
+    if (type instanceof MapType map) {
+      return new MapType(mapZones(map.key(), zones), mapZones(map.value(), zones));
+    }
+    if (type instanceof TupleType tuple) {
+      return new TupleType(
+          tuple.elements().stream()
+              .map(e -> new DataType.Element(e.name(), mapZones(e.type(), zones)))
+              .toList());
+    }
+    return type instanceof SimpleAggregateType simple
+        ? new SimpleAggregateType(simple.function(), mapZones(simple.inner(), zones))
+        : type;
+  }
+}
