@@ -156,9 +156,11 @@ final class AlterPreflight {
       VectorSchemaRoot batch =
           new VectorSchemaRoot(List.of(values.getField()), List.of(values), values.getValueCount());
       DataType text = type.nullable() ? new NullableType(PlainType.STRING) : PlainType.STRING;
-      ColumnExpression.conversion(column, type, text)
-          .evaluate(batch, ArrowMapping.field(column, text), table.allocator())
-          .close();
+      try {
+ColumnExpression.conversion(column, type, text).evaluate(batch, ArrowMapping.field(column, text), table.allocator()).close();
+} catch (EngineException e) {
+throw new EngineException(ErrorCode.UNKNOWN_ELEMENT_OF_ENUM, "a stored value has no name in the new type: " + e.getMessage(), e);
+}
     }
   }
 
