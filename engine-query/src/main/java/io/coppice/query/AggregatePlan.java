@@ -53,7 +53,7 @@ final class AggregatePlan {
       }
       refuseAggregates(key, "GROUP BY");
       TypedExpression compiled = compiler.compile(key);
-      ResultColumn column = new ResultColumn(free(ColumnNames.of(key)), compiled.type());
+      ResultColumn column = new ResultColumn(free(ColumnNames.of(key)), compiled.declaredType());
       compiledKeys.add(compiled);
       keyColumns.add(column);
       names.put(key, column.name());

@@ -8,15 +8,14 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.expression.ExpressionCompiler;
-import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.expression.ConstantText;
 import io.coppice.parts.text.TextBuffer;
 import io.coppice.parts.text.ValueText;
+import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.util.Map;
-import org.apache.arrow.vector.BigIntVector;
+import java.util.Optional;
 import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** Values as expressions, and expressions as values. Stateless. */
 final class Constants {
@@ -52,32 +51,55 @@ final class Constants {
 
   /** The value of a LIMIT or OFFSET, or of an argument that must be a number of rows. */
   static long count(Context context, String what, Expression expression) {
-    ExpressionCompiler compiler = context.compiler(Map.of());
-    TypedExpression compiled = compiler.compile(expression);
-    boolean whole =
-        compiled.type() instanceof PlainType plain && plain.integer() && plain.widthBytes() <= 8;
-    if (!whole || compiled.constantValue().isEmpty()) {
+    BigInteger value =
+        constant(context, expression)
+            .flatMap(Constants::whole)
+            .orElseThrow(
+                () ->
+                    EngineException.of(
+                        ErrorCode.INVALID_LIMIT_EXPRESSION,
+                        "%s %s: expected a constant whole number",
+                        what,
+                        expression.text()));
+    if (value.signum() < 0) {
       throw EngineException.of(
-          ErrorCode.INVALID_LIMIT_EXPRESSION,
-          "%s %s has type %s, expected a constant whole number",
+          ErrorCode.NOT_IMPLEMENTED,
+          "%s %s: a number below 0 counts from the end, which is not supported yet",
           what,
-          expression.text(),
-          compiled.type().text());
+          expression.text());
     }
-    TypedExpression number =
-        compiler.compile(
-            FunctionCall.of("CAST", expression, new Literal.StringLiteral(PlainType.INT64.text())));
-    try (VectorSchemaRoot one = Batches.bare(1);
-        FieldVector vector = number.evaluate(one, context.allocator())) {
-      long value = ((BigIntVector) vector).get(0);
-      if (value < 0 && compiled.type() != PlainType.UINT64) {
-        throw EngineException.of(
-            ErrorCode.NOT_IMPLEMENTED,
-            "%s %s: a number below 0 counts from the end, which is not served yet",
-            what,
-            expression.text());
-      }
-      return value < 0 ? Long.MAX_VALUE : value;
+    return value.min(BigInteger.valueOf(Long.MAX_VALUE)).longValue();
+  }
+
+  /** The bits of a constant argument that must be a whole number that fits UInt64. */
+  static long unsigned(Context context, String function, Expression expression) {
+    return constant(context, expression)
+        .flatMap(Constants::whole)
+        .filter(value -> value.signum() >= 0 && value.bitLength() <= Long.SIZE)
+        .orElseThrow(
+            () ->
+                EngineException.of(
+                    ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
+                    "%s: argument %s is not a constant whole number that fits UInt64",
+                    function,
+                    expression.text()))
+        .longValue();
+  }
+
+  private static Optional<ConstantText> constant(Context context, Expression expression) {
+    return ConstantText.of(
+        context.compiler(Map.of()).compile(expression), context.surroundings().zone().getId());
+  }
+
+  /** The value of an integer, or of a float that has no fraction, as {@code 1e6}. */
+  private static Optional<BigInteger> whole(ConstantText constant) {
+    DataType type = constant.type().bare();
+    if (type == PlainType.BOOL || (type instanceof PlainType plain && plain.integer())) {
+      return constant.whole();
     }
+    return constant
+        .floating()
+        .filter(number -> Double.isFinite(number) && number == Math.rint(number))
+        .map(number -> new BigDecimal(number).toBigInteger());
   }
 }

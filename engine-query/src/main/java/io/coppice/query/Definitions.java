@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.engine.Table;
+import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.AttachTable;
 import io.coppice.language.statement.Column;
@@ -42,6 +43,7 @@ final class Definitions {
    */
   void run(Statement statement) {
     if (statement instanceof CreateTable create) {
+      create.orderBy().ifPresent(Definitions::refuseAlias);
       engine.createTable(here(create), Settings.allowing(context.settings()));
     } else if (statement instanceof CreateDatabase create) {
       engine.createDatabase(create);
@@ -58,6 +60,11 @@ final class Definitions {
     } else if (statement instanceof AttachTable attach && attach.from().isEmpty()) {
       engine.attachTable(here(attach.table()), attach.ifNotExists());
     } else if (statement instanceof Alter alter) {
+      for (Alter.Command command : alter.commands()) {
+        if (command instanceof Alter.ModifyOrderBy order) {
+          refuseAlias(order.key());
+        }
+      }
       engine.alterTable(here(alter));
     } else if (statement instanceof DeleteRows delete) {
       engine.deleteRows(
@@ -146,6 +153,18 @@ final class Definitions {
         engine.createTable(
             here(create).with(columns).from(Optional.empty()),
             Settings.allowing(context.settings())));
+  }
+
+  /** The parser takes such an alias, because stored definitions may have one. */
+  private static void refuseAlias(CreateTable.SortingKey key) {
+    Expression inner = key.expression();
+    while (inner instanceof Expression.Parenthesized parenthesized) {
+      inner = parenthesized.inner();
+    }
+    if (inner instanceof Expression.Aliased aliased) {
+      throw EngineException.of(
+          ErrorCode.SYNTAX_ERROR, "a sorting key takes no alias; remove AS %s", aliased.alias());
+    }
   }
 
   private void detachDatabase(Detach detach) {

@@ -14,6 +14,7 @@ import io.coppice.language.expression.Expression.Subquery;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.aggregate.AggregateFunctions;
+import io.coppice.parts.expression.Regex;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -22,8 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
-import java.util.regex.PatternSyntaxException;
 import java.util.stream.Collectors;
 
 /**
@@ -77,32 +76,31 @@ final class Names {
               throw EngineException.of(
                   ErrorCode.UNKNOWN_IDENTIFIER, "%s: nothing is named %s here", item.text(), q);
             });
-    Optional<Pattern> pattern = columns.matching().map(Names::pattern);
+    Optional<Regex> pattern = columns.matching().map(Regex::of);
     List<Expression> found = new ArrayList<>();
     for (ResultColumn column : source.visible()) {
       String name = column.name();
-      if (columns.except().contains(name)
-          || pattern.filter(p -> !p.matcher(name).find()).isPresent()) {
+      if (columns.except().contains(name) || pattern.filter(p -> !p.isFoundIn(name)).isPresent()) {
         continue;
       }
-      Expression meant =
+      found.add(
           columns.replaced().stream()
               .filter(replaced -> replaced.alias().equals(name))
-              .map(Aliased::inner)
               .findFirst()
-              .orElse(Identifier.of(name));
-      found.add(new Aliased(meant, name));
+              .orElseGet(() -> named(name)));
     }
     return found;
   }
 
-  private static Pattern pattern(String regexp) {
-    try {
-      return Pattern.compile(regexp);
-    } catch (PatternSyntaxException e) {
-      throw EngineException.of(
-          ErrorCode.CANNOT_COMPILE_REGEXP, "COLUMNS('%s'): %s", regexp, e.getMessage());
+  /** A column of the source. One that an alias hides has its table's name before its own. */
+  private Aliased named(String column) {
+    if (!aliases.containsKey(column) || source.qualifiers().isEmpty()) {
+      return new Aliased(Identifier.of(column), column);
     }
+    List<String> parts = new ArrayList<>(source.qualifiers().get(source.qualifiers().size() - 1));
+    parts.add(column);
+    Identifier qualified = new Identifier(parts);
+    return new Aliased(qualified, qualified.name());
   }
 
   /** An expression as written, but for the names of tables before columns. */
@@ -118,7 +116,12 @@ final class Names {
           call.operator());
     }
     return expression instanceof Identifier identifier
-        ? withoutQualifier(identifier).orElse(identifier)
+        ? withoutQualifier(identifier)
+            .filter(
+                rest ->
+                    !aliases.containsKey(rest.name())
+                        && !source.types().containsKey(identifier.name()))
+            .orElse(identifier)
         : expression;
   }
 

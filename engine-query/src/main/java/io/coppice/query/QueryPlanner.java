@@ -17,10 +17,12 @@ import io.coppice.parts.expression.TypedExpression;
 import io.coppice.query.system.SystemTables;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /** Makes chains of rows of queries. What WITH names around a query is known in it too. */
@@ -29,34 +31,52 @@ final class QueryPlanner {
   private final Map<String, Query.Body> queries;
   private final Map<String, Expression> values;
 
+  /** The names among {@code values} that the innermost WITH gives. */
+  private final Set<String> own;
+
   private QueryPlanner(
-      Context context, Map<String, Query.Body> queries, Map<String, Expression> values) {
+      Context context,
+      Map<String, Query.Body> queries,
+      Map<String, Expression> values,
+      Set<String> own) {
+    this.own = own;
     this.context = context;
     this.queries = queries;
     this.values = values;
   }
 
   static QueryPlanner of(Context context) {
-    return new QueryPlanner(context, Map.of(), Map.of());
+    return new QueryPlanner(context, Map.of(), Map.of(), Set.of());
   }
 
   /** A planner that knows what WITH names as well. */
   QueryPlanner with(List<Select.With> elements) {
     Map<String, Query.Body> moreQueries = new LinkedHashMap<>(queries);
     Map<String, Expression> moreValues = new LinkedHashMap<>(values);
+    Set<String> named = new HashSet<>();
     for (Select.With element : elements) {
       if (element instanceof Select.With.Table table) {
         moreQueries.put(table.name(), table.body());
       } else if (element instanceof Select.With.Value value) {
         moreValues.put(value.name(), value.expression());
+        named.add(value.name());
       }
     }
-    return new QueryPlanner(context, moreQueries, moreValues);
+    return new QueryPlanner(context, moreQueries, moreValues, named);
   }
 
-  /** The expressions that WITH names. */
-  Map<String, Expression> values() {
-    return values;
+  /** The expressions that WITH names. A column of the source hides one of an outer query. */
+  Map<String, Expression> values(Source source) {
+    Map<String, Expression> visible = new LinkedHashMap<>(values);
+    visible.keySet().removeIf(name -> !own.contains(name) && source.types().containsKey(name));
+    return visible;
+  }
+
+  /** A planner for the query that WITH names so: there the name means a table again. */
+  private QueryPlanner inside(String query) {
+    Map<String, Query.Body> others = new LinkedHashMap<>(queries);
+    others.remove(query);
+    return new QueryPlanner(context, others, values, own);
   }
 
   /** The rows of a query; the caller closes them. */
@@ -81,8 +101,14 @@ final class QueryPlanner {
     List<Rows> parts = new ArrayList<>();
     boolean done = false;
     try {
+      // The WITH of the first query holds for the others too.
+      List<Select.With> shared =
+          union.operands().get(0) instanceof Select first ? first.with() : List.of();
       for (Query.Body operand : union.operands()) {
-        parts.add(plan(operand));
+        parts.add(
+            operand instanceof Select select && select.with().isEmpty()
+                ? new SelectPlanner(context, with(shared), select).plan()
+                : with(shared).plan(operand));
       }
       unify(parts);
       List<Rows> open = new ArrayList<>(List.of(parts.get(0)));
@@ -133,9 +159,19 @@ final class QueryPlanner {
       return a;
     }
     Map<String, DataType> types = Map.of("c", PlainType.UINT8, "a", a, "b", b);
-    return context
-        .compiler(types)
-        .typeOf(FunctionCall.of("if", Identifier.of("c"), Identifier.of("a"), Identifier.of("b")));
+    DataType common =
+        context
+            .compiler(types)
+            .typeOf(
+                FunctionCall.of("if", Identifier.of("c"), Identifier.of("a"), Identifier.of("b")));
+    boolean low =
+        a instanceof DataType.LowCardinalityType && b instanceof DataType.LowCardinalityType;
+    return low
+        ? context
+            .compiler(Map.of("a", common))
+            .compile(FunctionCall.of("toLowCardinality", Identifier.of("a")))
+            .declaredType()
+        : common;
   }
 
   /** The rows with their columns as other types. */
@@ -176,7 +212,7 @@ final class QueryPlanner {
       Query.Body query = name.database().isEmpty() ? queries.get(name.table()) : null;
       if (query != null) {
         Optional<String> alias = named.alias().or(() -> Optional.of(name.table()));
-        return new RowsSource(context, plan(query), alias);
+        return new RowsSource(context, inside(name.table()).plan(query), alias);
       }
       InputTable input = name.database().isEmpty() ? context.inputs().get(name.table()) : null;
       if (input != null) {
@@ -195,7 +231,29 @@ final class QueryPlanner {
     }
     Select.Source.Function function = (Select.Source.Function) from;
     return new RowsSource(
-        context, counted(new TableFunctions(context).open(function.call())), function.alias());
+        context,
+        counted(new TableFunctions(context).open(withValues(function.call()))),
+        function.alias());
+  }
+
+  /** A call of a table function, in whose arguments what WITH names is written out. */
+  private FunctionCall withValues(FunctionCall call) {
+    return new FunctionCall(
+        call.name(),
+        call.parameters(),
+        call.arguments().stream().map(this::writtenOut).toList(),
+        call.operator());
+  }
+
+  private Expression writtenOut(Expression argument) {
+    if (argument.bare() instanceof Identifier name && values.containsKey(name.name())) {
+      Map<String, Expression> others = new LinkedHashMap<>(values);
+      Expression value = others.remove(name.name());
+      return new QueryPlanner(context, queries, others, own).writtenOut(value);
+    }
+    return !values.isEmpty() && argument.bare() instanceof FunctionCall call
+        ? withValues(call)
+        : argument;
   }
 
   private Rows counted(Rows rows) {

@@ -89,7 +89,7 @@ final class SelectPlanner {
             select.from().isPresent() ? planner.source(select.from().get()) : planner.one();
         Subqueries subqueries = new Subqueries(context, planner)) {
       names = new Names(source, subqueries);
-      collectAliases();
+      collectAliases(source);
       rawItems = select.items().stream().flatMap(item -> names.expand(item).stream()).toList();
       List<Expression> items = rawItems.stream().map(names::resolveItem).toList();
       List<Expression> by =
@@ -127,7 +127,7 @@ final class SelectPlanner {
   private Rows plan(Source read, Subqueries subqueries) throws IOException {
     names = new Names(read, subqueries);
     Optional<Expression> sampled = sampled(read);
-    collectAliases();
+    collectAliases(read);
     Optional<Expression> prewhere = select.prewhere().map(names::resolve);
     prewhere.ifPresent(condition -> AggregatePlan.refuseAggregates(condition, "PREWHERE"));
     Source source = select.finalRead() ? read.merged(prewhere) : read;
@@ -159,7 +159,7 @@ final class SelectPlanner {
     List<Expression> by = grouped ? limitBy.stream().map(groups::rewrite).toList() : limitBy;
     Optional<Expression> kept = grouped ? having.map(groups::rewrite) : having;
     Map<String, DataType> types = grouped ? groups.types() : source.types();
-    addItems(items, shown, types);
+    addItems(shown, types);
     int visible = outputs.size();
     int[] orderColumns = hidden(ordered, "order", types);
     int[] byColumns = hidden(by, "by", types);
@@ -187,6 +187,15 @@ final class SelectPlanner {
     try {
       if (filter.isPresent()) {
         rows = new FilterRows(rows, filter.get(), context.allocator());
+      }
+      boolean rowByRow =
+          order.isEmpty() && !select.distinct() && select.limitBy().isEmpty() && !select.withTies();
+      if (rowByRow && limits.any()) {
+        // Expressions are not evaluated for rows that LIMIT and OFFSET leave out.
+        rows =
+            new LimitRows(
+                rows, limits.limit(), limits.offset(), rows.columns().size(), context.allocator());
+        limits = Limits.NONE;
       }
       rows = new ProjectRows(rows, columns, compiled, context.allocator());
       rows = ordered(rows, visible, orderColumns, byColumns, limits, inOrder.isPresent());
@@ -239,14 +248,14 @@ final class SelectPlanner {
     return Stream.of(items, order, by, having.stream().toList()).flatMap(List::stream).toList();
   }
 
-  private void collectAliases() {
+  private void collectAliases(Source source) {
     select.items().forEach(names::collect);
     select.prewhere().ifPresent(names::collect);
     select.where().ifPresent(names::collect);
     select.groupBy().forEach(names::collect);
     select.having().ifPresent(names::collect);
     select.orderBy().forEach(element -> names.collect(element.expression()));
-    planner.values().forEach(names::alias);
+    planner.values(source).forEach(names::alias);
   }
 
   /** The condition by which SAMPLE chooses rows, and what {@code _sample_factor} is then. */
@@ -293,20 +302,13 @@ final class SelectPlanner {
     return items.get(place.intValue() - 1);
   }
 
-  private void addItems(
-      List<Expression> resolved, List<Expression> shown, Map<String, DataType> types) {
+  private void addItems(List<Expression> shown, Map<String, DataType> types) {
     ExpressionCompiler compiler = context.compiler(types);
     for (int i = 0; i < shown.size(); i++) {
       TypedExpression expression = compiler.compile(shown.get(i));
-      boolean plainColumn =
-          resolved.get(i) instanceof Expression.Identifier
-              && !(rawItems.get(i) instanceof Expression.Aliased);
-      String name =
-          plainColumn
-              ? ColumnNames.of(resolved.get(i))
-              : ColumnNames.of(names.unqualified(rawItems.get(i)));
+      String name = ColumnNames.of(names.unqualified(rawItems.get(i)));
       outputs.add(shown.get(i));
-      columns.add(new ResultColumn(name, expression.type()));
+      columns.add(new ResultColumn(name, expression.declaredType()));
       compiled.add(expression);
     }
   }
@@ -328,6 +330,12 @@ final class SelectPlanner {
   }
 
   private record Limits(long limit, long offset, long by, long byOffset) {
+    static final Limits NONE = new Limits(Long.MAX_VALUE, 0, 0, 0);
+
+    boolean any() {
+      return limit < Long.MAX_VALUE || offset > 0;
+    }
+
     /** How many rows of an order matter. */
     long wanted(boolean limitBy) {
       return limitBy || limit > Long.MAX_VALUE - offset ? Long.MAX_VALUE : limit + offset;
@@ -384,8 +392,7 @@ final class SelectPlanner {
       return new TiesRows(
           rows, ties, limits.limit(), limits.offset(), visible, context.allocator());
     }
-    boolean limited = limits.limit() < Long.MAX_VALUE || limits.offset() > 0;
-    return limited || visible < columns.size()
+    return limits.any() || visible < columns.size()
         ? new LimitRows(rows, limits.limit(), limits.offset(), visible, context.allocator())
         : rows;
   }

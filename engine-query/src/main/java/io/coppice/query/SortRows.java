@@ -134,6 +134,9 @@ final class SortRows implements Rows {
     for (Key key : keys) {
       FieldVector vector = held.get(key.column());
       DataType type = columns().get(key.column()).type();
+      if (type.bare() == PlainType.NOTHING) {
+        continue; // all rows are NULL
+      }
       special(vector, type, key)
           .ifPresent(
               special -> {

@@ -6,6 +6,7 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.OptimizeTable;
+import io.coppice.parts.expression.Regex;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.table.SettingValue;
@@ -15,8 +16,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
-import java.util.regex.PatternSyntaxException;
 import org.apache.arrow.memory.BufferAllocator;
 
 /**
@@ -111,10 +110,10 @@ public record OptimizeOptions(
       return all;
     }
     if (item instanceof Expression.Columns columns) {
-      Pattern pattern = pattern(columns.matching().orElse(""));
+      Regex pattern = Regex.of(columns.matching().orElse(""));
       List<String> matching =
           all.stream()
-              .filter(name -> pattern.matcher(name).find())
+              .filter(pattern::isFoundIn)
               .filter(name -> !columns.except().contains(name))
               .toList();
       if (matching.isEmpty()) {
@@ -128,15 +127,6 @@ public record OptimizeOptions(
     }
     throw EngineException.of(
         ErrorCode.BAD_ARGUMENTS, "DEDUPLICATE BY %s: expected columns", item.text());
-  }
-
-  private static Pattern pattern(String text) {
-    try {
-      return Pattern.compile(text);
-    } catch (PatternSyntaxException e) {
-      throw new EngineException(
-          ErrorCode.CANNOT_COMPILE_REGEXP, "COLUMNS('" + text + "'): " + e.getDescription(), e);
-    }
   }
 
   /** Whether a setting of a statement is on. */

@@ -140,6 +140,11 @@ final class TypeParser {
   private DataType ofFamily(String family, String written) {
     Optional<PlainType> plain = PlainType.named(family);
     if (plain.isPresent()) {
+      if (plain.get() == PlainType.TIME
+          && peek() == '('
+          && text.substring(at + 1).stripLeading().startsWith("'")) {
+        throw noZone(family);
+      }
       skipArguments(family);
       return plain.get();
     }
@@ -429,10 +434,21 @@ final class TypeParser {
   private DataType time64() {
     int scale = 3;
     if (accept('(')) {
+      if (peek() == '\'') {
+        throw noZone("Time64");
+      }
       scale = scale("Time64", number());
+      if (peek() == ',') {
+        throw noZone("Time64");
+      }
       expect(')');
     }
     return new Time64Type(scale);
+  }
+
+  private static EngineException noZone(String family) {
+    return EngineException.of(
+        ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT, "%s is a time of day and takes no time zone", family);
   }
 
   private static int scale(String family, long scale) {
@@ -776,7 +792,7 @@ final class TypeParser {
   }
 
   private static boolean wordStart(char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || c == '$';
   }
 
   private static boolean wordPart(char c) {

@@ -4,6 +4,7 @@ import io.coppice.base.check.Check;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
+import io.coppice.parts.expression.Regex;
 import io.coppice.parts.table.TableDefinition;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -48,12 +49,55 @@ public record GraphiteRollup(
    *     is for what no rule before it has decided
    * @param function that values of the same time are put through, as {@code avg}
    * @param retentions in any order
+   * @param regex the expression in RE2's syntax, which is matched in place of {@code name}
    */
   public record Rule(
       Metrics metrics,
       Optional<Pattern> name,
       Optional<String> function,
-      List<Retention> retentions) {
+      List<Retention> retentions,
+      Optional<Regex> regex) {
+    /**
+     * A rule whose expression is read as RE2 reads it. One that has flags or that only Java knows,
+     * as a lookahead, is matched by Java.
+     */
+    public Rule(
+        Metrics metrics,
+        Optional<Pattern> name,
+        Optional<String> function,
+        List<Retention> retentions) {
+      this(metrics, name, function, retentions, name.flatMap(Rule::asRe2));
+    }
+
+    /**
+     * A rule for the metrics that match an expression as ClickHouse's configuration has it.
+     *
+     * @throws EngineException CANNOT_COMPILE_REGEXP
+     */
+    public static Rule matching(
+        Metrics metrics, String regex, Optional<String> function, List<Retention> retentions) {
+      return new Rule(
+          metrics, Optional.empty(), function, retentions, Optional.of(Regex.of(regex)));
+    }
+
+    private static Optional<Regex> asRe2(Pattern name) {
+      try {
+        return name.flags() == 0 ? Optional.of(Regex.of(name.pattern())) : Optional.empty();
+      } catch (EngineException e) {
+        return Optional.empty();
+      }
+    }
+
+    boolean named() {
+      return regex.isPresent() || name.isPresent();
+    }
+
+    boolean matches(String metric) {
+      return regex.isPresent()
+          ? regex.get().isFoundIn(metric)
+          : name.orElseThrow().matcher(metric).find();
+    }
+
     public Rule {
       Check.argument(
           function.isPresent() || !retentions.isEmpty(), "a rule without function and retentions");
@@ -92,8 +136,8 @@ public record GraphiteRollup(
     Metrics other = metric.indexOf('?') < 0 ? Metrics.TAGGED : Metrics.PLAIN;
     Optional<Rule> first = Optional.empty();
     for (Rule rule : rules) {
-      boolean named = rule.name().isPresent();
-      if (rule.metrics() == other || named && !rule.name().get().matcher(metric).find()) {
+      boolean named = rule.named();
+      if (rule.metrics() == other || named && !rule.matches(metric)) {
         continue;
       }
       boolean both = rule.function().isPresent() && !rule.retentions().isEmpty();

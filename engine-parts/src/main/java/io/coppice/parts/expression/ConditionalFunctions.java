@@ -129,7 +129,7 @@ final class ConditionalFunctions {
     }
     int[] offsets = new int[rows + 1];
     Values[] elements = new Values[columns.length];
-    int[] starts = new int[columns.length];
+
     for (int c = 0; c < columns.length; c++) {
       elements[c] = ((Values.Lists) columns[c]).elements;
     }
@@ -155,11 +155,10 @@ final class ConditionalFunctions {
         rowsOf[i] = from[i] == c ? row[i] : 0;
       }
       picked[c] = elements[c].size() == 0 && total > 0 ? null : elements[c].pick(rowsOf, total);
-      starts[c] = 0;
     }
     for (int c = 0; c < columns.length; c++) {
       if (picked[c] == null) {
-        picked[c] = picked[c == 0 ? 1 : 0];
+        picked[c] = picked[from[0]]; // no element is taken from a column that has none
       }
     }
     return new Values.Lists(offsets, choose(picked, from, total), false, nulls);

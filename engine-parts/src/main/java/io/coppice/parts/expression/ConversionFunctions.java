@@ -3,6 +3,7 @@ package io.coppice.parts.expression;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DateTime64Type;
 import io.coppice.language.type.DataType.DateTimeType;
@@ -15,6 +16,7 @@ import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.MonotonicityRule;
 import io.coppice.parts.expression.Function.Resolved;
 import java.math.BigInteger;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -68,6 +70,7 @@ final class ConversionFunctions {
     registry.addWithNulls("defaultValueOfArgumentType", ConversionFunctions::defaultOfArgument);
     registry.addWithNulls("toTypeName", ConversionFunctions::toTypeName);
     registry.addWithNulls("identity", ConversionFunctions::identity);
+    registry.addWithNulls("toLowCardinality", ConversionFunctions::identity);
     registry.addWithNulls("materialize", ConversionFunctions::identity);
     for (PlainType type : PlainType.values()) {
       if (type.integer() || type == PlainType.FLOAT32 || type == PlainType.FLOAT64) {
@@ -82,7 +85,16 @@ final class ConversionFunctions {
 
   private static Resolved to(Call call, DataType target) {
     boolean day = target == PlainType.DATE || target == PlainType.DATE32;
-    Families.count(call, 1, day ? 2 : 1);
+    DataType from = call.count() == 0 ? PlainType.NOTHING : Types.notNull(call.type(0));
+    boolean clock =
+        target == PlainType.STRING
+            && (from instanceof DateTimeType
+                || from instanceof DateTime64Type
+                || from == PlainType.NOTHING);
+    Families.count(call, 1, day || clock ? 2 : 1);
+    if (clock && call.count() == 2 && call.arguments().get(1).constant().isEmpty()) {
+      return textInZones(call);
+    }
     if (call.count() == 2) {
       String zone = zone(Families.constantText(call, 1));
       Argument first = call.arguments().get(0);
@@ -90,6 +102,29 @@ final class ConversionFunctions {
       return converting(new Call(call.name(), List.of(zoned), zone), target);
     }
     return converting(call, target);
+  }
+
+  /** {@code toString(time, zone)} with a zone for each row. */
+  private static Resolved textInZones(Call call) {
+    if (call.type(1) != PlainType.STRING) {
+      throw Families.illegal(call, 1);
+    }
+    DataType from = Types.notNull(call.type(0));
+    return new Resolved(
+        call.type(0) instanceof NullableType
+            ? new NullableType(PlainType.STRING)
+            : PlainType.STRING,
+        (args, rows) -> {
+          Values times = args[0].full(rows);
+          Map<String, DataType> zoned = new HashMap<>();
+          Values.StringsBuilder out = new Values.StringsBuilder(rows);
+          for (int i = 0; i < rows; i++) {
+            String name = Conversions.string((Values.Strings) args[1], i, false);
+            DataType type = zoned.computeIfAbsent(name, n -> inZone(from, zone(n)));
+            out.add(Conversions.toText(times.constantAt(i), type, name).get(0));
+          }
+          return out.build(times.nulls());
+        });
   }
 
   /** A moment of the same ticks whose clock stands in another zone; all else as it is. */
@@ -380,9 +415,11 @@ final class ConversionFunctions {
 
   private static Resolved toTypeName(Call call) {
     Families.count(call, 1, 1);
-    Values name =
-        Values.Strings.constant(
-            call.type(0).text().getBytes(java.nio.charset.StandardCharsets.UTF_8));
+    return nameOf(call.type(0));
+  }
+
+  static Resolved nameOf(DataType type) {
+    Values name = Values.Strings.constant(ByteText.bytes(type.text()));
     return new Resolved(PlainType.STRING, (args, rows) -> name);
   }
 

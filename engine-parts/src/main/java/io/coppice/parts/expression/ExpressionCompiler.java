@@ -35,12 +35,25 @@ public final class ExpressionCompiler {
   private final boolean deterministicOnly;
   private final Surroundings surroundings;
 
+  /** Whether it compiles an argument that a constant condition may rule out. */
+  private final boolean guarded;
+
   private ExpressionCompiler(
       Map<String, DataType> schema,
       String defaultZone,
       boolean deterministicOnly,
       Surroundings surroundings) {
-    this.schema = new LinkedHashMap<>(schema);
+    this(schema, defaultZone, deterministicOnly, surroundings, false);
+  }
+
+  private ExpressionCompiler(
+      Map<String, DataType> schema,
+      String defaultZone,
+      boolean deterministicOnly,
+      Surroundings surroundings,
+      boolean guarded) {
+    this.guarded = guarded;
+    this.schema = guarded ? schema : new LinkedHashMap<>(schema);
     this.defaultZone = defaultZone;
     this.deterministicOnly = deterministicOnly;
     this.surroundings = surroundings;
@@ -223,7 +236,15 @@ public final class ExpressionCompiler {
     List<TypedExpression> arguments = new ArrayList<>();
     for (Expression argument : call.arguments()) {
       boolean isSet = set.isPresent() && arguments.size() == 1;
-      arguments.add(isSet ? set.get().placeholder() : compile(argument));
+      // A branch that a constant condition rules out may have no value, as intDiv(1, 0).
+      boolean ruledOut =
+          ShortCircuit.guardsArguments(name)
+              && !arguments.isEmpty()
+              && arguments.get(0).constantValue().isPresent();
+      arguments.add(
+          isSet
+              ? set.get().placeholder()
+              : ruledOut ? compileGuarded(argument) : compile(argument));
     }
     List<Function.Argument> types = new ArrayList<>();
     for (TypedExpression argument : arguments) {
@@ -235,18 +256,42 @@ public final class ExpressionCompiler {
                 new Function.Call(name, types, defaultZone), surroundings)
             : set.isPresent()
                 ? set.get().resolve(new Function.Call(name, types, defaultZone))
-                : registry.resolve(call.name(), types, defaultZone);
+                : name.equals("toTypeName") && arguments.size() == 1
+                    ? ConversionFunctions.nameOf(arguments.get(0).declaredType())
+                    : registry.resolve(call.name(), types, defaultZone);
     String text = canonical(name, arguments);
     TypedExpression.FunctionResult result =
         new TypedExpression.FunctionResult(
             name, arguments, LazyBranches.of(name, arguments, resolved), text);
     boolean constant = arguments.stream().allMatch(a -> a.constantValue().isPresent());
     if (constant && (registry.deterministic(name) || resolved.sameForAll())) {
-      Values value = result.values(new TypedExpression.Batch(Map.of(), 1));
-      return new TypedExpression.Constant(
-          value.constant() ? value : value.asConstant(), resolved.type(), text);
+      return folded(result);
     }
     return result;
+  }
+
+  private TypedExpression compileGuarded(Expression argument) {
+    return guarded
+        ? compile(argument)
+        : new ExpressionCompiler(schema, defaultZone, deterministicOnly, surroundings, true)
+            .compile(argument);
+  }
+
+  /** The value of a function of constants. One that is guarded fails only when it is needed. */
+  private TypedExpression folded(TypedExpression.FunctionResult call) {
+    try {
+      Values value = call.values(new TypedExpression.Batch(Map.of(), 1));
+      return new TypedExpression.Constant(
+          value.constant() ? value : value.asConstant(),
+          call.type(),
+          call.declaredType(),
+          call.text());
+    } catch (EngineException e) {
+      if (guarded) {
+        return call;
+      }
+      throw e;
+    }
   }
 
   /** A function of a lambda: an expression of the arrays and the columns that the body reads. */
@@ -297,10 +342,7 @@ public final class ExpressionCompiler {
     TypedExpression.FunctionResult result =
         new TypedExpression.FunctionResult(name, arguments, resolved, text, body.repeatable());
     boolean constant = arguments.stream().allMatch(a -> a.constantValue().isPresent());
-    return constant && body.repeatable()
-        ? new TypedExpression.Constant(
-            result.values(new TypedExpression.Batch(Map.of(), 1)), resolved.type(), text)
-        : result;
+    return constant && body.repeatable() ? folded(result) : result;
   }
 
   /** One text for an expression however it was written: {@code a + 1} is {@code plus(a, 1)}. */

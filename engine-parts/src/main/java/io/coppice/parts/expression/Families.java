@@ -66,6 +66,11 @@ final class Families {
 
   /** The string that argument {@code index} is, which must be a constant. */
   static String constantText(Call call, int index) {
+    return new String(constantBytes(call, index), java.nio.charset.StandardCharsets.UTF_8);
+  }
+
+  /** The same as bytes. */
+  static byte[] constantBytes(Call call, int index) {
     Optional<Values> constant = call.arguments().get(index).constant();
     if (constant.isEmpty() || !(constant.get() instanceof Values.Strings strings)) {
       throw EngineException.of(
@@ -74,7 +79,7 @@ final class Families {
           call.name(),
           index + 1);
     }
-    return new String(strings.get(0), java.nio.charset.StandardCharsets.UTF_8);
+    return strings.get(0);
   }
 
   /** The integer that argument {@code index} is, which must be a constant. */

@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.error.EngineException;
 import io.coppice.language.type.DataType.LowCardinalityType;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
@@ -120,9 +121,18 @@ public final class Selector {
         return test.select(vector, rows, count);
       }
     }
-    return count < batch.getRowCount() / 2 && !columns.isEmpty()
-        ? selectFew(batch, rows, count, allocator)
-        : keep(condition.filter(batch), rows, count);
+    if (count < batch.getRowCount() / 2 && !columns.isEmpty()) {
+      return selectFew(batch, rows, count, allocator);
+    }
+    try {
+      return keep(condition.filter(batch), rows, count);
+    } catch (EngineException e) {
+      if (count == batch.getRowCount()) {
+        throw e;
+      }
+      // The row that fails may be one that an earlier condition has excluded.
+      return selectFew(batch, rows, count, allocator);
+    }
   }
 
   private static int keep(BitSet holds, int[] rows, int count) {

@@ -16,8 +16,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
-import java.util.regex.Pattern;
-import java.util.regex.PatternSyntaxException;
 
 /** Strings as bytes; functions ending in UTF8 count characters. */
 final class StringFunctions {
@@ -665,9 +663,14 @@ final class StringFunctions {
           int count = Families.rows(args, rows);
           Values.Strings strings = strings(call, args, 0);
           long[] out = new long[count];
+          java.util.function.Predicate<byte[]> matcher = fixed;
+          byte[] last = null;
           for (int i = 0; i < count; i++) {
-            java.util.function.Predicate<byte[]> matcher =
-                fixed != null ? fixed : matcher(strings(call, args, 1).get(i), kind);
+            if (fixed == null) {
+              byte[] pattern = strings(call, args, 1).get(i);
+              matcher = java.util.Arrays.equals(pattern, last) ? matcher : matcher(pattern, kind);
+              last = pattern;
+            }
             out[i] = matcher.test(strings.get(i)) != not ? 1 : 0;
           }
           return new Values.Longs(out, Families.allConstant(args), null);
@@ -682,79 +685,6 @@ final class StringFunctions {
     if (kind != Matching.REGEXP) {
       return new LikePattern(ByteText.of(pattern), kind == Matching.ILIKE)::matches;
     }
-    Pattern compiled = pattern(pattern);
-    return value -> found(compiled, value);
-  }
-
-  /**
-   * A regular expression.
-   *
-   * @throws EngineException {@code CANNOT_COMPILE_REGEXP}
-   */
-  static Pattern pattern(byte[] pattern) {
-    try {
-      return Pattern.compile(new String(pattern, StandardCharsets.UTF_8), Pattern.DOTALL);
-    } catch (PatternSyntaxException e) {
-      throw new EngineException(
-          ErrorCode.CANNOT_COMPILE_REGEXP,
-          "regular expression '"
-              + new String(pattern, StandardCharsets.UTF_8)
-              + "': "
-              + e.getDescription(),
-          e);
-    }
-  }
-
-  /** Java's expressions can backtrack without end, so their steps are counted. */
-  static java.util.regex.Matcher matcher(Pattern pattern, byte[] value) {
-    return pattern.matcher(new CountedText(ByteText.of(value)));
-  }
-
-  private static boolean found(Pattern pattern, byte[] value) {
-    try {
-      return matcher(pattern, value).find();
-    } catch (StackOverflowError e) {
-      throw new EngineException(
-          ErrorCode.CANNOT_COMPILE_REGEXP,
-          "regular expression '" + pattern + "' needs too much stack on this string",
-          e);
-    }
-  }
-
-  private static final class CountedText implements CharSequence {
-    private static final int MAX_STEPS = 50_000_000;
-
-    private final String text;
-    private int steps;
-
-    CountedText(String text) {
-      this.text = text;
-    }
-
-    @Override
-    public int length() {
-      return text.length();
-    }
-
-    @Override
-    public char charAt(int index) {
-      if (++steps > MAX_STEPS) {
-        throw EngineException.of(
-            ErrorCode.CANNOT_COMPILE_REGEXP,
-            "regular expression takes more than %d steps on one string",
-            MAX_STEPS);
-      }
-      return text.charAt(index);
-    }
-
-    @Override
-    public CharSequence subSequence(int start, int end) {
-      return text.substring(start, end);
-    }
-
-    @Override
-    public String toString() {
-      return text;
-    }
+    return Regex.of(pattern)::isFoundIn;
   }
 }

@@ -2,7 +2,6 @@ package io.coppice.parts.expression;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.PlainType;
@@ -13,8 +12,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** Strings split, joined, padded, counted, and in Base64. Stateless. */
 final class TextFunctions {
@@ -277,45 +274,34 @@ final class TextFunctions {
 
   // Regular expressions
 
-  private static Pattern pattern(Call call) {
+  private static Regex pattern(Call call) {
     Families.count(call, 2, 2);
     plainString(call, 0);
-    return StringFunctions.pattern(Families.constantText(call, 1).getBytes(StandardCharsets.UTF_8));
-  }
-
-  /** What the first group matched, or the whole where there is none. */
-  private static byte[] found(Matcher matcher) {
-    String text = matcher.groupCount() > 0 ? matcher.group(1) : matcher.group();
-    return text == null ? new byte[0] : ByteText.bytes(text);
+    return Regex.of(Families.constantBytes(call, 1));
   }
 
   private static Resolved extract(Call call) {
-    Pattern pattern = pattern(call);
+    Regex pattern = pattern(call);
     return new Resolved(
         PlainType.STRING,
         (args, rows) -> {
           Values.Strings strings = (Values.Strings) args[0];
           Values.StringsBuilder out = new Values.StringsBuilder(strings.size());
           for (int i = 0; i < strings.size(); i++) {
-            Matcher matcher = StringFunctions.matcher(pattern, strings.get(i));
-            out.add(matcher.find() ? found(matcher) : new byte[0]);
+            List<byte[]> found = pattern.extract(strings.get(i), 1);
+            out.add(found.isEmpty() ? new byte[0] : found.get(0));
           }
           return Conversions.constantLike(out.build(null), strings);
         });
   }
 
   private static Resolved extractAll(Call call) {
-    Pattern pattern = pattern(call);
+    Regex pattern = pattern(call);
     return new Resolved(
         new ArrayType(PlainType.STRING),
         (args, rows) ->
             lists(
                 (Values.Strings) args[0],
-                (value, to) -> {
-                  Matcher matcher = StringFunctions.matcher(pattern, value);
-                  while (matcher.find() && matcher.end() > matcher.start()) {
-                    to.add(found(matcher));
-                  }
-                }));
+                (value, to) -> to.addAll(pattern.extract(value, Integer.MAX_VALUE))));
   }
 }

@@ -23,16 +23,23 @@ import org.apache.arrow.vector.types.pojo.Field;
  */
 public abstract sealed class TypedExpression {
   private final DataType type;
+  private final DataType declaredType;
   private final String text;
 
-  private TypedExpression(DataType type, String text) {
+  private TypedExpression(DataType type, DataType declaredType, String text) {
     this.type = type;
+    this.declaredType = declaredType;
     this.text = text;
   }
 
   /** The type of the result, as ClickHouse 26.7 has it, LowCardinality left out. */
   public final DataType type() {
     return type;
+  }
+
+  /** The type that ClickHouse reports for the result: {@link #type()} with its LowCardinality. */
+  public final DataType declaredType() {
+    return declaredType;
   }
 
   /** Canonical text; two expressions of the same text over the same schema are the same. */
@@ -208,6 +215,7 @@ public abstract sealed class TypedExpression {
     private final VectorSchemaRoot root;
     private final Map<String, Values> given;
     private final int rows;
+    private boolean retry;
     private final Map<String, Values> read = new java.util.HashMap<>();
     private final Map<String, Values> computed = new java.util.HashMap<>();
 
@@ -227,6 +235,17 @@ public abstract sealed class TypedExpression {
       this.root = null;
       this.given = given;
       this.rows = rows;
+    }
+
+    /** Some rows of another batch, on all of whose rows an expression failed. */
+    static Batch retry(Map<String, Values> given, int rows) {
+      Batch batch = new Batch(given, rows);
+      batch.retry = true;
+      return batch;
+    }
+
+    boolean isRetry() {
+      return retry;
     }
 
     int rows() {
@@ -253,7 +272,7 @@ public abstract sealed class TypedExpression {
     private final String name;
 
     ColumnReference(String name, DataType type, String text) {
-      super(type, text);
+      super(type, type, text);
       this.name = name;
     }
 
@@ -282,7 +301,11 @@ public abstract sealed class TypedExpression {
     private final Values value;
 
     Constant(Values value, DataType type, String text) {
-      super(type, text);
+      this(value, type, type, text);
+    }
+
+    Constant(Values value, DataType type, DataType declaredType, String text) {
+      super(type, declaredType, text);
       this.value = value;
     }
 
@@ -324,7 +347,7 @@ public abstract sealed class TypedExpression {
         Function.Resolved resolved,
         String text,
         boolean repeatableBody) {
-      super(resolved.type(), text);
+      super(resolved.type(), DeclaredTypes.of(function, arguments, resolved.type()), text);
       this.function = function;
       this.arguments = List.copyOf(arguments);
       this.resolved = resolved;
@@ -405,8 +428,12 @@ public abstract sealed class TypedExpression {
       Values known = batch.computed.get(text());
       if (known == null) {
         Values[] values = new Values[arguments.size()];
+        boolean guarded = ShortCircuit.guardsArguments(function);
         for (int i = 0; i < values.length; i++) {
-          values[i] = arguments.get(i).values(batch);
+          values[i] =
+              guarded
+                  ? ShortCircuit.argument(this, i, values, batch)
+                  : arguments.get(i).values(batch);
         }
         Heap.taking(ValueSizes.ofResult(type(), values, batch.rows()));
         known = resolved.kernel().run(values, batch.rows());

@@ -20,6 +20,7 @@ import org.apache.arrow.vector.BitVector;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.Float4Vector;
 import org.apache.arrow.vector.Float8Vector;
+import org.apache.arrow.vector.NullVector;
 import org.apache.arrow.vector.complex.ListVector;
 import org.apache.arrow.vector.complex.StructVector;
 
@@ -240,6 +241,9 @@ public final class SortOrder {
   private static void addLevels(
       FieldVector vector, DataType given, int rows, boolean descending, List<Level> to) {
     DataType type = given.storage();
+    if (vector instanceof NullVector) {
+      return; // all rows are NULL
+    }
     if (type instanceof LowCardinalityType t) {
       addLevels(vector, t.inner(), rows, descending, to);
       return;
@@ -466,6 +470,9 @@ public final class SortOrder {
   /** Compares a value of one vector with a value of another of the same type. */
   public static int compareValues(FieldVector x, int a, FieldVector y, int b, DataType given) {
     DataType type = given.storage();
+    if (x instanceof NullVector) {
+      return 0;
+    }
     if (type instanceof LowCardinalityType t) {
       return compareValues(x, a, y, b, t.inner());
     }

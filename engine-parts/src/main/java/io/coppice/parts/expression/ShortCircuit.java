@@ -1,0 +1,90 @@
+package io.coppice.parts.expression;
+
+import io.coppice.base.error.EngineException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The arguments of {@code and}, {@code or}, {@code if} and {@code multiIf}. An argument may fail on
+ * rows that the earlier arguments have already decided, as in {@code if(x = 0, 0, intDiv(1, x))}.
+ * It is first evaluated for all rows, which is fastest. If that fails, it is evaluated for the rows
+ * that need it alone.
+ */
+final class ShortCircuit {
+  private static final Set<String> FUNCTIONS = Set.of("and", "or", "if", "multiIf");
+  private static final byte FALSE = 0;
+  private static final byte TRUE = 1;
+
+  private ShortCircuit() {}
+
+  static boolean guardsArguments(String function) {
+    return FUNCTIONS.contains(function);
+  }
+
+  /** The values of argument {@code index}; unspecified in the rows that do not need them. */
+  static Values argument(
+      TypedExpression.FunctionResult call,
+      int index,
+      Values[] earlier,
+      TypedExpression.Batch batch) {
+    TypedExpression argument = call.arguments().get(index);
+    if (index == 0 || !(argument instanceof TypedExpression.FunctionResult)) {
+      return argument.values(batch);
+    }
+    // A retry does not try all rows again, or nested conditions would take exponential time.
+    if (batch.isRetry()) {
+      return forRows(argument, needing(call, index, earlier, batch.rows()), batch);
+    }
+    try {
+      return argument.values(batch);
+    } catch (EngineException e) {
+      int[] rows = needing(call, index, earlier, batch.rows());
+      if (rows.length == batch.rows() && rows.length > 0) {
+        throw e;
+      }
+      return forRows(argument, rows, batch);
+    }
+  }
+
+  private static int[] needing(
+      TypedExpression.FunctionResult call, int index, Values[] earlier, int rows) {
+    boolean logical = call.function().equals("and") || call.function().equals("or");
+    byte decisive = call.function().equals("and") ? FALSE : TRUE;
+    boolean[] decided = new boolean[rows];
+    for (int k = 0; k < index; k += logical ? 1 : 2) {
+      boolean ownCondition = !logical && k == index - 1;
+      byte[] truth = LogicFunctions.truth(earlier[k], rows);
+      for (int row = 0; row < rows; row++) {
+        decided[row] |= (truth[row] == decisive) != ownCondition;
+      }
+    }
+    return java.util.stream.IntStream.range(0, rows).filter(row -> !decided[row]).toArray();
+  }
+
+  private static Values forRows(TypedExpression argument, int[] rows, TypedExpression.Batch batch) {
+    if (rows.length == 0) {
+      return Defaults.of(argument.type());
+    }
+    Map<String, Values> columns = new HashMap<>();
+    pickColumns(argument, rows, batch, columns);
+    Values values = argument.values(TypedExpression.Batch.retry(columns, rows.length));
+    if (values.constant()) {
+      return values;
+    }
+    int[] places = new int[batch.rows()];
+    for (int i = 0; i < rows.length; i++) {
+      places[rows[i]] = i;
+    }
+    return values.pick(places, places.length);
+  }
+
+  private static void pickColumns(
+      TypedExpression expression, int[] rows, TypedExpression.Batch batch, Map<String, Values> to) {
+    if (expression instanceof TypedExpression.ColumnReference column) {
+      to.computeIfAbsent(column.name(), name -> column.values(batch).pick(rows, rows.length));
+    } else if (expression instanceof TypedExpression.FunctionResult call) {
+      call.arguments().forEach(argument -> pickColumns(argument, rows, batch, to));
+    }
+  }
+}
