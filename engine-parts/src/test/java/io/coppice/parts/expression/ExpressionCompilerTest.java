@@ -242,12 +242,12 @@ class ExpressionCompilerTest {
   }
 
   @Test
-  void aHostileRegularExpressionEndsInAnError() {
+  void aPatternThatWouldBacktrackIsAnswered() {
     TypedExpression expression =
         ExpressionCompiler.of(SCHEMA).compile(Parser.expression("match(s, '(.*a){20}b')"));
-    Values values = texts(PlainType.STRING, "a".repeat(60));
-    assertThatThrownBy(() -> expression.values(new TypedExpression.Batch(Map.of("s", values), 1)))
-        .isInstanceOf(EngineException.class);
+    Values values = texts(PlainType.STRING, "b" + "a".repeat(60));
+    Values found = expression.values(new TypedExpression.Batch(Map.of("s", values), 1));
+    assertThat(printed(found, PlainType.UINT8)).containsExactly("0");
   }
 
   @Test
