@@ -1,12 +1,11 @@
 package io.coppice.query;
 
 import io.coppice.language.expression.Expression;
-import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
-import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
@@ -85,11 +84,11 @@ final class ReaderRows implements Rows {
             : table.column(column.name()).flatMap(ColumnDefinition::expression);
     FieldVector vector;
     if (value.isPresent()) {
-      Literal type = new Literal.StringLiteral(column.type().text());
+
       vector =
           context
               .compiler(given)
-              .compile(FunctionCall.of("CAST", value.get(), type))
+              .compile(ExpressionCompiler.stored(value.get(), column.type()))
               .evaluate(read, field, context.allocator());
       made.add(vector);
     } else {

@@ -10,6 +10,7 @@ import io.coppice.language.text.NearNames;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.table.ColumnDefinition;
 import java.io.IOException;
@@ -193,10 +194,7 @@ final class TableFunctions {
 
   private void value(Expression value, ResultColumn column, FieldVector to, int row) {
     TypedExpression compiled =
-        context
-            .compiler(Map.of())
-            .compile(
-                FunctionCall.of("CAST", value, new Literal.StringLiteral(column.type().text())));
+        context.compiler(Map.of()).compile(ExpressionCompiler.stored(value, column.type()));
     try (VectorSchemaRoot one = Batches.bare(1);
         FieldVector made = compiled.evaluate(one, to.getField(), context.allocator())) {
       Gather.append(made, new int[] {0}, 0, 1, to, row);

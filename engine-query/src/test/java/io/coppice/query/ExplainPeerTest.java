@@ -3,6 +3,7 @@ package io.coppice.query;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.peer.ChdbPeer;
@@ -64,6 +65,7 @@ class ExplainPeerTest {
     try {
       return Texts.text(session, engine.allocator(), sql, DataFormat.TSV_RAW).stripTrailing();
     } catch (EngineException e) {
+      assertThat(e.code()).as(e.getMessage()).isNotEqualTo(ErrorCode.LOGICAL_ERROR);
       return "error " + e.code().number() + ": " + e.getMessage();
     }
   }

@@ -164,7 +164,8 @@ class ClassicAltersPeerTest {
             calls.add(call.text());
           }
         } catch (EngineException e) {
-          continue; // Coppice itself does not take it
+          // Coppice itself does not take it.
+          assertThat(e.code()).as(e.getMessage()).isNotEqualTo(ErrorCode.LOGICAL_ERROR);
         }
       }
       if (!calls.isEmpty()) {

@@ -213,6 +213,9 @@ class MutationPeerTest {
         String create =
             sql + (sql.contains(" SETTINGS ") ? ", " : " SETTINGS ") + "auto_statistics_types = ''";
         if (OTHERWISE.matcher(create).find()) {
+          System.out.printf(
+              "not compared: seed %d has %s%n",
+              seed, OTHERWISE.matcher(create).results().map(found -> found.group()).toList());
           continue;
         }
         Random random = new Random(seed * 0x9E3779B97F4A7C15L);

@@ -54,7 +54,6 @@ class MergePeerTest {
   private int merged;
   private int vertical;
   private int compact;
-  private int explained;
 
   @Test
   void partsMergedHaveTheBytesOfTheEngine() throws Exception {
@@ -71,7 +70,8 @@ class MergePeerTest {
         RandomTables.Table table = new RandomTables(seed, Golden.Engine.V26_7).next(MOST_COLUMNS);
         String create = create(table, new Random(seed * 0x9E3779B97F4A7C15L + 5));
         if (create.contains("with_block_number_offset")) {
-          continue; // minmax files of virtual columns, which only help to read less
+          System.out.printf("not compared: seed %d has minmax files of virtual columns%n", seed);
+          continue;
         }
         String label = "seed %d: %s".formatted(seed, create);
         try {
@@ -87,12 +87,10 @@ class MergePeerTest {
       }
     }
     System.out.printf(
-        "seed %d, %d tables: %d merges with equal bytes, %d of them vertical, %d to Compact;"
-            + " %d explained%n",
-        SEED, TABLES, merged, vertical, compact, explained);
+        "seed %d, %d tables: %d merges with equal bytes, %d of them vertical, %d to Compact%n",
+        SEED, TABLES, merged, vertical, compact);
     assertThat(problems).as("%d problems".formatted(problems.size())).isEmpty();
     assertThat(merged).isGreaterThan(TABLES / 2);
-    assertThat(explained).isLessThanOrEqualTo(TABLES / 50);
   }
 
   @ParameterizedTest
@@ -230,21 +228,11 @@ class MergePeerTest {
       if (differences.isEmpty()) {
         problems.add(label + "\n    differs no more: take it out of the list");
       }
+      differences.forEach(System.out::println);
     } else if (differences.isEmpty()) {
       merged++;
       vertical += wasVertical ? 1 : 0;
       compact += wasCompact ? 1 : 0;
-    } else if (create.contains("LowCardinality")
-        && create.contains("index_granularity_bytes")
-        && differences.stream().noneMatch(d -> d.startsWith("parts "))) {
-      // What a merged dictionary takes in the engine's memory, by which it cuts granules, is not
-      // always known to the byte.
-      explained++;
-      System.out.println(
-          "explained by the size of LowCardinality: "
-              + label
-              + "\n    "
-              + String.join("\n    ", differences));
     } else {
       problems.add(label + "\n    " + String.join("\n    ", differences));
     }

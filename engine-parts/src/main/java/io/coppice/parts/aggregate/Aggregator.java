@@ -9,6 +9,7 @@ import io.coppice.parts.table.ArrowMapping;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.NullVector;
 
 /**
  * The states of one aggregate function for any number of groups, numbered from 0. Made by {@link
@@ -38,7 +39,10 @@ public abstract class Aggregator implements AutoCloseable {
    */
   public final void add(List<FieldVector> arguments, int[] groups, int rows, int groupCount) {
     grow(groupCount);
-    take(arguments, groups, rows);
+    // An argument of type Nothing is NULL in every row, and such rows are left out.
+    if (arguments.stream().noneMatch(NullVector.class::isInstance)) {
+      take(arguments, groups, rows);
+    }
   }
 
   /**

@@ -102,7 +102,7 @@ public final class RowBytes {
       }
     } else if (vector instanceof StructVector struct) {
       put(struct.getChildrenFromFields(), row);
-    } else {
+    } else if (!(vector instanceof NullVector)) {
       throw new AssertionError("a vector of " + vector.getClass());
     }
   }

@@ -4,6 +4,7 @@ import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
+import java.util.ArrayList;
 import java.util.List;
 import org.apache.arrow.memory.ArrowBuf;
 import org.apache.arrow.memory.BufferAllocator;
@@ -14,6 +15,9 @@ import org.apache.arrow.vector.NullVector;
 import org.apache.arrow.vector.complex.ListVector;
 import org.apache.arrow.vector.complex.StructVector;
 import org.apache.arrow.vector.ipc.message.ArrowFieldNode;
+import org.apache.arrow.vector.types.pojo.ArrowType;
+import org.apache.arrow.vector.types.pojo.Field;
+import org.apache.arrow.vector.types.pojo.FieldType;
 
 /**
  * What the encodings need of Arrow vectors: room for rows, raw addresses, and closing a vector that
@@ -272,7 +276,29 @@ public final class Vectors {
 
   /** A new empty vector of the same field, in {@code allocator}. */
   public static FieldVector emptyLike(FieldVector vector, BufferAllocator allocator) {
-    return vector.getField().createVector(allocator);
+    // A null vector forgets that it is not nullable, which Arrow demands of a map's keys.
+    return withRequiredKeys(vector.getField()).createVector(allocator);
+  }
+
+  private static Field withRequiredKeys(Field field) {
+    List<Field> children = new ArrayList<>(field.getChildren());
+    children.replaceAll(Vectors::withRequiredKeys);
+    if (field.getType() instanceof ArrowType.Map) {
+      Field entries = children.get(0);
+      Field key = entries.getChildren().get(0);
+      Field required =
+          new Field(
+              key.getName(),
+              new FieldType(false, key.getType(), null, key.getMetadata()),
+              key.getChildren());
+      children.set(
+          0,
+          new Field(
+              entries.getName(),
+              entries.getFieldType(),
+              List.of(required, entries.getChildren().get(1))));
+    }
+    return children.isEmpty() ? field : new Field(field.getName(), field.getFieldType(), children);
   }
 
   /** Closes all, also when one fails. */

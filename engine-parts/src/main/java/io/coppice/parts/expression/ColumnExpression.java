@@ -45,7 +45,9 @@ public final class ColumnExpression {
       Expression expression,
       ExpressionCompiler compiler) {
     return of(
-        "column " + column + " " + kind + " " + expression.text(), type, expression, compiler);
+        "column " + column + " " + kind + " " + expression.text(),
+        Expression.FunctionCall.of("CAST", expression, new Literal.StringLiteral(type.text())),
+        compiler);
   }
 
   /**
@@ -56,8 +58,7 @@ public final class ColumnExpression {
   public static ColumnExpression conversion(String column, DataType from, DataType to) {
     return of(
         "column " + column + ", given as " + from.text() + ", converted to " + to.text(),
-        to,
-        Expression.Identifier.of(column),
+        ExpressionCompiler.stored(Expression.Identifier.of(column), to),
         ExpressionCompiler.of(Map.of(column, from)));
   }
 
@@ -66,10 +67,7 @@ public final class ColumnExpression {
     return new ColumnExpression(label, compiled);
   }
 
-  private static ColumnExpression of(
-      String label, DataType type, Expression expression, ExpressionCompiler compiler) {
-    Expression cast =
-        Expression.FunctionCall.of("CAST", expression, new Literal.StringLiteral(type.text()));
+  private static ColumnExpression of(String label, Expression cast, ExpressionCompiler compiler) {
     try {
       return new ColumnExpression(label, compiler.compile(cast));
     } catch (EngineException e) {

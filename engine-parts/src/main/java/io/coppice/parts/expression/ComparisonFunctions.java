@@ -98,6 +98,7 @@ final class ComparisonFunctions {
     if (text.isPresent()) {
       return TextBesideNumber.compare(call, text.get(), sign);
     }
+    TimeComparison.requireWholeDay(call);
     Optional<Call> numbers = TimeComparison.asNumbers(call);
     if (numbers.isPresent()) {
       return compareAsSorted(numbers.get(), sign);
@@ -593,6 +594,12 @@ final class ComparisonFunctions {
         && tuples.elements.stream().anyMatch(e -> e.isNull(0))) {
       return; // equals nothing
     }
+    if (type instanceof EnumType names
+        && one instanceof Values.Strings name
+        && names.entries().stream()
+            .noneMatch(e -> Arrays.equals(ByteText.bytes(e.name()), name.get(0)))) {
+      return; // no element has that name
+    }
     Values converted = Conversions.convert(one, inner, type, call, 1);
     members.add(key(converted, 0, type));
   }
@@ -629,9 +636,12 @@ final class ComparisonFunctions {
       return parts;
     }
     if (values instanceof Values.Lists lists) {
+      DataType list = Types.notNull(Types.bare(type));
+      DataType element =
+          list instanceof DataType.MapType map ? Families.pair(map) : ((ArrayType) list).element();
       List<Object> parts = new ArrayList<>();
       for (int i = lists.offsets[lists.at(row)]; i < lists.offsets[lists.at(row) + 1]; i++) {
-        parts.add(key(lists.elements, i, ((ArrayType) Types.notNull(type)).element()));
+        parts.add(key(lists.elements, i, element));
       }
       return parts;
     }

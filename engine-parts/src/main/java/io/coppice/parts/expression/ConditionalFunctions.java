@@ -184,6 +184,7 @@ final class ConditionalFunctions {
       }
     }
     DataType result = Types.common(results, call.name());
+    boolean strings = results.stream().map(Types::notNull).allMatch(Types::string);
     Kernel kernel =
         (args, rows) -> {
           int n = Families.rows(args, rows);
@@ -201,8 +202,14 @@ final class ConditionalFunctions {
           Values[] columns = new Values[branches];
           for (int b = 0; b < branches; b++) {
             int at = b < branches - 1 ? 2 * b + 1 : count - 1;
+            boolean bareNull =
+                branches == 2
+                    && args[at] instanceof Values.Nothings
+                    && result instanceof NullableType;
+            // In if(), a FixedString beside a String keeps its zero bytes.
+            boolean text = branches == 2 && strings && Types.notNull(result) == PlainType.STRING;
             columns[b] =
-                branches == 2 && args[at] instanceof Values.Nothings
+                bareNull || text
                     ? args[at]
                     : Conversions.convert(args[at], call.type(at), result, call, rows);
           }
@@ -227,10 +234,16 @@ final class ConditionalFunctions {
 
   private static Resolved isZeroOrNull(Call call) {
     Families.count(call, 1, 1);
+    DataType type = Types.notNull(call.type(0));
+    if (!Types.number(type) && type != PlainType.NOTHING) {
+      throw Families.illegal(call, 0);
+    }
     return new Resolved(
         PlainType.UINT8,
         (args, rows) -> {
-          byte[] truth = LogicFunctions.truth(args[0], args[0].size());
+          Values numbers =
+              args[0] instanceof Values.Bigs ? Numbers.doubles(args[0], type) : args[0];
+          byte[] truth = LogicFunctions.truth(numbers, args[0].size());
           long[] out = new long[truth.length];
           for (int i = 0; i < out.length; i++) {
             out[i] = truth[i] == 1 ? 0 : 1;

@@ -126,7 +126,7 @@ public final class ConstantText {
       out.append('\'').append(plain.toPlainString()).append('\'');
     } else {
       out.append('\'');
-      ValueText.print(of, row, given, zone, out);
+      out.append(ByteText.of(Conversions.toText(of.constantAt(row), inner, zone).get(0)));
       out.append('\'');
     }
   }

@@ -57,6 +57,11 @@ final class ConversionFunctions {
     TARGETS.forEach((name, type) -> registry.addWithNulls(name, call -> to(call, type)));
     registry.addWithNulls("toDateTime", ConversionFunctions::toDateTime);
     registry.addWithNulls("toDateTime64", ConversionFunctions::toDateTime64);
+    for (String order : List.of("", "US")) {
+      registry.addWithNulls("parseDateTimeBestEffort" + order, call -> toDateTime(ofText(call)));
+      registry.addWithNulls(
+          "parseDateTime64BestEffort" + order, call -> toDateTime64(ofText(call)));
+    }
     registry.addWithNulls("toTime", call -> toTime(call, PlainType.TIME));
     registry.addWithNulls("toTime64", ConversionFunctions::toTime64);
     registry.addWithNulls("toDecimal32", call -> toDecimal(call, 9));
@@ -138,6 +143,15 @@ final class ConversionFunctions {
     return type instanceof DateTime64Type time
         ? new DateTime64Type(time.scale(), Optional.of(zone))
         : type;
+  }
+
+  private static Call ofText(Call call) {
+    if (call.count() > 0
+        && !Types.string(Types.notNull(call.type(0)))
+        && !Types.isNothing(call.type(0))) {
+      throw Families.illegal(call, 0);
+    }
+    return call;
   }
 
   private static Resolved toDateTime(Call call) {

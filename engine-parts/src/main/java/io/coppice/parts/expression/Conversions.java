@@ -3,7 +3,6 @@ package io.coppice.parts.expression;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.DateTime64Type;
@@ -16,12 +15,19 @@ import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.state.StateLayout;
+import io.coppice.parts.table.ArrowMapping;
+import io.coppice.parts.value.TextBytes;
+import io.coppice.parts.value.ValuePrinter;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.memory.RootAllocator;
+import org.apache.arrow.vector.FieldVector;
 
 /** A column of one type as a column of another, as CAST does it. */
 final class Conversions {
@@ -46,7 +52,11 @@ final class Conversions {
       boolean[] nulls = new boolean[values.size()];
       java.util.Arrays.fill(nulls, true);
       Values filler = Defaults.of(inner).pick(new int[values.size()], values.size());
-      Values result = filler.withNulls(nulls);
+      // An element of an empty array is the default of any type.
+      Values result =
+          source == PlainType.NOTHING && !(target instanceof NullableType)
+              ? filler
+              : filler.withNulls(nulls);
       return values.constant() ? result.asConstant() : result;
     }
     if (hasNull(values.nulls()) && !(target instanceof NullableType)) {
@@ -64,7 +74,8 @@ final class Conversions {
         source instanceof NullableType
             && Types.string(plain)
             && target instanceof NullableType
-            && !Types.string(inner);
+            && !Types.string(inner)
+            && !(Types.dateLike(inner) && call.name().equals(ExpressionCompiler.STORING_CAST));
     if (lenient) {
       return orNull((Values.Strings) values, plain, inner, call);
     }
@@ -115,6 +126,9 @@ final class Conversions {
     }
     if (Types.string(from)) {
       return fromText((Values.Strings) values, from, to, call);
+    }
+    if (from instanceof EnumType && to instanceof DataType.FixedStringType) {
+      return fromText(toText(values, from, call.defaultZone()), PlainType.STRING, to, call);
     }
     if (from instanceof TupleType a && to instanceof TupleType b) {
       return tuples((Values.Tuples) values, a, b, call);
@@ -213,6 +227,14 @@ final class Conversions {
       }
       return new Values.Longs(out, values.constant(), values.nulls());
     }
+    if (to == PlainType.TIME && Types.number(from)) {
+      double[] seconds = Numbers.doubles(values, from).values;
+      long[] out = new long[size];
+      for (int i = 0; i < size; i++) {
+        out[i] = Math.max(-LAST_OF_DAY_TIME, Math.min(LAST_OF_DAY_TIME, (long) seconds[i]));
+      }
+      return new Values.Longs(out, values.constant(), values.nulls());
+    }
     if (Types.floating(to)) {
       double[] out = Numbers.doubles(values, from).values.clone();
       Numbers.round(out, to);
@@ -223,11 +245,6 @@ final class Conversions {
     }
     if (values instanceof Values.Longs longs && Types.scale(from) == 0 && !Types.big(to)) {
       long[] out = longs.values.clone();
-      if (to == PlainType.TIME && Types.integer(from)) {
-        for (int i = 0; i < size; i++) {
-          out[i] = Math.max(-LAST_OF_DAY_TIME, Math.min(LAST_OF_DAY_TIME, out[i]));
-        }
-      }
       Types.wrap(out, to instanceof EnumType e ? Types.integerOf(true, e.widthBytes()) : to);
       return new Values.Longs(out, values.constant(), values.nulls());
     }
@@ -333,16 +350,39 @@ final class Conversions {
         out.add(strings.bytes, strings.offsets[i], to);
       }
     } else {
-      StringBuilder text = new StringBuilder();
-      for (int i = 0; i < size; i++) {
-        text.setLength(0);
-        if (!values.isNull(i)) {
-          ValueText.print(values, i, from, zone, text);
-        }
-        out.add(ByteText.bytes(text.toString()));
+      if (from instanceof EnumType names) {
+        requireNames((Values.Longs) values, names);
       }
+      print(values, from, zone, out);
     }
     return (Values.Strings) constantLike(out.build(values.nulls()), values);
+  }
+
+  private static void requireNames(Values.Longs values, EnumType type) {
+    long[] known = type.entries().stream().mapToLong(EnumType.Entry::value).sorted().toArray();
+    for (int i = 0; i < values.size(); i++) {
+      if (!values.isNull(i) && java.util.Arrays.binarySearch(known, values.values[i]) < 0) {
+        throw EngineException.of(
+            ErrorCode.BAD_ARGUMENTS, "%d is no element of %s", values.values[i], type.text());
+      }
+    }
+  }
+
+  /** Prints through a vector, which is what the one printer of values reads. */
+  private static void print(Values values, DataType type, String zone, Values.StringsBuilder out) {
+    ValuePrinter printer = ValuePrinter.plain(type, ZoneId.of(zone));
+    TextBytes text = new TextBytes();
+    try (BufferAllocator allocator = new RootAllocator();
+        FieldVector vector = ArrowMapping.field("value", type).createVector(allocator)) {
+      ArrowValues.write(values, type, vector, values.size());
+      for (int i = 0; i < values.size(); i++) {
+        text.clear();
+        if (!values.isNull(i)) {
+          printer.append(vector, i, text);
+        }
+        out.add(text.array(), 0, text.size());
+      }
+    }
   }
 
   private static Values fromText(Values.Strings values, DataType from, DataType to, Call call) {
@@ -363,7 +403,7 @@ final class Conversions {
         out.add(
             values.isNull(i)
                 ? new byte[to.widthBytes()]
-                : ValueText.bytes(text(values, i, fixed && to == PlainType.UUID), to));
+                : ScalarReaders.bytes(text(values, i, fixed && to == PlainType.UUID), to));
       }
       return constantLike(out.build(values.nulls()), values);
     }
@@ -371,7 +411,7 @@ final class Conversions {
       double[] out = new double[size];
       for (int i = 0; i < size; i++) {
         if (!values.isNull(i)) {
-          out[i] = ValueText.floating(string(values, i, fixed), to);
+          out[i] = ScalarReaders.floating(string(values, i, fixed), to);
         }
       }
       Numbers.round(out, to);
@@ -384,18 +424,19 @@ final class Conversions {
             values.isNull(i)
                 ? BigInteger.ZERO
                 : to instanceof DecimalType decimal
-                    ? ValueText.decimal(string(values, i, fixed), decimal)
-                    : Types.wrap(ValueText.whole(string(values, i, fixed), to), to);
+                    ? ScalarReaders.decimal(string(values, i, fixed), decimal)
+                    : Types.wrap(ScalarReaders.whole(string(values, i, fixed), to), to);
       }
       return new Values.Bigs(out, values.constant(), values.nulls());
     }
     if (to instanceof ArrayType || to instanceof TupleType || to instanceof MapType) {
       return NestedText.read(values, to, call);
     }
+    if (Types.dateLike(to) || timeOfDay(to)) {
+      return TimeConversions.fromText(values, fixed, to, call);
+    }
     boolean scalar =
         Types.number(to)
-            || Types.dateLike(to)
-            || timeOfDay(to)
             || to instanceof EnumType
             || to == PlainType.IPV4
             || to instanceof DataType.IntervalType;
@@ -407,7 +448,7 @@ final class Conversions {
           to.text());
     }
     long[] out = new long[size];
-    ValueText.Reader<Long> reader = ValueText.longs(to, call.defaultZone());
+    ScalarReaders.Reader<Long> reader = ScalarReaders.longs(to);
     boolean integer = Types.integer(to) && to != PlainType.BOOL;
     for (int i = 0; i < size; i++) {
       if (values.isNull(i)) {
@@ -427,7 +468,7 @@ final class Conversions {
   }
 
   /** Plain digits without making objects. */
-  private static long quick(Values.Strings values, int row, ValueText.Reader<Long> reader) {
+  private static long quick(Values.Strings values, int row, ScalarReaders.Reader<Long> reader) {
     long value = 0;
     for (int i = values.from(row); i < values.to(row); i++) {
       int digit = values.bytes[i] - '0';

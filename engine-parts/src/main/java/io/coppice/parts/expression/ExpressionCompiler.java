@@ -30,6 +30,9 @@ import java.util.stream.Collectors;
  * so on. The time and random numbers are the machine's unless {@link #in} says otherwise.
  */
 public final class ExpressionCompiler {
+  /** ClickHouse's name for a conversion that the user did not write. */
+  static final String STORING_CAST = "_CAST";
+
   private final Map<String, DataType> schema;
   private final String defaultZone;
   private final boolean deterministicOnly;
@@ -104,6 +107,14 @@ public final class ExpressionCompiler {
   /** ClickHouse's spelling of an aggregate function; empty if it has none of that name. */
   public static Optional<String> aggregate(String name) {
     return FunctionRegistry.instance().aggregate(name);
+  }
+
+  /**
+   * A value converted to the type of the column that will store it. Unlike {@code CAST}, it refuses
+   * the text of a date or time that the type does not hold.
+   */
+  public static Expression stored(Expression value, DataType type) {
+    return FunctionCall.of(STORING_CAST, value, new Literal.StringLiteral(type.text()));
   }
 
   /** The expression over the schema. */

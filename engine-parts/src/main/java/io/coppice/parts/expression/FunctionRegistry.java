@@ -93,7 +93,30 @@ final class FunctionRegistry {
     functions.put(canonicalName(name), new Entry(function, Nulls.PROPAGATE));
   }
 
-  /** The same for one that computes what lies behind a NULL, and throws if that cannot be. */
+  /** The same for one whose first argument is a string, or an enum that stands for its name. */
+  void addTakingEnums(String name, Function function) {
+    add(
+        name,
+        call -> {
+          if (call.count() == 0 || !(call.type(0) instanceof DataType.EnumType names)) {
+            return function.resolve(call);
+          }
+          List<Argument> arguments = new ArrayList<>(call.arguments());
+          arguments.set(0, new Argument(PlainType.STRING, Optional.empty()));
+          Resolved ofText = function.resolve(call.withArguments(arguments));
+          return new Resolved(
+              ofText.type(),
+              (args, rows) -> {
+                Values[] named = args.clone();
+                named[0] = Conversions.toText(args[0], names, call.defaultZone());
+                return ofText.kernel().run(named, rows);
+              });
+        });
+  }
+
+  /**
+   * As {@link #add} for one that computes what lies behind a NULL, and throws if that cannot be.
+   */
   void addSeeingDefaults(String name, Function function) {
     functions.put(canonicalName(name), new Entry(function, Nulls.PROPAGATE_DEFAULTS));
   }
@@ -151,7 +174,10 @@ final class FunctionRegistry {
   private static Resolved propagating(Function function, Call call, boolean defaults) {
     boolean nullable = call.arguments().stream().anyMatch(a -> a.type() instanceof NullableType);
     if (!nullable) {
-      return function.resolve(call);
+      // The element of an empty array: there is no value to compute with.
+      return call.arguments().stream().anyMatch(a -> a.type() == PlainType.NOTHING)
+          ? new Resolved(PlainType.NOTHING, (args, rows) -> Values.Nothings.of(1, true))
+          : function.resolve(call);
     }
     if (call.arguments().stream().anyMatch(a -> Types.isNothing(a.type()))) {
       return new Resolved(
@@ -163,6 +189,8 @@ final class FunctionRegistry {
     }
     Resolved resolved = function.resolve(call.withArguments(inner));
     DataType result = resolved.type();
+    // An array cannot be NULL: it is computed of the default value.
+    boolean holdsNull = Types.nullable(result) instanceof NullableType;
     Function.Kernel kernel =
         (args, rows) -> {
           boolean[] nulls = eitherNull(args, rows);
@@ -171,13 +199,13 @@ final class FunctionRegistry {
           for (int i = 0; i < args.length; i++) {
             DataType type = inner.get(i).type();
             plain[i] =
-                defaults && args[i].nulls() != null
+                (defaults || !holdsNull) && args[i].nulls() != null
                     ? Defaults.inPlaceOfNulls(args[i], type)
                     : defaulted(args[i], type);
             allConstant &= args[i].constant();
           }
           Values values = resolved.kernel().run(plain, rows);
-          if (nulls == null) {
+          if (nulls == null || !holdsNull) {
             return values;
           }
           if (values.constant() && !allConstant) {

@@ -240,6 +240,14 @@ final class HashFunctions {
     if (values instanceof Values.Strings strings) {
       return strings.get(row);
     }
+    if (values instanceof Values.Lists
+        || values instanceof Values.Tuples
+        || values instanceof Values.Nothings) {
+      throw EngineException.of(
+          ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
+          "a value of %s has no bytes of its own; convert it to String",
+          type.text());
+    }
     int width = Types.notNull(type).widthBytes();
     byte[] out = new byte[width];
     if (values instanceof Values.Bigs bigs) {

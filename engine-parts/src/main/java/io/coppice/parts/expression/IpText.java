@@ -100,48 +100,4 @@ final class IpText {
     }
     return groups;
   }
-
-  /** The text: the longest run of two or more zero groups left out, mapped IPv4 with dots. */
-  static String ipv6(byte[] address) {
-    int[] groups = new int[8];
-    for (int i = 0; i < 8; i++) {
-      groups[i] = (address[2 * i] & 0xff) << 8 | (address[2 * i + 1] & 0xff);
-    }
-    int best = -1;
-    int bestLength = 1;
-    for (int i = 0; i < 8; i++) {
-      int j = i;
-      while (j < 8 && groups[j] == 0) {
-        j++;
-      }
-      if (j - i > bestLength) {
-        best = i;
-        bestLength = j - i;
-      }
-      i = Math.max(i, j - 1);
-    }
-    boolean dots = best == 0 && (bestLength == 6 || (bestLength == 5 && groups[5] == 0xffff));
-    StringBuilder out = new StringBuilder();
-    for (int i = 0; i < 8; i++) {
-      if (best >= 0 && i >= best && i < best + bestLength) {
-        if (i == best) {
-          out.append(':');
-        }
-        continue;
-      }
-      if (i != 0) {
-        out.append(':');
-      }
-      if (i == 6 && dots) {
-        out.append(groups[6] >> 8).append('.').append(groups[6] & 255);
-        out.append('.').append(groups[7] >> 8).append('.').append(groups[7] & 255);
-        return out.toString();
-      }
-      out.append(Integer.toHexString(groups[i]));
-    }
-    if (best >= 0 && best + bestLength == 8) {
-      out.append(':');
-    }
-    return out.toString();
-  }
 }

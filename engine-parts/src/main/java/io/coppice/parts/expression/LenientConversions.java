@@ -133,7 +133,7 @@ final class LenientConversions {
 
   private static Optional<BigInteger> whole(String text) {
     try {
-      return Optional.of(ValueText.whole(text, PlainType.INT256));
+      return Optional.of(ScalarReaders.whole(text, PlainType.INT256));
     } catch (EngineException e) {
       Heap.rethrowIfFull(e);
       return Optional.empty();

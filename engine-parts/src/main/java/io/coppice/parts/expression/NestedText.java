@@ -187,6 +187,13 @@ final class NestedText {
       if (in.word("NULL")) {
         texts.add(null);
       } else if (bareText) {
+        if (in.next('\'') || in.next('[')) {
+          throw EngineException.of(
+              ErrorCode.CANNOT_READ_ARRAY_FROM_TEXT,
+              "expected a number at byte %d of %s",
+              in.at - 1,
+              in.shown());
+        }
         texts.add(in.token());
       } else {
         texts.add(in.quoted());

@@ -1,5 +1,8 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.text.FloatText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.PlainType;
@@ -26,14 +29,21 @@ final class Numbers {
   /** The integer, or the unscaled number of a decimal or time. */
   static BigInteger big(Values values, DataType type, int row) {
     if (values instanceof Values.Doubles doubles) {
-      return new BigDecimal(doubles.values[doubles.at(row)]).toBigInteger();
+      return decimal(doubles, type, row).toBigInteger();
     }
     return Types.bigAt(values, type, row);
   }
 
   static BigDecimal decimal(Values values, DataType type, int row) {
     if (values instanceof Values.Doubles doubles) {
-      return new BigDecimal(doubles.values[doubles.at(row)]);
+      double value = doubles.values[doubles.at(row)];
+      if (!Double.isFinite(value)) {
+        throw EngineException.of(
+            ErrorCode.CANNOT_CONVERT_TYPE,
+            "expected a finite number, found %s",
+            FloatText.of(value));
+      }
+      return new BigDecimal(value);
     }
     return new BigDecimal(big(values, type, row), Types.scale(type));
   }

@@ -52,6 +52,8 @@ final class RoundingFunctions {
     }
     BigInteger unit = Numbers.power10(Math.toIntExact(scale - digits));
     boolean wraps = Types.integer(type) && Numbers.fits(unit, type) && mode != Mode.BANKERS;
+    // For round(), 26.7 adds to a positive number of one or two bytes in a wider type.
+    boolean widened = mode == Mode.ROUND && Types.width(type) < Integer.BYTES;
     return new Resolved(
         type,
         (args, rows) -> {
@@ -59,7 +61,8 @@ final class RoundingFunctions {
           BigInteger[] out = new BigInteger[size];
           for (int i = 0; i < size; i++) {
             BigInteger value = Types.bigAt(args[0], type, i);
-            BigInteger moved = wraps ? moved(mode, value, unit) : value;
+            BigInteger moved =
+                wraps && !(widened && value.signum() > 0) ? moved(mode, value, unit) : value;
             out[i] =
                 Numbers.fits(moved, type)
                     ? Types.wrap(whole(mode, value, unit), type)

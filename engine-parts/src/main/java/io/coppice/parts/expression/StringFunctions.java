@@ -40,12 +40,12 @@ final class StringFunctions {
     registry.add("upper", call -> mapped(call, value -> ascii(value, 'a', 'z', -32)));
     registry.add("reverse", call -> mapped(call, StringFunctions::reversed));
     registry.add("concat", StringFunctions::concat);
-    registry.add("substring", StringFunctions::substring);
+    registry.addTakingEnums("substring", StringFunctions::substring);
     registry.add("left", call -> side(call, true));
     registry.add("right", call -> side(call, false));
     registry.add("startsWith", call -> affix(call, true));
     registry.add("endsWith", call -> affix(call, false));
-    registry.add("position", StringFunctions::position);
+    registry.addTakingEnums("position", StringFunctions::position);
     registry.add("hasToken", StringFunctions::hasToken);
     registry.add("replaceAll", call -> replace(call, true));
     registry.add("replaceOne", call -> replace(call, false));
@@ -57,11 +57,11 @@ final class StringFunctions {
     registry.add("repeat", StringFunctions::repeat);
     registry.add("format", StringFunctions::format);
     registry.add("splitByChar", StringFunctions::splitByChar);
-    registry.add("like", call -> matching(call, Matching.LIKE, false));
-    registry.add("notLike", call -> matching(call, Matching.LIKE, true));
-    registry.add("ilike", call -> matching(call, Matching.ILIKE, false));
-    registry.add("notILike", call -> matching(call, Matching.ILIKE, true));
-    registry.add("match", call -> matching(call, Matching.REGEXP, false));
+    registry.addTakingEnums("like", call -> matching(call, Matching.LIKE, false));
+    registry.addTakingEnums("notLike", call -> matching(call, Matching.LIKE, true));
+    registry.addTakingEnums("ilike", call -> matching(call, Matching.ILIKE, false));
+    registry.addTakingEnums("notILike", call -> matching(call, Matching.ILIKE, true));
+    registry.addTakingEnums("match", call -> matching(call, Matching.REGEXP, false));
   }
 
   private static Values.Strings strings(Call call, Values[] args, int index) {
@@ -258,7 +258,7 @@ final class StringFunctions {
         });
   }
 
-  private static void integer(Call call, int index) {
+  static void integer(Call call, int index) {
     if (!Types.integer(call.type(index)) || Types.big(call.type(index))) {
       throw Families.illegal(call, index);
     }
@@ -338,7 +338,7 @@ final class StringFunctions {
   private static Resolved hasToken(Call call) {
     Families.count(call, 2, 2);
     string(call, 0);
-    byte[] token = Families.constantText(call, 1).getBytes(StandardCharsets.UTF_8);
+    byte[] token = Families.constantBytes(call, 1);
     for (byte b : token) {
       if (!tokenByte(b)) {
         throw EngineException.of(
@@ -377,6 +377,9 @@ final class StringFunctions {
     string(call, 0);
     Families.searched(call, 0);
     string(call, 1);
+    if (call.count() == 3) {
+      integer(call, 2);
+    }
     return new Resolved(
         PlainType.UINT64,
         (args, rows) -> {
@@ -387,7 +390,8 @@ final class StringFunctions {
           for (int i = 0; i < count; i++) {
             long start = args.length == 3 ? ((Values.Longs) args[2]).values[args[2].at(i)] : 1;
             int base = strings.from(i);
-            long from = base + Math.max(0, start - 1);
+            long from =
+                base + (start > Integer.MAX_VALUE ? Integer.MAX_VALUE : Math.max(1, start) - 1);
             if (from <= strings.to(i)) {
               int at = find(strings.bytes, (int) from, strings.to(i), needles.get(i));
               out[i] = at < 0 ? 0 : at - base + 1;
@@ -606,7 +610,7 @@ final class StringFunctions {
     if (call.type(1) != PlainType.STRING) {
       throw Families.illegal(call, 1);
     }
-    byte[] separator = Families.constantText(call, 0).getBytes(StandardCharsets.UTF_8);
+    byte[] separator = Families.constantBytes(call, 0);
     if (separator.length != 1) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS, "splitByChar: the separator must be one byte");

@@ -66,7 +66,7 @@ final class SurroundingFunctions {
       boolean fraction = moment.type() instanceof DateTime64Type;
       Expression number =
           fraction
-              ? new Literal.StringLiteral(seconds(value, ((DateTime64Type) moment.type()).scale()))
+              ? seconds(value, ((DateTime64Type) moment.type()).scale())
               : Literal.IntegerLiteral.of(value);
       return Expression.FunctionCall.of("CAST", number, new Literal.StringLiteral(type));
     }
@@ -77,9 +77,11 @@ final class SurroundingFunctions {
         call.operator());
   }
 
-  /** Seconds since 1970 with their fraction, a form that times are read from as well. */
-  private static String seconds(long ticks, int scale) {
-    return new BigDecimal(BigInteger.valueOf(ticks), scale).toPlainString();
+  /** Seconds since 1970 with their fraction, as an exact number. */
+  private static Expression seconds(long ticks, int scale) {
+    String text = new BigDecimal(BigInteger.valueOf(ticks), scale).toPlainString();
+    return Expression.FunctionCall.of(
+        "toDecimal128", new Literal.StringLiteral(text), Literal.IntegerLiteral.of(scale));
   }
 
   /** The function {@code call.name()} for its arguments, in these surroundings. */
@@ -153,7 +155,7 @@ final class SurroundingFunctions {
 
   private static Optional<String> zone(Call call, int index) {
     return index < call.count()
-        ? Optional.of(Families.constantText(call, index))
+        ? Optional.of(ConversionFunctions.zone(Families.constantText(call, index)))
         : Optional.empty();
   }
 

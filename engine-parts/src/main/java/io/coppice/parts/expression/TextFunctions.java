@@ -7,7 +7,6 @@ import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.Resolved;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
@@ -30,9 +29,9 @@ final class TextFunctions {
     registry.add("splitByString", TextFunctions::split);
     registry.add("leftPad", call -> padded(call, true));
     registry.add("rightPad", call -> padded(call, false));
-    registry.add("countSubstrings", call -> counted(call, false));
-    registry.add("countSubstringsCaseInsensitive", call -> counted(call, true));
-    registry.add("positionCaseInsensitive", TextFunctions::positioned);
+    registry.addTakingEnums("countSubstrings", call -> counted(call, false));
+    registry.addTakingEnums("countSubstringsCaseInsensitive", call -> counted(call, true));
+    registry.addTakingEnums("positionCaseInsensitive", TextFunctions::positioned);
     registry.add("extract", TextFunctions::extract);
     registry.add("extractAll", TextFunctions::extractAll);
   }
@@ -85,10 +84,7 @@ final class TextFunctions {
     if (!(call.type(0) instanceof ArrayType array)) {
       throw Families.illegal(call, 0);
     }
-    byte[] separator =
-        call.count() == 1
-            ? new byte[0]
-            : Families.constantText(call, 1).getBytes(StandardCharsets.UTF_8);
+    byte[] separator = call.count() == 1 ? new byte[0] : Families.constantBytes(call, 1);
     DataType element = Types.notNull(Types.bare(array.element()));
     return new Resolved(
         PlainType.STRING,
@@ -140,7 +136,7 @@ final class TextFunctions {
   private static Resolved split(Call call) {
     Families.count(call, 2, 3);
     plainString(call, 1);
-    byte[] separator = Families.constantText(call, 0).getBytes(StandardCharsets.UTF_8);
+    byte[] separator = Families.constantBytes(call, 0);
     long most = call.count() == 3 ? Families.constantLong(call, 2) : 0;
     return new Resolved(
         new ArrayType(PlainType.STRING),
@@ -175,10 +171,7 @@ final class TextFunctions {
     if (!Types.integer(call.type(1)) || Types.big(call.type(1))) {
       throw Families.illegal(call, 1);
     }
-    byte[] given =
-        call.count() == 3
-            ? Families.constantText(call, 2).getBytes(StandardCharsets.UTF_8)
-            : new byte[] {' '};
+    byte[] given = call.count() == 3 ? Families.constantBytes(call, 2) : new byte[] {' '};
     byte[] filler = given.length == 0 ? new byte[] {' '} : given;
     return new Resolved(
         PlainType.STRING,
@@ -225,6 +218,9 @@ final class TextFunctions {
     Families.searched(call, 0);
     plainString(call, 0);
     string(call, 1);
+    if (call.count() == 3) {
+      StringFunctions.integer(call, 2);
+    }
     return new Resolved(
         PlainType.UINT64,
         (args, rows) -> {
@@ -237,7 +233,7 @@ final class TextFunctions {
                 search.of(
                     anyCase ? StringFunctions.lower(value) : value,
                     anyCase ? StringFunctions.lower(needle) : needle,
-                    Math.max(0, start - 1));
+                    Math.max(1, start) - 1);
           }
           return new Values.Longs(out, Families.allConstant(args), null);
         });

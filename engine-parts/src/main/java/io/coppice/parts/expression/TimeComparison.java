@@ -1,5 +1,9 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.text.ByteText;
+import io.coppice.language.text.Identifiers;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DateTime64Type;
 import io.coppice.language.type.DataType.DateTimeType;
@@ -34,6 +38,29 @@ final class TimeComparison {
     return date && common instanceof DateTimeType time
         ? new DateTime64Type(0, time.zone())
         : common;
+  }
+
+  /** Refuses a date beside a constant text that has a time of day, which would be cut off. */
+  static void requireWholeDay(Call call) {
+    for (int i = 0; i < 2; i++) {
+      Values constant = call.arguments().get(i).constant().orElse(null);
+      if (day(call.type(1 - i))
+          && call.type(i) == PlainType.STRING
+          && constant instanceof Values.Strings text
+          && text.length(0) > "2020-01-02".length()) {
+        Call utc = new Call(call.name(), call.arguments(), "UTC");
+        Values seconds =
+            Conversions.orNull(
+                text, PlainType.STRING, new DateTime64Type(0, Optional.empty()), utc);
+        if (!seconds.isNull(0) && ((Values.Longs) seconds).values[0] % 86_400 != 0) {
+          throw EngineException.of(
+              ErrorCode.TYPE_MISMATCH,
+              "%s: %s has a time of day and is compared with a date; convert it with toDate or toDateTime",
+              call.name(),
+              Identifiers.quoteString(ByteText.of(text.get(0))));
+        }
+      }
+    }
   }
 
   /** Whether one side is a DateTime64 and the other a date, a time or an exact number. */

@@ -327,7 +327,11 @@ final class TimeFunctions {
     DataType result = wide ? new DateTime64Type(0, zone) : new DateTimeType(zone);
     long ticks = ticks(type);
     long span = unit == Unit.DAY ? 86400 : unit == Unit.HOUR ? 3600 : unit == Unit.MINUTE ? 60 : 1;
-    long spans = Math.multiplyExact(span, count);
+    if (count > Long.MAX_VALUE / span) {
+      throw EngineException.of(
+          ErrorCode.ARGUMENT_OUT_OF_BOUND, "%s: an interval of %d is too long", call.name(), count);
+    }
+    long spans = span * count;
     Kernel kernel =
         (args, rows) -> {
           long[] in = ((Values.Longs) args[0]).values;
@@ -597,6 +601,9 @@ final class TimeFunctions {
     DataType b = call.type(1);
     boolean dates = day(a) && day(b);
     boolean times = a instanceof DateTimeType && b instanceof DateTimeType;
+    if (minus && !times && !day(a) && !day(b)) {
+      return fineDifference(call);
+    }
     if (!minus || !(dates || times)) {
       throw Families.illegalPair(call);
     }
@@ -611,6 +618,25 @@ final class TimeFunctions {
             out[i] = x.values[x.at(i)] - y.values[y.at(i)];
           }
           Types.wrap(out, PlainType.INT32);
+          return new Values.Longs(out, Families.allConstant(args), null);
+        });
+  }
+
+  /** The seconds between two times of which one is a DateTime64. */
+  private static Resolved fineDifference(Call call) {
+    int scale = Math.max(Types.scale(call.type(0)), Types.scale(call.type(1)));
+    DataType common = new DateTime64Type(scale, Optional.empty());
+    return new Resolved(
+        new DataType.DecimalType(18, scale),
+        (args, rows) -> {
+          Values.Longs x =
+              (Values.Longs) Conversions.convert(args[0], call.type(0), common, call, rows);
+          Values.Longs y =
+              (Values.Longs) Conversions.convert(args[1], call.type(1), common, call, rows);
+          long[] out = new long[Families.rows(args, rows)];
+          for (int i = 0; i < out.length; i++) {
+            out[i] = x.values[x.at(i)] - y.values[y.at(i)];
+          }
           return new Values.Longs(out, Families.allConstant(args), null);
         });
   }
@@ -766,7 +792,9 @@ final class TimeFunctions {
       throw Families.illegalPair(call);
     }
     Optional<String> zone =
-        call.count() == 4 ? Optional.of(Families.constantText(call, 3)) : Optional.empty();
+        call.count() == 4
+            ? Optional.of(ConversionFunctions.zone(Families.constantText(call, 3)))
+            : Optional.empty();
     Calendar ca = Calendar.of(zone.or(() -> Types.zone(a)).orElse(call.defaultZone()));
     Calendar cb = Calendar.of(zone.or(() -> Types.zone(b)).orElse(call.defaultZone()));
     return new Resolved(
@@ -805,8 +833,8 @@ final class TimeFunctions {
       case DAY -> day;
       case HOUR -> {
         long second = day(type) ? calendar.utc(local) : Math.floorDiv(value, ticks);
-        int offset = calendar.offset(0);
-        yield Math.floorDiv(offset % 3600 == 0 ? second : second + 86400 - offset, 3600L);
+        // Hours begin when the zone's clocks show a full one.
+        yield Math.floorDiv(second + Math.floorMod(calendar.offset(second), 3600), 3600L);
       }
       case MINUTE ->
           Math.floorDiv(day(type) ? calendar.utc(local) : Math.floorDiv(value, ticks), 60L);

@@ -377,7 +377,8 @@ public abstract sealed class Values {
     }
 
     void append(byte b) {
-      bytes[reserve(1)] = b;
+      int at = reserve(1); // may replace the array
+      bytes[at] = b;
       size++;
     }
 

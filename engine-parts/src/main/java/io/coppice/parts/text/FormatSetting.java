@@ -112,7 +112,7 @@ public enum FormatSetting {
       "date_time_input_format",
       Kind.TEXT,
       "best_effort",
-      "How times are read: best_effort, which takes many forms, is the only way there is."),
+      "Set it to read 03/04/2024: best_effort has the day first, best_effort_us the month."),
   DATE_TIME_OUTPUT(
       "date_time_output_format",
       Kind.TEXT,

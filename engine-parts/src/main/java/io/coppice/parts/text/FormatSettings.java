@@ -2,6 +2,7 @@ package io.coppice.parts.text;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.parts.value.TimeParser;
 import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
@@ -63,7 +64,7 @@ public final class FormatSettings {
   private static String text(FormatSetting setting, String value) {
     String allowed =
         switch (setting) {
-          case DATE_TIME_INPUT -> "best_effort"; // the only way of reading there is
+          case DATE_TIME_INPUT -> "best_effort, best_effort_us";
           case DATE_TIME_OUTPUT -> "simple, iso, unix_timestamp";
           case PRETTY_COLOR -> "auto, 0, 1, false, true";
           case PRETTY_CHARSET -> "UTF-8, ASCII";
@@ -88,6 +89,17 @@ public final class FormatSettings {
           allowed);
     }
     return value;
+  }
+
+  /** How {@code 03/04/2024} is read. Only a value that was set settles it, not the default. */
+  TimeParser.DayOrder dayOrder() {
+    String format = values.get(FormatSetting.DATE_TIME_INPUT);
+    if (format == null) {
+      return TimeParser.DayOrder.UNKNOWN;
+    }
+    return format.equals("best_effort_us")
+        ? TimeParser.DayOrder.MONTH_FIRST
+        : TimeParser.DayOrder.DAY_FIRST;
   }
 
   /** A value as text. */

@@ -75,7 +75,7 @@ final class JsonCompactReader extends RowReader {
               JsonWhole.check(this, c, described.get(column));
             }
             columns.add(c);
-            parsers.add(ValueParser.of(c.type(), options.zone()));
+            parsers.add(ValueParser.of(c.type(), options.zone(), options.settings().dayOrder()));
           });
     }
     if (format.types() && find()) {

@@ -56,7 +56,7 @@ final class JsonReader extends RowReader {
       if (given && ArrowMapping.readable(column.type())) {
         byName.put(latin(ByteText.bytes(column.name())), columns.size());
         columns.add(column);
-        parsers.add(ValueParser.of(column.type(), options.zone()));
+        parsers.add(ValueParser.of(column.type(), options.zone(), options.settings().dayOrder()));
         nullable.add(holdsNull(column.type()));
       }
     }

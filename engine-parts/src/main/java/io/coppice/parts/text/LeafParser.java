@@ -15,6 +15,7 @@ import io.coppice.language.type.DataType.Time64Type;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.state.StateLayout;
+import io.coppice.parts.value.TimeParser;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
@@ -22,6 +23,7 @@ import java.time.ZoneId;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Supplier;
 import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.BitVectorHelper;
@@ -29,13 +31,16 @@ import org.apache.arrow.vector.FieldVector;
 
 /**
  * Reads the text of one value of a type that contains no other: bytes without quotes and escapes. A
- * number of too many bits, which ClickHouse would wrap round, is refused. Dates and times beyond
- * their type become the first or the last there is, as ClickHouse has them; days that a month lacks
- * count on into the next.
+ * number of too many bits, which ClickHouse would wrap round, is refused, and so is a date or time
+ * that its type does not hold.
  *
  * <p>Immutable; any thread may use it.
  */
 abstract class LeafParser {
+  private static final long FIRST_SECOND = -62_167_219_200L; // of the year 0
+  private static final long LAST_SECOND = 253_402_300_799L; // of the year 9999
+  private static final long MOST_SPAN = 3_599_999; // 999:59:59
+
   /** Whether values stand in quotes inside containers and in JSON. */
   final boolean quoted;
 
@@ -51,12 +56,8 @@ abstract class LeafParser {
     text(bytes, from, to, vector, row);
   }
 
-  /** As {@link #bare} for a number in JSON, of which what is too large does not stay so. */
-  void json(byte[] bytes, int from, int to, FieldVector vector, int row) {
-    bare(bytes, from, to, vector, row);
-  }
-
-  static LeafParser of(DataType type, ZoneId zone) {
+  static LeafParser of(DataType type, ZoneId zone, TimeParser.DayOrder order) {
+    Supplier<TimeParser> times = () -> new TimeParser(type, zone, order, TimeParser.Loss.NONE);
     if (type == PlainType.STRING) {
       return new OfString();
     }
@@ -72,22 +73,22 @@ abstract class LeafParser {
     if (type instanceof DecimalType t) {
       return new OfDecimal(t);
     }
-    if (type instanceof DateTimeType t) {
-      return new OfDateTime(t.zone().map(ZoneId::of).orElse(zone));
+    if (type instanceof DateTimeType) {
+      return new OfTime(times.get(), 4, 0, 0xFFFFFFFFL, type);
     }
     if (type instanceof DateTime64Type t) {
-      return new OfDateTime64(t.scale(), t.zone().map(ZoneId::of).orElse(zone));
+      return OfTime.ofSeconds(times.get(), FIRST_SECOND, LAST_SECOND, t.scale(), type);
     }
     if (type instanceof Time64Type t) {
-      return new OfTime(t.scale(), 8);
+      return OfTime.ofSeconds(times.get(), -MOST_SPAN - 1, MOST_SPAN, t.scale(), type);
     }
     if (type instanceof PlainType t) {
       return switch (t) {
         case BOOL -> new OfBool();
         case FLOAT32, FLOAT64, BFLOAT16 -> new OfFloat(t);
-        case DATE -> new OfDate(0, 65_535);
-        case DATE32 -> new OfDate(-25_567, 120_529);
-        case TIME -> new OfTime(0, 4);
+        case DATE -> new OfTime(times.get(), 4, 0, 65_535, type);
+        case DATE32 -> new OfTime(times.get(), 4, -25_567, 120_529, type);
+        case TIME -> new OfTime(times.get(), 4, -MOST_SPAN, MOST_SPAN, type);
         case UUID -> new OfUuid();
         case IPV4 -> new OfIpv4();
         case IPV6 -> new OfIpv6();
@@ -567,46 +568,6 @@ abstract class LeafParser {
     }
   }
 
-  private static final class OfDate extends LeafParser {
-    private final long least;
-    private final long most;
-
-    OfDate(long least, long most) {
-      super(true);
-      this.least = least;
-      this.most = most;
-    }
-
-    @Override
-    void text(byte[] bytes, int from, int to, FieldVector vector, int row) {
-      long day = TimeText.date(bytes, from, to);
-      put(Math.max(least, Math.min(most, day)), vector, row);
-    }
-
-    @Override
-    void bare(byte[] bytes, int from, int to, FieldVector vector, int row) {
-      long days = wholeNumber(bytes, from, to);
-      if (days < least || days > most) {
-        throw beyond("a date in the range of its type", bytes, from, to);
-      }
-      put(days, vector, row);
-    }
-
-    @Override
-    void json(byte[] bytes, int from, int to, FieldVector vector, int row) {
-      long days = wholeNumber(bytes, from, to);
-      put(least == 0 ? days & most : days, vector, row);
-    }
-
-    private void put(long day, FieldVector vector, int row) {
-      Memory.putInt(at(vector, row, 4), (int) day);
-    }
-  }
-
-  private static EngineException beyond(String expected, byte[] bytes, int from, int to) {
-    return wrong(ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE, expected, bytes, from, to);
-  }
-
   private static long wholeNumber(byte[] bytes, int from, int to) {
     try {
       return Long.parseLong(ascii(bytes, from, Math.min(to, from + 24)));
@@ -615,102 +576,60 @@ abstract class LeafParser {
     }
   }
 
-  private static final class OfDateTime extends LeafParser {
-    private final ZoneId zone;
-
-    OfDateTime(ZoneId zone) {
-      super(true);
-      this.zone = zone;
-    }
-
-    @Override
-    void text(byte[] bytes, int from, int to, FieldVector vector, int row) {
-      put(TimeText.ticks(bytes, from, to, 0, zone), vector, row);
-    }
-
-    @Override
-    void bare(byte[] bytes, int from, int to, FieldVector vector, int row) {
-      long seconds = wholeNumber(bytes, from, to);
-      if (seconds < 0 || seconds > 0xFFFFFFFFL) {
-        throw beyond("a time from 1970-01-01 to 2106-02-07", bytes, from, to);
-      }
-      put(seconds, vector, row);
-    }
-
-    @Override
-    void json(byte[] bytes, int from, int to, FieldVector vector, int row) {
-      put(wholeNumber(bytes, from, to), vector, row);
-    }
-
-    private static void put(long seconds, FieldVector vector, int row) {
-      Memory.putInt(at(vector, row, 4), (int) Math.max(0, Math.min(0xFFFFFFFFL, seconds)));
-    }
-  }
-
-  private static final class OfDateTime64 extends LeafParser {
-    private static final long FIRST_SECOND = -62_167_219_200L; // of the year 0
-    private static final long LAST_SECOND = 253_402_300_799L; // of the year 9999
-
-    private final int scale;
-    private final ZoneId zone;
+  /** Dates and times: text in quotes, or the bare number that is stored. */
+  private static final class OfTime extends LeafParser {
+    private final TimeParser parser;
+    private final int width;
     private final long least;
     private final long most;
+    private final DataType type;
 
-    OfDateTime64(int scale, ZoneId zone) {
+    OfTime(TimeParser parser, int width, long least, long most, DataType type) {
       super(true);
-      this.scale = scale;
-      this.zone = zone;
-      this.least = ticks(FIRST_SECOND, 0);
-      this.most = ticks(LAST_SECOND, 1);
-    }
-
-    /** The first tick of a second or, {@code after} seconds later, the one before it. */
-    private long ticks(long second, int after) {
-      return BigInteger.valueOf(second + after)
-          .multiply(BigInteger.TEN.pow(scale))
-          .subtract(BigInteger.valueOf(after))
-          .max(BigInteger.valueOf(Long.MIN_VALUE))
-          .min(BigInteger.valueOf(Long.MAX_VALUE))
-          .longValue();
-    }
-
-    @Override
-    void text(byte[] bytes, int from, int to, FieldVector vector, int row) {
-      Memory.putLong(at(vector, row, 8), TimeText.ticks(bytes, from, to, scale, zone));
-    }
-
-    @Override
-    void bare(byte[] bytes, int from, int to, FieldVector vector, int row) {
-      long ticks = wholeNumber(bytes, from, to);
-      Memory.putLong(at(vector, row, 8), Math.max(least, Math.min(most, ticks)));
-    }
-  }
-
-  private static final class OfTime extends LeafParser {
-    private final int scale;
-    private final int width;
-
-    OfTime(int scale, int width) {
-      super(true);
-      this.scale = scale;
+      this.parser = parser;
       this.width = width;
+      this.least = least;
+      this.most = most;
+      this.type = type;
+    }
+
+    /** For ticks from the start of one second to the end of another, as far as 64 bits go. */
+    static OfTime ofSeconds(TimeParser parser, long first, long last, int scale, DataType type) {
+      BigInteger perSecond = BigInteger.TEN.pow(scale);
+      BigInteger least = BigInteger.valueOf(first).multiply(perSecond);
+      BigInteger most = BigInteger.valueOf(last + 1).multiply(perSecond).subtract(BigInteger.ONE);
+      return new OfTime(
+          parser,
+          8,
+          least.max(BigInteger.valueOf(Long.MIN_VALUE)).longValue(),
+          most.min(BigInteger.valueOf(Long.MAX_VALUE)).longValue(),
+          type);
     }
 
     @Override
     void text(byte[] bytes, int from, int to, FieldVector vector, int row) {
-      put(TimeText.span(bytes, from, to, scale, width == 8), vector, row);
+      put(parser.parse(bytes, from, to), vector, row);
     }
 
     @Override
     void bare(byte[] bytes, int from, int to, FieldVector vector, int row) {
-      put(wholeNumber(bytes, from, to), vector, row);
+      long value = wholeNumber(bytes, from, to);
+      if (value < least || value > most) {
+        throw wrong(
+            ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
+            "a number from " + least + " to " + most + " for " + type.text(),
+            bytes,
+            from,
+            to);
+      }
+      put(value, vector, row);
     }
 
-    private void put(long ticks, FieldVector vector, int row) {
+    private void put(long value, FieldVector vector, int row) {
       if (width == 4) {
-        Memory.putInt(at(vector, row, 4), (int) ticks);
+        Memory.putInt(at(vector, row, 4), (int) value);
       } else {
-        Memory.putLong(at(vector, row, 8), ticks);
+        Memory.putLong(at(vector, row, 8), value);
       }
     }
   }

@@ -11,6 +11,7 @@ import io.coppice.parts.column.Defaults;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.value.EightBytes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -450,7 +451,7 @@ final class SeparatedReader implements BatchReader {
             label,
             type.nullable(),
             spread,
-            ValueParser.of(type, options.zone()),
+            ValueParser.of(type, options.zone(), options.settings().dayOrder()),
             Defaults.of(type)));
   }
 

@@ -13,6 +13,7 @@ import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.value.TimeParser;
 import java.nio.charset.StandardCharsets;
 import java.time.ZoneId;
 import java.util.ArrayList;
@@ -49,31 +50,33 @@ abstract class ValueParser {
    *
    * @param zone of times that name none
    */
-  static ValueParser of(DataType type, ZoneId zone) {
+  static ValueParser of(DataType type, ZoneId zone, TimeParser.DayOrder order) {
     DataType storage = type.storage();
     if (storage instanceof LowCardinalityType t) {
-      return of(t.inner(), zone);
+      return of(t.inner(), zone, order);
     }
     if (storage instanceof NullableType t) {
-      return t.inner() == PlainType.NOTHING ? new OfNothing() : new OfNullable(of(t.inner(), zone));
+      return t.inner() == PlainType.NOTHING
+          ? new OfNothing()
+          : new OfNullable(of(t.inner(), zone, order));
     }
     if (storage instanceof ArrayType t) {
-      return new OfList(of(t.element(), zone));
+      return new OfList(of(t.element(), zone, order));
     }
     if (storage instanceof MapType t) {
-      return new OfMap(of(t.key(), zone), of(t.value(), zone));
+      return new OfMap(of(t.key(), zone, order), of(t.value(), zone, order));
     }
     if (storage instanceof TupleType t) {
       List<ValueParser> elements = new ArrayList<>();
       for (DataType.Element element : t.elements()) {
-        elements.add(of(element.type(), zone));
+        elements.add(of(element.type(), zone, order));
       }
       return new OfTuple(t, elements);
     }
     if (storage == PlainType.NOTHING) {
       return new OfNothing();
     }
-    return new OfLeaf(storage, LeafParser.of(storage, zone));
+    return new OfLeaf(storage, LeafParser.of(storage, zone, order));
   }
 
   /** What reads the values, if they contain no others and are never NULL. */
@@ -176,7 +179,7 @@ abstract class ValueParser {
       if (size == 4 && matches(in.bytes, from, "null")) {
         defaults.append(vector, row);
       } else if (type == PlainType.BOOL || in.bytes[from] < 'a' || in.bytes[from] > 'z') {
-        leaf.json(in.bytes, from, in.position, vector, row);
+        leaf.bare(in.bytes, from, in.position, vector, row);
       } else if (size == 4 && matches(in.bytes, from, "true")) {
         leaf.bare(ONE, 0, 1, vector, row);
       } else if (size == 5 && matches(in.bytes, from, "false")) {

@@ -3,8 +3,6 @@ package io.coppice.parts.text;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
-import io.coppice.language.expression.Expression.FunctionCall;
-import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.text.ByteText;
 import io.coppice.parts.column.Gather;
@@ -42,7 +40,7 @@ final class ValuesReader extends RowReader {
     this.columns = InputColumn.ordinary(table, options);
     this.expressions = options.settings().is(FormatSetting.VALUES_EXPRESSIONS);
     for (ColumnDefinition column : columns) {
-      parsers.add(ValueParser.of(column.type(), options.zone()));
+      parsers.add(ValueParser.of(column.type(), options.zone(), options.settings().dayOrder()));
     }
   }
 
@@ -194,10 +192,8 @@ final class ValuesReader extends RowReader {
         ExpressionCompiler.of(Map.of())
             .in(options.surroundings())
             .compile(
-                FunctionCall.of(
-                    "CAST",
-                    ValuesNumbers.exact(parsed, definition.type()),
-                    new Literal.StringLiteral(definition.type().text())));
+                ExpressionCompiler.stored(
+                    ValuesNumbers.exact(parsed, definition.type()), definition.type()));
     try (VectorSchemaRoot one = new VectorSchemaRoot(List.of(), List.of(), 1);
         FieldVector made = value.evaluate(one, batch.vector(column).getField(), allocator)) {
       Gather.append(made, new int[] {0}, 0, 1, batch.vector(column), row);

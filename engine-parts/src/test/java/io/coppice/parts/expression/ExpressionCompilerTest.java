@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.PlainType;
@@ -195,9 +196,9 @@ class ExpressionCompilerTest {
   private static List<String> printed(Values values, DataType type) {
     List<String> texts = new ArrayList<>();
     for (int i = 0; i < values.size(); i++) {
-      StringBuilder out = new StringBuilder();
-      ValueText.print(values, i, type, "UTC", out);
-      texts.add(out.toString());
+      Values.Strings text =
+          Conversions.toText(values.constantAt(i), Types.notNull(Types.bare(type)), "UTC");
+      texts.add(values.isNull(i) ? "NULL" : ByteText.of(text.get(0)));
     }
     return texts;
   }

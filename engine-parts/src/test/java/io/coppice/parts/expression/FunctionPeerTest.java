@@ -3,18 +3,22 @@ package io.coppice.parts.expression;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.fixtures.peer.ChdbPeer;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.text.Identifiers;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.PlainType;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -25,6 +29,7 @@ import org.junit.jupiter.api.Test;
 @Tag("peer")
 class FunctionPeerTest {
   private static final int ROWS = 8;
+  private static final String DIFFERENCES = "function-differences.txt";
 
   /** Column to type and values. */
   private static final Map<String, String[]> COLUMNS = new LinkedHashMap<>();
@@ -888,15 +893,14 @@ class FunctionPeerTest {
   }
 
   @Test
-  void functionsGiveWhat26Gives() {
+  void functionsGiveWhat26Gives() throws IOException {
     String create = prepare();
-    int equal = 0;
-    int errors = 0;
-    List<String> different = new ArrayList<>();
-    Map<String, Integer> reasons = new TreeMap<>();
-    List<String> expressions = expressions();
     String only = System.getProperty("coppice.only", "");
+    Set<String> expressions = new LinkedHashSet<>(expressions());
+    Map<String, String> known = knownDifferences();
+    assertThat(expressions).as("expressions of " + DIFFERENCES).containsAll(known.keySet());
     expressions.removeIf(text -> !text.matches(".*(" + only + ").*"));
+    List<String> problems = new ArrayList<>();
     try (ChdbPeer peer = ChdbPeer.start()) {
       peer.run("SET session_timezone = 'UTC'");
       peer.run(create);
@@ -905,54 +909,47 @@ class FunctionPeerTest {
         String theirs = theirs(peer, text);
         String ours = ours(text);
         if (ours.equals(theirs)) {
-          equal++;
-          errors += ours.startsWith("error") ? 1 : 0;
-        } else {
-          String reason = reason(text, ours, theirs);
-          reasons.merge(reason, 1, Integer::sum);
-          if (reason.equals(OTHER) || Boolean.getBoolean("coppice.all")) {
-            different.add(text + "\n    ours   " + ours + "\n    theirs " + theirs);
+          if (known.containsKey(text)) {
+            problems.add(text + " no longer differs; remove it from " + DIFFERENCES);
           }
+        } else if (!digest(ours, theirs).equals(known.get(text))) {
+          problems.add(
+              digest(ours, theirs)
+                  + " "
+                  + text
+                  + "\n    ours   "
+                  + ours
+                  + "\n    theirs "
+                  + theirs);
         }
       }
     }
     System.out.printf(
-        "%d of %d expressions equal to 26.7, %d of them the same error%n",
-        equal, expressions.size(), errors);
-    reasons.forEach((reason, count) -> System.out.println("  " + count + " differ: " + reason));
-    different.stream().limit(Integer.getInteger("coppice.show", 20)).forEach(System.out::println);
-    if (!only.isEmpty()) {
-      return;
-    }
-    assertThat(equal).isGreaterThanOrEqualTo(EQUAL_AT_LEAST);
-    assertThat(reasons.getOrDefault(OTHER, 0)).isLessThanOrEqualTo(OTHER_AT_MOST);
+        "%d expressions compared with 26.7; %d are known to differ%n",
+        expressions.size(), known.size());
+    problems.forEach(System.out::println);
+    assertThat(problems.size()).as("unexplained differences, printed above").isZero();
   }
 
-  private static final String OTHER = "other, mostly values beyond the range of the result";
-  private static final int EQUAL_AT_LEAST = 11456;
-  private static final int OTHER_AT_MOST = 256;
+  /** For each expression that is known to differ, the digest of the two answers. */
+  private static Map<String, String> knownDifferences() throws IOException {
+    Map<String, String> known = new LinkedHashMap<>();
+    try (InputStream in = FunctionPeerTest.class.getResourceAsStream(DIFFERENCES)) {
+      boolean explained = false;
+      for (String line : new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().toList()) {
+        if (line.isEmpty() || line.startsWith("#")) {
+          explained = !line.isEmpty();
+        } else {
+          assertThat(explained).as("a reason above %s", line).isTrue();
+          known.put(line.substring(line.indexOf(' ') + 1), line.substring(0, line.indexOf(' ')));
+        }
+      }
+    }
+    return known;
+  }
 
-  /** The known ways to differ. */
-  private static String reason(String text, String ours, String theirs) {
-    if (theirs.contains("Variant(")) {
-      return "branches without a common type give Variant there, an error here";
-    }
-    if (theirs.equals("error 407")) {
-      return "overflow there only: gcd and lcm of 256 bits, decimals brought to others";
-    }
-    if (ours.equals("error 407")) {
-      return "overflow here only: the least Int128 wraps there where it is scaled";
-    }
-    if (ours.startsWith("error") && theirs.startsWith("error")) {
-      return "another error number";
-    }
-    if (!theirs.startsWith("error") && text.matches("((sin|cos)h|exp10)\\(.*")) {
-      return "the last digit of sinh, cosh or exp10, see MathPeerTest";
-    }
-    if (text.contains("d32") || text.contains("t3")) {
-      return "times before 1970 or after 2149 in a narrower type";
-    }
-    return OTHER;
+  private static String digest(String ours, String theirs) {
+    return "%08x".formatted((ours + "\n" + theirs).hashCode());
   }
 
   private static String theirs(ChdbPeer peer, String text) {
@@ -995,9 +992,10 @@ class FunctionPeerTest {
       }
       return String.join("\n", lines).strip();
     } catch (EngineException e) {
+      assertThat(e.code()).as("%s: %s", text, e.getMessage()).isNotEqualTo(ErrorCode.LOGICAL_ERROR);
       return "error " + e.code().number();
     } catch (RuntimeException e) {
-      return "crash " + e;
+      throw new AssertionError(text + " ends in an internal exception", e);
     }
   }
 }

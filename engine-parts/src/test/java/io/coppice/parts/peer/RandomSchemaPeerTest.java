@@ -59,7 +59,10 @@ class RandomSchemaPeerTest {
   @TempDir Path directory;
 
   private final List<String> problems = new ArrayList<>();
-  private final Map<String, Integer> explained = new TreeMap<>();
+
+  /** For each reason to differ, the numbers of the tables that do. */
+  private final Map<String, List<Long>> explained = new TreeMap<>();
+
   private int attached;
   private int checked;
   private int merged;
@@ -293,7 +296,8 @@ class RandomSchemaPeerTest {
     }
     Optional<String> reason = reason(one, differences, tiesDiffer);
     if (reason.isPresent()) {
-      explained.merge(reason.get(), 1, Integer::sum);
+      long seed = Long.parseLong(label.substring("seed ".length(), label.indexOf(':')));
+      explained.computeIfAbsent(reason.get(), r -> new ArrayList<>()).add(seed - SEED);
     } else {
       problems.add(label + "\n    " + String.join("\n    ", differences));
     }

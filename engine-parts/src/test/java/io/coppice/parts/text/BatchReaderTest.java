@@ -184,27 +184,30 @@ class BatchReaderTest {
   }
 
   @Test
-  void timesBeyondTheirTypeBecomeItsFirstOrLast() throws IOException {
-    String columns = "a Date, b Date32, c DateTime('UTC')";
-    String first = "1970-01-01\t1900-01-01\t1970-01-01 00:00:00\n";
-    String last = "2149-06-06\t2299-12-31\t2106-02-07 06:28:15\n";
-    String names = "a\tb\tc\n";
-    assertThat(read(DataFormat.TSV, columns, "1960-01-01\t1800-01-01\t1960-01-01 00:00:00\n"))
-        .isEqualTo(names + first);
-    assertThat(read(DataFormat.CSV, columns, "2200-01-01,2400-01-01,2200-01-01 00:00:00\n"))
-        .isEqualTo(names + last);
-    assertThat(
-            read(
-                DataFormat.JSON_EACH_ROW,
-                columns,
-                "{\"a\":\"2200-01-01\",\"b\":\"2400-01-01\",\"c\":4294967296}"))
-        .isEqualTo(names + last);
-    assertThat(
-            read(
-                DataFormat.TSV,
-                "a Date, b Date32",
-                "2024-02-31\t2023-02-29\n20240230\t2024-13-01\n"))
-        .isEqualTo("a\tb\n2024-03-02\t2023-03-01\n2024-03-01\t1970-01-01\n");
+  void timesBeyondTheirTypeAreRefused() {
+    ErrorCode code = ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE;
+    for (String text : List.of("1800-01-01", "2400-01-01")) {
+      for (String column : List.of("a Date", "a Date32", "a DateTime('UTC')")) {
+        refused(DataFormat.TSV, column, text + "\n", code, text, "hold");
+        refused(DataFormat.JSON_EACH_ROW, column, "{\"a\":\"" + text + "\"}", code, text);
+        refused(DataFormat.JSON_EACH_ROW, column, "{\"a\":4294967296}", code, "4294967296");
+      }
+    }
+  }
+
+  @Test
+  void daysThatDoNotExistAreRefused() {
+    for (String text :
+        List.of("2024-02-31", "2023-02-29", "20240230", "2024-13-01", "2024-00-10")) {
+      refused(DataFormat.TSV, "a Date", text + "\n", ErrorCode.CANNOT_PARSE_DATE, text);
+      refused(DataFormat.CSV, "a DateTime", text + "\n", ErrorCode.CANNOT_PARSE_DATETIME, text);
+    }
+    refused(
+        DataFormat.CSV,
+        "a Date",
+        "03/04/2024\n",
+        ErrorCode.CANNOT_PARSE_DATE,
+        "date_time_input_format");
   }
 
   @Test

@@ -4,14 +4,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.text.FloatText;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.value.EightBytes;
+import io.coppice.parts.value.TimeParser;
 import java.nio.charset.StandardCharsets;
 import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** The quick ways of text and memory against plain ones. */
 class ShortCutsTest {
+  private final TimeParser parser =
+      new TimeParser(
+          new DataType.DateTime64Type(0, Optional.empty()),
+          ZoneOffset.UTC,
+          TimeParser.DayOrder.UNKNOWN,
+          TimeParser.Loss.NONE);
+
   private static final long SEED = Long.getLong("coppice.seed", 20261225L);
   private final Random random = new Random(SEED);
 
@@ -45,7 +57,8 @@ class ShortCutsTest {
       TextBuffer buffer = new TextBuffer();
       buffer.putDate((int) day);
       assertThat(text(buffer)).isEqualTo(LocalDate.ofEpochDay(day).toString());
-      assertThat(TimeText.date(buffer.toByteArray(), 0, 10)).isEqualTo(day);
+      buffer.put(" 00:00:00");
+      assertThat(parser.parse(buffer.toByteArray(), 0, 19)).isEqualTo(day * 86_400L);
     }
   }
 

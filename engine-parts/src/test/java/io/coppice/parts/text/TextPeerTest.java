@@ -2,6 +2,7 @@ package io.coppice.parts.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.error.ErrorCode;
 import io.coppice.fixtures.Column;
 import io.coppice.fixtures.RandomData;
 import io.coppice.fixtures.RandomSchemas;
@@ -315,6 +316,7 @@ class TextPeerTest {
                   StandardCharsets.UTF_8);
           ours = ours.endsWith("\n") ? ours.substring(0, ours.length() - 1) : ours;
         } catch (io.coppice.base.error.EngineException e) {
+          assertThat(e.code()).as(e.getMessage()).isNotEqualTo(ErrorCode.LOGICAL_ERROR);
           ours = "error";
         } catch (java.io.IOException e) {
           throw new java.io.UncheckedIOException(e);

@@ -1,0 +1,388 @@
+package io.coppice.parts.value;
+
+import io.coppice.base.bytes.Memory;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.text.ByteText;
+import io.coppice.language.text.Identifiers;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.DateTime64Type;
+import io.coppice.language.type.DataType.DateTimeType;
+import io.coppice.language.type.DataType.Time64Type;
+import io.coppice.language.type.PlainType;
+import java.time.LocalDateTime;
+import java.time.Month;
+import java.time.Year;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.zone.ZoneOffsetTransition;
+import java.time.zone.ZoneRules;
+import java.util.Arrays;
+import java.util.Optional;
+
+/**
+ * Reads Date, Date32, DateTime, DateTime64, Time and Time64 from text, for formats and functions.
+ *
+ * <p>Dates and times have the forms of ClickHouse's {@code best_effort}: {@code 2024-03-04
+ * 10:15:00.5+01}, {@code 20240304T101500Z}, {@code Mon, 4 Mar 2024 10:15 PM GMT}, {@code
+ * 04.03.2024}, and seconds, milliseconds, microseconds or nanoseconds since 1970. Unlike
+ * ClickHouse, it refuses a day that does not exist, a text without a year, and {@code 03/04/2024}
+ * unless the order is stated. {@code 0000-00-00} stands for 1970-01-01, as old servers print it.
+ *
+ * <p>A time that a change of clocks skips has the offset after the change, and one that comes twice
+ * has the offset before it. Digits finer than the type's scale are cut off.
+ *
+ * <p>Immutable; any thread may use it.
+ */
+public final class TimeParser {
+  /** Which number comes first in {@code 03/04/2024}. */
+  public enum DayOrder {
+    UNKNOWN,
+    DAY_FIRST,
+    MONTH_FIRST
+  }
+
+  /** What may be lost of a valid date or time. */
+  public enum Loss {
+    /** Nothing: what the type cannot hold is an error. */
+    NONE,
+    /** The time of day, when a date is read. */
+    TIME_OF_DAY,
+    /** Also the value itself: what lies outside the type becomes its first or last value. */
+    RANGE
+  }
+
+  private static final int MOST_BYTES = 100;
+  private static final long DAY_SECONDS = 86_400;
+  private static final int NO_DAY = Integer.MIN_VALUE;
+  private static final int NANO_DIGITS = 9;
+  private static final long[] POWERS = {
+    1, 10, 100, 1000, 10_000, 100_000, 1_000_000, 10_000_000, 100_000_000, 1_000_000_000
+  };
+
+  private final DataType type;
+  private final DayOrder order;
+  private final Loss loss;
+  private final boolean date;
+  private final boolean timeOfDay;
+  private final int scale;
+  private final long least;
+  private final long most;
+  private final ZoneRules rules;
+  private final boolean fixedZone;
+  private final int fixedOffset;
+
+  /**
+   * A parser for one of the types of dates and times.
+   *
+   * @param zone of times whose text and type name none
+   */
+  public TimeParser(DataType type, ZoneId zone, DayOrder order, Loss loss) {
+    this.type = type;
+    this.order = order;
+    this.loss = loss;
+    date = type == PlainType.DATE || type == PlainType.DATE32;
+    timeOfDay = type == PlainType.TIME || type instanceof Time64Type;
+    scale =
+        type instanceof DateTime64Type t ? t.scale() : type instanceof Time64Type t ? t.scale() : 0;
+    Optional<String> own =
+        type instanceof DateTimeType t
+            ? t.zone()
+            : type instanceof DateTime64Type t ? t.zone() : Optional.empty();
+    rules = own.map(ZoneId::of).orElse(zone).getRules();
+    fixedZone = rules.isFixedOffset();
+    fixedOffset = rules.getOffset(java.time.Instant.EPOCH).getTotalSeconds();
+    if (date) {
+      least = type == PlainType.DATE ? 0 : days(1900, 1, 1);
+      most = type == PlainType.DATE ? 0xFFFF : days(2299, 12, 31);
+    } else {
+      least = type instanceof DateTimeType ? 0 : Long.MIN_VALUE;
+      most = type instanceof DateTimeType ? 0xFFFFFFFFL : Long.MAX_VALUE;
+    }
+  }
+
+  /**
+   * The stored value of the text [from, to): days since 1970, or ticks of the type's scale.
+   *
+   * @throws EngineException CANNOT_PARSE_DATE, CANNOT_PARSE_DATETIME,
+   *     VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE, DECIMAL_OVERFLOW
+   */
+  public long parse(byte[] bytes, int from, int to) {
+    long value =
+        date ? day(bytes, from, to) : timeOfDay ? span(bytes, from, to) : time(bytes, from, to);
+    return value >= least && value <= most ? value : outside(value, bytes, from, to);
+  }
+
+  private long outside(long value, byte[] bytes, int from, int to) {
+    if (loss == Loss.RANGE) {
+      return Math.max(least, Math.min(most, value));
+    }
+    String range =
+        type == PlainType.DATE
+            ? "a Date from 1970-01-01 to 2149-06-06 (Date32 and DateTime64 hold more)"
+            : date
+                ? "a Date32 from 1900-01-01 to 2299-12-31 (DateTime64 holds more)"
+                : "a DateTime from 1970-01-01 to 2106-02-07 in UTC (DateTime64 holds more)";
+    throw wrong(ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE, range, bytes, from, to);
+  }
+
+  private long day(byte[] bytes, int from, int to) {
+    int plain = to - from == 10 ? plainDay(bytes, from) : NO_DAY;
+    return plain != NO_DAY ? plain : anyDay(bytes, from, to);
+  }
+
+  private long anyDay(byte[] bytes, int from, int to) {
+    TimeFields fields = fields(bytes, from, to);
+    boolean timed = fields.hour > 0 || fields.minute > 0 || fields.second > 0 || fields.nanos > 0;
+    if (fields.day < 0 || (timed && loss == Loss.NONE)) {
+      throw malformed(bytes, from, to);
+    }
+    return isZero(fields) ? 0 : days(fields.year, fields.month, fields.day);
+  }
+
+  /** The day of the ten bytes YYYY-MM-DD, which is how nearly all dates are written. */
+  private static int plainDay(byte[] bytes, int from) {
+    long head = Memory.getLong(bytes, from) ^ 0x2D30302D30303030L;
+    if (((head & 0xFFF0F0FFF0F0F0F0L) | ((head + 0x0006060006060606L) & 0xF0F0F0F0F0F0F0F0L))
+        != 0) {
+      return NO_DAY;
+    }
+    long pairs = head * 10 + (head >>> 8);
+    int year = (int) (pairs & 0xFF) * 100 + (int) (pairs >>> 16 & 0xFF);
+    int month = (int) (pairs >>> 40 & 0xFF);
+    int day = twoDigits(bytes, from + 8);
+    return exists(year, month, day) ? days(year, month, day) : NO_DAY;
+  }
+
+  /** The number of two digits; more than 99 if they are none. */
+  private static int twoDigits(byte[] bytes, int at) {
+    return digit(bytes[at]) && digit(bytes[at + 1])
+        ? (bytes[at] - '0') * 10 + bytes[at + 1] - '0'
+        : 100;
+  }
+
+  private static boolean exists(int year, int month, int day) {
+    return month >= 1
+        && month <= 12
+        && day >= 1
+        && (day <= 28 || day <= Month.of(month).length(Year.isLeap(year)));
+  }
+
+  /** Days since 1970, counted in years that begin with March, from the year -400 on. */
+  private static int days(int year, int month, int day) {
+    int early = (month - 3) >> 31;
+    int years = year + 400 + early;
+    return years * 365
+        + years / 4
+        - years / 100
+        + years / 400
+        + (153 * (month - 3 + (early & 12)) + 2) / 5
+        + day
+        - 1
+        - TextBytes.DAYS_BEFORE_1970;
+  }
+
+  private long time(byte[] bytes, int from, int to) {
+    boolean clock =
+        to - from >= 19
+            && (bytes[from + 10] == ' ' || bytes[from + 10] == 'T')
+            && bytes[from + 13] == ':'
+            && bytes[from + 16] == ':';
+    if (clock) { // nearly always YYYY-MM-DD hh:mm:ss, perhaps with a fraction
+      int day = plainDay(bytes, from);
+      int hour = twoDigits(bytes, from + 11);
+      int minute = twoDigits(bytes, from + 14);
+      int second = twoDigits(bytes, from + 17);
+      int nanos = fractionToEnd(bytes, from + 19, to);
+      if (day != NO_DAY && hour < 24 && minute < 60 && second < 60 && nanos >= 0) {
+        long local = day * DAY_SECONDS + hour * 3600L + minute * 60L + second;
+        return ticks(local - offset(local), nanos, bytes, from, to);
+      }
+    }
+    return anyTime(bytes, from, to);
+  }
+
+  private long anyTime(byte[] bytes, int from, int to) {
+    if (type instanceof DateTime64Type && from < to && bytes[from] == '-') {
+      return before1970(bytes, from, to);
+    }
+    int run = digits(bytes, from, to);
+    int nanos = fractionToEnd(bytes, from + run, to);
+    if ((run == 9 || run == 10) && nanos >= 0) {
+      return ticks(number(bytes, from, from + run), nanos, bytes, from, to);
+    }
+    if ((run == 13 || run == 16 || run == 19) && from + run == to) {
+      return ticks(
+          number(bytes, from, from + 10), nanos(bytes, from + 10, run - 10), bytes, from, to);
+    }
+    TimeFields fields = fields(bytes, from, to);
+    if (isZero(fields)) {
+      return 0; // in every zone
+    }
+    long local =
+        days(fields.year, Math.abs(fields.month), Math.abs(fields.day)) * DAY_SECONDS
+            + Math.max(0, fields.hour) * 3600L
+            + fields.minute * 60L
+            + fields.second;
+    return ticks(
+        local - (fields.hasOffset ? fields.offsetSeconds : offset(local)),
+        fields.nanos,
+        bytes,
+        from,
+        to);
+  }
+
+  /** A negative number of seconds, perhaps with a fraction. */
+  private long before1970(byte[] bytes, int from, int to) {
+    int end = from + 1 + digits(bytes, from + 1, to);
+    int nanos = fractionToEnd(bytes, end, to);
+    if (end == from + 1 || end > from + 11 || nanos < 0) {
+      throw malformed(bytes, from, to);
+    }
+    return -ticks(number(bytes, from + 1, end), nanos, bytes, from, to);
+  }
+
+  /** The fields of a date and time that exist. A month or a day that is left out is -1. */
+  private TimeFields fields(byte[] bytes, int from, int to) {
+    TimeFields fields = new TimeFields(bytes, from, to, order);
+    boolean read = to - from <= MOST_BYTES && fields.read();
+    if (fields.ambiguous) {
+      throw EngineException.of(
+          date ? ErrorCode.CANNOT_PARSE_DATE : ErrorCode.CANNOT_PARSE_DATETIME,
+          "%s is ambiguous: set date_time_input_format to 'best_effort' if the day comes first, or"
+              + " to 'best_effort_us' if the month does; in an expression, use"
+              + " parseDateTimeBestEffort or parseDateTimeBestEffortUS",
+          shown(bytes, from, to));
+    }
+    // 24:00:00 is the end of a day, and second 60 is a leap second.
+    boolean clock =
+        fields.hour < 24
+            ? fields.minute < 60 && fields.second <= 60
+            : fields.hour == 24 && fields.minute == 0 && fields.second == 0 && fields.nanos == 0;
+    if (!read
+        || !clock
+        || !(isZero(fields) || exists(fields.year, Math.abs(fields.month), Math.abs(fields.day)))) {
+      throw malformed(bytes, from, to);
+    }
+    return fields;
+  }
+
+  private static boolean isZero(TimeFields fields) {
+    return fields.year == 0
+        && fields.month == 0
+        && fields.day == 0
+        && fields.hour <= 0
+        && fields.minute == 0
+        && fields.second == 0
+        && fields.nanos == 0;
+  }
+
+  private long ticks(long seconds, int nanos, byte[] bytes, int from, int to) {
+    if (scale == 0) {
+      return seconds;
+    }
+    try {
+      return Math.addExact(
+          Math.multiplyExact(seconds, POWERS[scale]), nanos / POWERS[NANO_DIGITS - scale]);
+    } catch (ArithmeticException e) {
+      throw wrong(
+          ErrorCode.DECIMAL_OVERFLOW, "a time that fits 64 bits of its unit", bytes, from, to);
+    }
+  }
+
+  /** Seconds east of UTC when the zone's clocks show {@code local}. */
+  private long offset(long local) {
+    if (fixedZone) {
+      return fixedOffset;
+    }
+    LocalDateTime time = LocalDateTime.ofEpochSecond(local, 0, ZoneOffset.UTC);
+    ZoneOffsetTransition change = rules.getTransition(time);
+    return (change != null && change.isGap() ? change.getOffsetAfter() : rules.getOffset(time))
+        .getTotalSeconds();
+  }
+
+  /** A time of day or a span of up to 999 hours, also negative: {@code [-]hhh:mm:ss.fff}. */
+  private long span(byte[] bytes, int from, int to) {
+    boolean negative = from < to && bytes[from] == '-';
+    int at = negative ? from + 1 : from;
+    long seconds = 0;
+    int fields = 0;
+    while (true) {
+      int count = digits(bytes, at, to);
+      if (count == 0
+          || count > (fields == 0 ? 3 : 2)
+          || (fields > 0 && number(bytes, at, at + count) > 59)) {
+        throw malformed(bytes, from, to);
+      }
+      seconds = seconds * 60 + number(bytes, at, at + count);
+      fields++;
+      at += count;
+      if (fields == 3 || at == to || bytes[at] != ':') {
+        break;
+      }
+      at++;
+    }
+    int nanos = fractionToEnd(bytes, at, to);
+    if (fields < 2 || nanos < 0 || (at < to && type == PlainType.TIME && loss == Loss.NONE)) {
+      throw malformed(bytes, from, to);
+    }
+    long ticks = ticks(seconds, nanos, bytes, from, to);
+    return negative ? -ticks : ticks;
+  }
+
+  /** The nanoseconds of the rest of a text, if that is nothing or a point and digits; else -1. */
+  private static int fractionToEnd(byte[] bytes, int at, int to) {
+    if (at == to) {
+      return 0;
+    }
+    int count = digits(bytes, at + 1, to);
+    return bytes[at] == '.' && at + 1 + count == to ? nanos(bytes, at + 1, count) : -1;
+  }
+
+  private static int nanos(byte[] bytes, int from, int count) {
+    int kept = Math.min(count, NANO_DIGITS);
+    return (int) (number(bytes, from, from + kept) * POWERS[NANO_DIGITS - kept]);
+  }
+
+  private static boolean digit(byte b) {
+    return b >= '0' && b <= '9';
+  }
+
+  private static int digits(byte[] bytes, int from, int to) {
+    int at = from;
+    while (at < to && digit(bytes[at])) {
+      at++;
+    }
+    return at - from;
+  }
+
+  private static long number(byte[] bytes, int from, int to) {
+    long value = 0;
+    for (int i = from; i < to; i++) {
+      value = value * 10 + bytes[i] - '0';
+    }
+    return value;
+  }
+
+  private EngineException malformed(byte[] bytes, int from, int to) {
+    return date
+        ? wrong(ErrorCode.CANNOT_PARSE_DATE, "a date such as 2020-01-02", bytes, from, to)
+        : wrong(
+            ErrorCode.CANNOT_PARSE_DATETIME,
+            timeOfDay ? "a time such as 03:04:05" : "a time such as 2020-01-02 03:04:05",
+            bytes,
+            from,
+            to);
+  }
+
+  private static EngineException wrong(
+      ErrorCode code, String expected, byte[] bytes, int from, int to) {
+    return new EngineException(code, "expected " + expected + ", found " + shown(bytes, from, to));
+  }
+
+  private static String shown(byte[] bytes, int from, int to) {
+    int end = Math.min(to, from + MOST_BYTES);
+    String text = ByteText.of(Arrays.copyOfRange(bytes, from, end));
+    return from == to ? "nothing" : Identifiers.quoteString(end < to ? text + "…" : text);
+  }
+}
