@@ -7,12 +7,12 @@ import io.coppice.engine.Table;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
-import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.query.system.SystemTables;
 import java.io.IOException;
@@ -196,11 +196,7 @@ final class QueryPlanner {
       expressions.add(
           context
               .compiler(renamed.types())
-              .compile(
-                  kept
-                      ? column
-                      : FunctionCall.of(
-                          "CAST", column, new Literal.StringLiteral(to.get(i).type().text()))));
+              .compile(kept ? column : ExpressionCompiler.stored(column, to.get(i).type())));
     }
     return new ProjectRows(renamed, to, expressions, context.allocator());
   }

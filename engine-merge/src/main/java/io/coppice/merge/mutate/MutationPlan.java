@@ -243,7 +243,7 @@ record MutationPlan(
           compiler.compile(given).constantValue().filter(value -> value.isNull(0)).isPresent();
       return nothing && type.nullable()
           ? new Literal.NullLiteral()
-          : FunctionCall.of("CAST", given, new Literal.StringLiteral(type.text()));
+          : ExpressionCompiler.stored(given, type);
     }
 
     private ColumnDefinition updated(String name) {
