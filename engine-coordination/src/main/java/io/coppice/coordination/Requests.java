@@ -63,7 +63,7 @@ public final class Requests {
         throw EngineException.of(
             ErrorCode.KEEPER_EXCEPTION,
             "a transaction of %d operations, the first %s, has %d bytes, but ZooKeeper takes %d;"
-                + " do less at once, or raise jute.maxbuffer there and the request limit here",
+                + " do less at once, or raise jute.maxbuffer there and max_request_size of this ZooKeeper here",
             ops.size(),
             ops.get(0),
             sizeBytes,

@@ -106,7 +106,7 @@ final class SystemSource implements Source {
                 Collectors.joining(
                     ", ", "CREATE TABLE system (", ") ENGINE = MergeTree ORDER BY tuple()"));
     StringBuilder text = new StringBuilder();
-    for (SystemRow row : table.rows(context.asked(filter))) {
+    for (SystemRow row : table.rows(context.asked(filter).withColumns(sources.values()))) {
       text.append(
           sources.values().stream().map(row::field).collect(Collectors.joining("\t", "", "\n")));
     }

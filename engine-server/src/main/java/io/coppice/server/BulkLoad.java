@@ -65,7 +65,9 @@ import java.util.regex.Pattern;
  */
 public final class BulkLoad implements AutoCloseable {
   /** Its table's name, which its address tells: by that a loader's replica is known from others. */
-  private static final String TABLE = "coppice_bulk_load";
+  private static final String TABLE = Peer.LOADER_TABLE;
+
+  private static final String COMPATIBILITY = "compatibility";
 
   private static final String TOKEN = "insert_deduplication_token";
 
@@ -142,11 +144,17 @@ public final class BulkLoad implements AutoCloseable {
                 .withDurability(Durability.FAST)
                 .withBackgroundThreads(0)
                 .withReplication(
-                    replication.withTransport(new OneWay(replication.network().transport()))));
+                    replication
+                        .withCompatibility(
+                            target
+                                .settings()
+                                .getOrDefault(COMPATIBILITY, replication.compatibility()))
+                        .withTransport(new OneWay(replication.network().transport()))));
     session = new Session(engine);
     this.scratch = scratch;
     shaping = new TreeMap<>(target.settings());
     shaping.keySet().removeIf(LIMITS.asMatchPredicate());
+    shaping.remove(COMPATIBILITY);
     try {
       place = engine.requireReplication("load").place(target.path());
       session.execute(settings(target)).close();
@@ -155,7 +163,7 @@ public final class BulkLoad implements AutoCloseable {
               .createTable(definition(target, replication.network().transport().scheme()))
               .replica()
               .orElseThrow();
-      replica.stop(Activity.REPLICATION_QUEUES, true);
+      replica.stop(Activity.FETCHES, true);
       replica.stop(Activity.CLEANUP, true);
       ids().tidy();
     } catch (IOException | RuntimeException e) {
@@ -173,6 +181,9 @@ public final class BulkLoad implements AutoCloseable {
         .settings()
         .forEach(
             (name, value) -> {
+              if (name.equals(COMPATIBILITY)) {
+                return;
+              }
               if (name.equals(TOKEN)
                   || all.putIfAbsent(name, Session.settingValue(name, value)) != null) {
                 throw EngineException.of(

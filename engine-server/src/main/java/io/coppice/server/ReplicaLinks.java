@@ -10,7 +10,10 @@ import io.coppice.engine.ReplicationConfig;
 import io.coppice.server.exchange.ExchangeSettings;
 import io.coppice.server.exchange.HttpTransport;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -30,7 +33,13 @@ public final class ReplicaLinks implements AutoCloseable {
    * @throws EngineException INVALID_CONFIG_PARAMETER; NETWORK_ERROR when the port is in use
    */
   public ReplicaLinks(ServerConfig config, int port) {
-    ReplicationConfig made = ReplicationConfig.of(ensemble(config, "zookeeper"));
+    ReplicationConfig made =
+        ReplicationConfig.of(ensemble(config, "zookeeper"))
+            .withCompatibility(
+                config
+                    .text("compatibility")
+                    .or(() -> config.text("profiles/default/compatibility"))
+                    .orElse(""));
     for (String name : config.names("auxiliary_zookeepers")) {
       made = made.withAuxiliary(name, ensemble(config, "auxiliary_zookeepers/" + name));
     }
@@ -89,11 +98,55 @@ public final class ReplicaLinks implements AutoCloseable {
                   Duration.ofMillis(config.count(key + "/session_timeout_ms", 30_000)))
               .withOperationTimeout(
                   Duration.ofMillis(config.count(key + "/operation_timeout_ms", 10_000)));
+      settings =
+          settings.withRequestLimitBytes(
+              config.count(key + "/max_request_size", settings.requestLimitBytes()));
+      settings = tls(config, key).map(settings::withTls).orElse(settings);
       return ZooKeeperEnsemble.of(
           config.text(key + "/identity").map(settings::withIdentity).orElse(settings));
     } catch (IllegalArgumentException e) {
       throw new EngineException(ErrorCode.BAD_ARGUMENTS, key + ": " + e.getMessage(), e);
     }
+  }
+
+  /** One client serves all nodes of an ensemble, so all are secure or none is. */
+  private static Optional<ZooKeeperSettings.Tls> tls(ServerConfig config, String key) {
+    boolean all = flag(config, key + "/secure", false);
+    List<Boolean> nodes =
+        config.items(key + "/node").stream()
+            .map(node -> flag(config, node + "/secure", all))
+            .distinct()
+            .toList();
+    if (nodes.size() > 1) {
+      throw EngineException.of(
+          ErrorCode.INVALID_CONFIG_PARAMETER,
+          "the configuration's %s has secure and plain nodes, expected one kind",
+          key);
+    }
+    ZooKeeperSettings.Tls tls =
+        new ZooKeeperSettings.Tls(
+            store(config, key + "/trust_store"), store(config, key + "/key_store"));
+    if (!nodes.get(0) && (tls.trusted().isPresent() || tls.own().isPresent())) {
+      throw config.wrong(key + "/secure", "1, as a trust_store or key_store is given");
+    }
+    return Optional.of(tls).filter(any -> nodes.get(0));
+  }
+
+  private static boolean flag(ServerConfig config, String key, boolean otherwise) {
+    Optional<String> text = config.text(key);
+    if (text.filter(value -> !value.matches("[01]|true|false")).isPresent()) {
+      throw config.wrong(key, "0 or 1");
+    }
+    return text.map(value -> value.matches("1|true")).orElse(otherwise);
+  }
+
+  private static Optional<ZooKeeperSettings.Store> store(ServerConfig config, String key) {
+    Optional<Path> file = config.text(key).map(Path::of);
+    if (file.filter(path -> !Files.isReadable(path)).isPresent()) {
+      throw config.wrong(key, "a readable .p12, .jks or .pem file");
+    }
+    return file.map(
+        path -> new ZooKeeperSettings.Store(path, config.text(key + "_password").orElse("")));
   }
 
   /** What an engine is given. */

@@ -44,6 +44,9 @@ public record ServerConfig(SortedMap<String, String> values) {
               "interserver_http_credentials/(user|password)",
               ENSEMBLE
                   + "(hosts|root|identity|(session|operation)_timeout_ms|node/([0-9]+/)?(host|port))",
+              ENSEMBLE
+                  + "(secure|node/([0-9]+/)?secure|(trust|key)_store(_password)?|max_request_size)",
+              "compatibility",
               "macros/[^/]+",
               "remote_servers/[^/]+/shard/([0-9]+/)?(weight|internal_replication|replica/([0-9]+/)?(host|port))",
               "query_log/max_size_rows",

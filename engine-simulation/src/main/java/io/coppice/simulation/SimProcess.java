@@ -238,7 +238,16 @@ final class SimProcess {
         ReplicaAddress address, String replicaPath, PartName part, Duration receiveTimeout)
         throws IOException {
       world.faults().travel();
-      return world.transport().fetch(address, replicaPath, part, receiveTimeout);
+      // A model of a server announces a native port, and listens as the engine that it is.
+      ReplicaAddress listening =
+          new ReplicaAddress(
+              address.host(),
+              address.port(),
+              0,
+              address.database(),
+              address.table(),
+              address.scheme());
+      return world.transport().fetch(listening, replicaPath, part, receiveTimeout);
     }
   }
 }

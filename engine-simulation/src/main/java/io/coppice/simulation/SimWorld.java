@@ -14,6 +14,7 @@ import io.coppice.replicated.exchange.SimPartTransport;
 import io.coppice.replicated.probe.Probe;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -64,6 +65,7 @@ public final class SimWorld implements AutoCloseable {
   private final Map<Probe, Long> hits = new EnumMap<>(Probe.class);
   private final Map<Long, String> sessionNames = new HashMap<>();
   private final List<String> logged = new ArrayList<>();
+  private final List<ServerRules> servers = new ArrayList<>();
   private final LogCapture capture = new LogCapture(this::log);
   private Optional<Consumer<String>> tracer = Optional.empty();
 
@@ -107,6 +109,22 @@ public final class SimWorld implements AutoCloseable {
     SimReplica replica = new SimReplica(this, name, configure, decorator);
     replicas.add(replica);
     return replica;
+  }
+
+  /**
+   * Starts a model of a ClickHouse server: an engine that writes the part forms of a release, such
+   * as 25.3, and a server's znodes. From then on {@link #check} also requires what that release
+   * relies on.
+   */
+  public SimReplica addServer(String name, String release, ZoneOffset zone) {
+    ServerRules rules = new ServerRules(this, name, release);
+    servers.add(rules);
+    keeper.observe(rules);
+    return add(
+        name,
+        config ->
+            config.withReplication(config.replication().orElseThrow().withCompatibility(release)),
+        session -> new ServerDialect(session, name, zone));
   }
 
   /** The machines that are up. */
@@ -217,6 +235,7 @@ public final class SimWorld implements AutoCloseable {
     Checkers checkers = new Checkers(this);
     await(() -> checkers.unfinished().or(checkers::leftOver));
     checkers.requireAgreement();
+    servers.forEach(ServerRules::check);
   }
 
   private void await(Supplier<Optional<String>> obstacle) {
@@ -279,6 +298,10 @@ public final class SimWorld implements AutoCloseable {
   void hit(String machine, Probe probe) {
     hits.merge(probe, 1L, Long::sum);
     trace(() -> machine + " " + probe);
+  }
+
+  String machineOf(long session) {
+    return sessionNames.getOrDefault(session, "");
   }
 
   void named(long session, String machine) {

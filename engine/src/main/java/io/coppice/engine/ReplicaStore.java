@@ -5,6 +5,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.SimTime;
 import io.coppice.base.time.TimeSource;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.merge.mutate.MutationOptions;
@@ -26,10 +27,13 @@ import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import io.coppice.parts.set.PartSnapshot;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableSettings;
 import io.coppice.parts.table.TableSettings.Profile;
 import io.coppice.parts.write.EmptyPart;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.replica.LocalTable;
+import io.coppice.replicated.replica.PartForms;
 import io.coppice.replicated.replica.ReplicaSettings;
 import io.coppice.replicated.replica.SchemaHistory;
 import java.io.IOException;
@@ -179,7 +183,56 @@ final class ReplicaStore implements LocalTable {
   }
 
   @Override
+  public Optional<PartForms> compatibility() {
+    return PartForms.ofRelease(engine.replication().orElseThrow().config().compatibility());
+  }
+
+  @Override
+  public String ensembleName() {
+    return engine.replication().orElseThrow().place(table).ensembleName();
+  }
+
+  @Override
+  public boolean mergesToCompact(List<LoadedPart> sources) {
+    return MergeTask.compact(sources, table.definition().settings());
+  }
+
+  /** A definition whose parts all replicas can read. The table's own settings win over that. */
+  TableDefinition forWriting(TableDefinition definition) {
+    return forWriting(definition, Optional.empty());
+  }
+
+  private TableDefinition forWriting(TableDefinition definition, Optional<Boolean> compact) {
+    TableSettings own = definition.settings();
+    if (!own.adaptive() && own.profile() == Profile.CLASSIC) {
+      return definition;
+    }
+    Map<String, Literal> settings = table.replica().orElseThrow().partForms().settings();
+    if (settings.isEmpty() && compact.isEmpty()) {
+      return definition;
+    }
+    settings.putAll(table.entry().create().settings());
+    settings.put("fsync_after_insert", Literal.IntegerLiteral.of(own.fsyncAfterInsert() ? 1 : 0));
+    settings.put(
+        "fsync_part_directory", Literal.IntegerLiteral.of(own.fsyncPartDirectory() ? 1 : 0));
+    compact.ifPresent(
+        wanted -> {
+          settings.put(
+              "min_bytes_for_wide_part", Literal.IntegerLiteral.of(wanted ? Long.MAX_VALUE : 0));
+          settings.put("min_rows_for_wide_part", Literal.IntegerLiteral.of(0));
+        });
+    return definition.with(TableSettings.of(settings, own.profile()));
+  }
+
+  @Override
   public String merge(Action.MergeParts merge, long atSeconds, Runnable between)
+      throws IOException {
+    return merge(merge, Optional.empty(), atSeconds, between);
+  }
+
+  @Override
+  public String merge(
+      Action.MergeParts merge, Optional<Boolean> compact, long atSeconds, Runnable between)
       throws IOException {
     try (PartSnapshot held = hold(merge.sources())) {
       ReplicaShape shape = table.shape();
@@ -197,7 +250,7 @@ final class ReplicaStore implements LocalTable {
           MergeTask.of(
               held.loadedParts().stream().map(shape::seen).toList(),
               merge.part().text(),
-              shape.definition(),
+              forWriting(shape.definition(), compact),
               options,
               directory(),
               surroundings(merge.part(), atSeconds),
@@ -234,7 +287,7 @@ final class ReplicaStore implements LocalTable {
               new MutationTask.Source(part, source.text()),
               result.text(),
               all,
-              shape.definition(),
+              forWriting(shape.definition()),
               MutationOptions.of(shape.create().settings()),
               directory(),
               surroundings(result, atSeconds),
@@ -347,14 +400,14 @@ final class ReplicaStore implements LocalTable {
         EmptyPart.write(
             directory(),
             written,
-            shape.definition(),
+            forWriting(shape.definition()),
             sibling.get().loaded().orElseThrow(),
             table.backgroundAllocator());
       } else if (shape.definition().partitionKey().isEmpty()) {
         EmptyPart.write(
             directory(),
             written,
-            shape.definition(),
+            forWriting(shape.definition()),
             false,
             Map.of(),
             List.of(),

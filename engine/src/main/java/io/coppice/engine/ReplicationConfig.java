@@ -6,6 +6,7 @@ import io.coppice.coordination.Ensemble;
 import io.coppice.replicated.exchange.InProcessTransport;
 import io.coppice.replicated.exchange.PartTransport;
 import io.coppice.replicated.probe.Probe;
+import io.coppice.replicated.replica.PartForms;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Map;
@@ -27,6 +28,8 @@ import java.util.function.Consumer;
  * @param scheduler instead of threads of the engine
  * @param seed of the chance by which merges are chosen
  * @param probes told of rare paths of the protocol
+ * @param compatibility the oldest ClickHouse release that must read the parts, such as 25.3; if
+ *     empty, the replicas of each table decide
  */
 public record ReplicationConfig(
     Map<String, Ensemble> ensembles,
@@ -34,7 +37,8 @@ public record ReplicationConfig(
     Network network,
     Optional<Scheduler> scheduler,
     long seed,
-    Consumer<Probe> probes) {
+    Consumer<Probe> probes,
+    String compatibility) {
   /** The name of the ensemble that a path is in unless it names another. */
   public static final String DEFAULT = "default";
 
@@ -50,6 +54,18 @@ public record ReplicationConfig(
         ensembles.containsKey(DEFAULT), "no default among ensembles %s", ensembles.keySet());
     ensembles = Collections.unmodifiableMap(new TreeMap<>(ensembles));
     macros = Collections.unmodifiableMap(new TreeMap<>(macros));
+    PartForms.ofRelease(compatibility);
+  }
+
+  /** A configuration that states no {@code compatibility}. */
+  public ReplicationConfig(
+      Map<String, Ensemble> ensembles,
+      Map<String, String> macros,
+      Network network,
+      Optional<Scheduler> scheduler,
+      long seed,
+      Consumer<Probe> probes) {
+    this(ensembles, macros, network, scheduler, seed, probes, "");
   }
 
   /** Replication through an ensemble, among the engines of this JVM. */
@@ -72,18 +88,18 @@ public record ReplicationConfig(
   /** One more ensemble. */
   public ReplicationConfig withAuxiliary(String name, Ensemble ensemble) {
     return new ReplicationConfig(
-        plus(ensembles, name, ensemble), macros, network, scheduler, seed, probes);
+        plus(ensembles, name, ensemble), macros, network, scheduler, seed, probes, compatibility);
   }
 
   /** One more macro. */
   public ReplicationConfig withMacro(String name, String value) {
     return new ReplicationConfig(
-        ensembles, plus(macros, name, value), network, scheduler, seed, probes);
+        ensembles, plus(macros, name, value), network, scheduler, seed, probes, compatibility);
   }
 
   /** How it is reached, and reaches others. */
   public ReplicationConfig withNetwork(Network other) {
-    return new ReplicationConfig(ensembles, macros, other, scheduler, seed, probes);
+    return new ReplicationConfig(ensembles, macros, other, scheduler, seed, probes, compatibility);
   }
 
   /** What carries parts. */
@@ -100,16 +116,23 @@ public record ReplicationConfig(
    * What runs the replicas' work; with one, merges are planned whatever the engine's threads are.
    */
   public ReplicationConfig withScheduler(Scheduler other) {
-    return new ReplicationConfig(ensembles, macros, network, Optional.of(other), seed, probes);
+    return new ReplicationConfig(
+        ensembles, macros, network, Optional.of(other), seed, probes, compatibility);
   }
 
   /** The seed of the chance by which merges are chosen. */
   public ReplicationConfig withSeed(long other) {
-    return new ReplicationConfig(ensembles, macros, network, scheduler, other, probes);
+    return new ReplicationConfig(
+        ensembles, macros, network, scheduler, other, probes, compatibility);
   }
 
   /** Who is told of rare paths, by the thread that takes them. */
   public ReplicationConfig withProbes(Consumer<Probe> other) {
-    return new ReplicationConfig(ensembles, macros, network, scheduler, seed, other);
+    return new ReplicationConfig(ensembles, macros, network, scheduler, seed, other, compatibility);
+  }
+
+  /** The oldest ClickHouse release that must read the parts of replicated tables, such as 25.3. */
+  public ReplicationConfig withCompatibility(String release) {
+    return new ReplicationConfig(ensembles, macros, network, scheduler, seed, probes, release);
   }
 }

@@ -599,8 +599,9 @@ public final class Table {
       long window,
       InsertSettings settings,
       Surroundings surroundings) {
+    TableDefinition written = replicated.map(one -> one.store().forWriting(now)).orElse(now);
     PartBuilder builder =
-        PartBuilder.open(now, directory.within(temporary), surroundings, allocator)
+        PartBuilder.open(written, directory.within(temporary), surroundings, allocator)
             .on(executor, threads)
             .blockLimits(settings.blocks())
             .partitionLimit(settings.partitions());

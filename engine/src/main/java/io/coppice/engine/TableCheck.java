@@ -2,6 +2,7 @@ package io.coppice.engine;
 
 import io.coppice.base.duty.Cancellation;
 import io.coppice.language.statement.PartitionId;
+import io.coppice.parts.inspect.Fault;
 import io.coppice.parts.inspect.InspectionReport;
 import io.coppice.parts.inspect.PartInspector;
 import io.coppice.parts.name.PartName;
@@ -68,6 +69,6 @@ public final class TableCheck {
     return new Result(
         part,
         report.faults().isEmpty(),
-        report.faults().stream().map(Object::toString).collect(Collectors.joining("; ")));
+        report.faults().stream().map(Fault::text).collect(Collectors.joining("; ")));
   }
 }

@@ -32,6 +32,7 @@ import io.coppice.replicated.plan.Awaited;
 import io.coppice.replicated.plan.Optimizing;
 import io.coppice.replicated.plan.Partitions;
 import io.coppice.replicated.queue.VirtualParts;
+import io.coppice.replicated.replica.PartForms;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.ReplicaSettings;
 import io.coppice.replicated.replica.SchemaHistory;
@@ -40,12 +41,15 @@ import io.coppice.replicated.table.ReplicatedTable;
 import io.coppice.replicated.znode.PartHeader;
 import java.io.Closeable;
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Function;
 
 /**
@@ -255,9 +259,24 @@ final class TableReplica {
         .run(
             unfinished -> {
               table.checkRows(commands);
-              return new Alters.Change(table.create(), commands);
+              return new Alters.Change(table.create(), commands, partitions(commands));
             },
             awaited);
+  }
+
+  /** The partitions that commands name with IN PARTITION; empty if one is about the whole table. */
+  private Optional<Set<String>> partitions(List<Command> commands) {
+    Set<String> ids = new TreeSet<>();
+    for (Command command : commands) {
+      Optional<PartitionId> named =
+          TableMutations.partition(command)
+              .filter(one -> !(one instanceof PartitionId.All || one instanceof PartitionId.Part));
+      if (named.isEmpty()) {
+        return Optional.empty();
+      }
+      ids.add(id(named.get()));
+    }
+    return Optional.of(ids);
   }
 
   /** The mutations, as system.mutations tells of them. */
@@ -436,6 +455,13 @@ final class TableReplica {
           ErrorCode.BAD_ARGUMENTS,
           "can't take a part of partition %s: it has adaptive granularity, the table has not, and old replicas could not read it; say INSERT SELECT",
           like.partition());
+    }
+    if (replica.partForms().before(PartForms.of(part))) {
+      replica.log(
+          Level.WARNING,
+          "a part that is attached to partition %s has the forms of ClickHouse %s; replicas of earlier releases may be unable to fetch it",
+          like.partition(),
+          PartForms.of(part).release());
     }
     store.history().stamp(files);
     return new NewPart(directory, like, part.compact(), PartHeader.of(files), List.of(), attached);

@@ -75,11 +75,21 @@ public final class ZooKeeperEnsemble implements Ensemble {
         throw new SessionLostException(failure.getMessage(), failure);
       }
       try {
+        boolean again = current != null || failure != null;
         current = new ZooKeeperSession(settings);
         if (closed) {
           current.close();
         }
         current.begin();
+        if (again) {
+          System.getLogger(ZooKeeperEnsemble.class.getName())
+              .log(
+                  System.Logger.Level.INFO,
+                  "a session with ZooKeeper at "
+                      + settings
+                      + " is regained: 0x"
+                      + Long.toHexString(current.sessionId()));
+        }
         return current;
       } catch (SessionLostException e) {
         failure = e;

@@ -10,6 +10,7 @@ import io.coppice.coordination.Read;
 import io.coppice.coordination.Requests;
 import io.coppice.coordination.SessionLostException;
 import io.coppice.coordination.Znode;
+import io.coppice.engine.Event;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,7 +41,7 @@ final class ZooKeeperSession implements Coordinator {
    * Curator opens and closes the client. Requests go to its handle directly and asynchronously, so
    * that nothing repeats them and many share a round trip. The first silence ends the session for
    * its users; the client then connects again only to close it, which frees its ephemeral nodes
-   * sooner than the timeout would.
+   * sooner than the timeout would. Keeper resumes no session, so there they stay until it times out.
    *
    * Waits are bounded and ignore interrupts: one cancelled statement must neither end the session
    * of all tables nor leave a transaction without its answer.
@@ -61,6 +62,7 @@ final class ZooKeeperSession implements Coordinator {
   private volatile Set<KeeperFeature> keeperFeatures = Set.of();
   private volatile boolean multiRead;
   private volatile boolean begun;
+  private volatile boolean closing;
 
   /** Begins to connect; {@link #begin} waits for it. */
   ZooKeeperSession(ZooKeeperSettings settings) {
@@ -326,10 +328,20 @@ final class ZooKeeperSession implements Coordinator {
   /** Ends the session unless it has ended, and says why it did. */
   private String end(String why) {
     if (whyEnded.compareAndSet(null, "no session with ZooKeeper at " + settings + ": " + why)) {
+      if (begun && !closing) {
+        LOG.log(
+            System.Logger.Level.WARNING,
+            "session 0x"
+                + Long.toHexString(sessionId())
+                + " with ZooKeeper at "
+                + settings
+                + " is lost: "
+                + why);
+      }
       connected.countDown();
-      Thread closing = new Thread(this::release, "coppice-zookeeper-close");
-      closing.setDaemon(true);
-      closing.start();
+      Thread releasing = new Thread(this::release, "coppice-zookeeper-close");
+      releasing.setDaemon(true);
+      releasing.start();
       watches.forEach(Watch::fire);
     }
     return whyEnded.get();
@@ -358,6 +370,7 @@ final class ZooKeeperSession implements Coordinator {
   }
 
   void close() {
+    closing = true;
     boolean answering = usable();
     end("it was closed");
     if (answering) {

@@ -14,6 +14,7 @@ import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableSettings;
 import io.coppice.parts.write.EmptyPart;
 import io.coppice.parts.write.PartAppender;
 import io.coppice.parts.write.TableKeys;
@@ -467,5 +468,10 @@ public final class MergeTask implements AutoCloseable {
       all.add(() -> disk.deleteRecursively(directory));
     }
     Closing.all(all);
+  }
+
+  /** Whether the merge of these parts is Compact under these settings. */
+  public static boolean compact(List<LoadedPart> parts, TableSettings settings) {
+    return MergePlan.compact(parts, settings);
   }
 }

@@ -319,6 +319,17 @@ public final class PartInspector {
           check.decompressor());
     }
 
+    /** A part of a table may lack a projection, unless the table is known to have it. */
+    private boolean mayLack(String projection) {
+      return granularity.isPresent()
+          && table
+              .filter(
+                  one ->
+                      one.projections().stream()
+                          .anyMatch(defined -> projection.equals(defined + ".proj")))
+              .isEmpty();
+    }
+
     /** Every byte of every file below a part or projection. */
     private void contents(
         Disk of,
@@ -332,7 +343,11 @@ public final class PartInspector {
       for (Map.Entry<String, ChecksumsFile.Entry> entry : expected.entrySet()) {
         String file = entry.getKey();
         boolean projection = file.endsWith(".proj");
-        if (projection ? !within.contains(file) : !present.containsKey(file)) {
+        if (projection && !within.contains(file) && mayLack(file)) {
+          notes.add(
+              file
+                  + " is listed in checksums.txt and not there; ClickHouse does not send projections that were dropped");
+        } else if (projection ? !within.contains(file) : !present.containsKey(file)) {
           fault(
               prefix + file, ErrorCode.FILE_DOESNT_EXIST, "listed in checksums.txt and not there");
         }

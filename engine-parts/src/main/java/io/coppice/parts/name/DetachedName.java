@@ -4,7 +4,6 @@ import io.coppice.base.check.Check;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * The name of a directory in {@code detached/}: the part, before it why it was put there, and
@@ -69,22 +68,19 @@ public record DetachedName(Optional<String> reason, PartName part, int attempt) 
         rest = text.substring(0, tryAt);
       }
     }
-    Optional<PartName> whole = parser.parse(rest);
-    if (whole.isPresent()) {
-      return Optional.of(new DetachedName(Optional.empty(), whole.get(), attempt));
-    }
     String named = rest;
     int found = attempt;
+    // A reason first: broken_7_1_1_0 is also the name of a mutated part of a partition "broken".
     // Longest first, because one reason may be the beginning of another.
-    return Stream.of(REASONS)
-        .flatMap(List::stream)
+    return REASONS.stream()
         .sorted(Comparator.comparingInt(String::length).reversed())
         .filter(reason -> named.startsWith(reason + "_"))
         .flatMap(
             reason ->
                 parser.parse(named.substring(reason.length() + 1)).stream()
                     .map(part -> new DetachedName(Optional.of(reason), part, found)))
-        .findFirst();
+        .findFirst()
+        .or(() -> parser.parse(named).map(part -> new DetachedName(Optional.empty(), part, found)));
   }
 
   /** The name of the directory. */

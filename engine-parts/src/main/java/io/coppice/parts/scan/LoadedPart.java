@@ -2,6 +2,7 @@ package io.coppice.parts.scan;
 
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.OpenDirectory;
+import io.coppice.base.disk.ReadableFile;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.FileHash;
@@ -30,6 +31,7 @@ import io.coppice.parts.stream.ArrowFlags;
 import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.table.ArrowMapping;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -403,9 +405,24 @@ public final class LoadedPart {
           size,
           limitBytes);
     }
-    return size == null || size == 0
-        ? disk.readAll(file, limitBytes)
-        : listed.read(file, Math.toIntExact(size));
+    try {
+      return size == null || size == 0
+          ? disk.readAll(file, limitBytes)
+          : listed.read(file, Math.toIntExact(size));
+    } catch (NoSuchFileException e) {
+      suspicion.run();
+      throw e;
+    }
+  }
+
+  /** Opens a file of the part. One that has vanished counts as damage. */
+  ReadableFile openFile(String file) throws IOException {
+    try {
+      return disk.open(file);
+    } catch (NoSuchFileException e) {
+      suspicion.run();
+      throw e;
+    }
   }
 
   private static void checkHash(String file, ChecksumsFile.Entry listed, Hash128 found) {

@@ -294,7 +294,7 @@ final class PartCursor implements AutoCloseable {
   }
 
   private FrameSource openFile(String name) throws IOException {
-    ReadableFile file = part.disk().open(name);
+    ReadableFile file = part.openFile(name);
     try {
       FrameSource source = new FrameSource(part, file, name, decompressor, counters);
       source.checkSmall(part.compact() ? COMPACT_CHECKED_BYTES : CHECKED_BYTES);

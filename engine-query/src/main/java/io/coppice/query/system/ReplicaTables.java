@@ -24,12 +24,30 @@ final class ReplicaTables {
   private static final List<String> MERGE_TYPES =
       List.of("Regular", "TTLDelete", "TTLRecompress", "TTLDrop");
 
+  /** The columns of system.replicas for which ZooKeeper is asked. */
+  private static final List<String> FROM_ZOOKEEPER =
+      List.of(
+          "log_max_index",
+          "total_replicas",
+          "active_replicas",
+          "lost_part_count",
+          "replica_is_active");
+
   private ReplicaTables() {}
 
   static void addTo(Map<String, SystemTables.Source> sources) {
     sources.put(
         "replicas",
-        asked -> rows(asked, (table, replica) -> List.of(replica(asked.engine(), table, replica))));
+        asked ->
+            rows(
+                asked,
+                (table, replica) ->
+                    List.of(
+                        replica(
+                            asked.engine(),
+                            table,
+                            replica,
+                            FROM_ZOOKEEPER.stream().anyMatch(asked.wanted())))));
     sources.put("replication_queue", asked -> rows(asked, ReplicaTables::queue));
     sources.put(
         "replicated_fetches",
@@ -58,8 +76,9 @@ final class ReplicaTables {
         .set("table", table.name().table());
   }
 
-  private static SystemRow replica(Engine engine, Table table, ReplicatedTable replica) {
-    ReplicaStatus status = replica.status();
+  private static SystemRow replica(
+      Engine engine, Table table, ReplicatedTable replica, boolean asking) {
+    ReplicaStatus status = replica.status(asking);
     Replication.Place place = engine.replication().orElseThrow().place(table);
     List<QueueInfo> queue = replica.queue();
     SystemRow row =
@@ -102,11 +121,7 @@ final class ReplicaTables {
     waiting(row, "inserts", "get", inserts);
     waiting(row, "merges", "merge_to", oldestFirst(queue, "MERGE_PARTS"));
     waiting(row, "part_mutations", "mutate_to", oldestFirst(queue, "MUTATE_PART"));
-    long nowSeconds = engine.config().time().wallMillis() / 1000;
-    // A replica that cannot see the log may lack anything.
-    long upToSeconds =
-        status.readOnly() ? 0 : inserts.isEmpty() ? nowSeconds : inserts.get(0).createTimeSeconds();
-    return row.set("absolute_delay", Math.max(0, nowSeconds - upToSeconds));
+    return row.set("absolute_delay", replica.delaySeconds());
   }
 
   private static List<LogEntry> oldestFirst(List<QueueInfo> queue, String... types) {

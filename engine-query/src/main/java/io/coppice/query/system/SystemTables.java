@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * The tables of the database {@code system}. Names, columns and types are those of ClickHouse 26.7;
@@ -48,9 +50,24 @@ public final class SystemTables {
       Engine engine,
       Optional<ServerState> server,
       Map<String, String> settings,
-      Function<String, Optional<Set<String>>> only) {
+      Function<String, Optional<Set<String>>> only,
+      Predicate<String> wanted) {
     public Asked {
       settings = Map.copyOf(settings);
+    }
+
+    /** A question about all columns. */
+    public Asked(
+        Engine engine,
+        Optional<ServerState> server,
+        Map<String, String> settings,
+        Function<String, Optional<Set<String>>> only) {
+      this(engine, server, settings, only, column -> true);
+    }
+
+    /** The same about some columns: the others may be left out, or be wrong. */
+    public Asked withColumns(Collection<String> columns) {
+      return new Asked(engine, server, settings, only, Set.copyOf(columns)::contains);
     }
 
     /** The tables that the column {@code table} may name: rows of others need not be made. */

@@ -194,6 +194,9 @@ public final class PartReceiver {
       String path = DiskPath.join(within, listed.getKey());
       ChecksumsFile.Entry found;
       if (path.endsWith(PartSender.PROJECTION)) {
+        if (received.keySet().stream().noneMatch(file -> file.startsWith(path + "/"))) {
+          continue; // servers do not send a projection that the table no longer has
+        }
         ChecksumsFile projection = verify(path);
         found = ChecksumsFile.Entry.of(projection.totalSizeBytes(), projection.hashOfAllFiles());
       } else {

@@ -12,6 +12,7 @@ import io.coppice.parts.format.ColumnsFile;
 import io.coppice.parts.format.ColumnsSubstreamsFile;
 import io.coppice.parts.format.DefaultCodecFile;
 import io.coppice.parts.format.MetadataVersionFile;
+import io.coppice.parts.format.TtlFile;
 import io.coppice.parts.format.UuidFile;
 import io.coppice.parts.name.PartName;
 import java.io.IOException;
@@ -110,6 +111,7 @@ public final class PartSender implements PartStream {
       throw damaged(path + " cannot be read: " + e.getMessage());
     }
     Set<String> missing = new TreeSet<>(listed.keySet());
+    missing.removeIf(file -> file.endsWith(PROJECTION)); // it may have come without them
     missing.add(ColumnsFile.NAME);
     for (Disk.Entry found : lent.directory().list(directory)) {
       ChecksumsFile.Entry entry = listed.get(found.name());
@@ -199,5 +201,12 @@ public final class PartSender implements PartStream {
         lent.release().run();
       }
     }
+  }
+
+  /** The part's ttl.txt, if it has one. */
+  public Optional<byte[]> ttl() throws IOException {
+    return expected.containsKey(TtlFile.NAME)
+        ? Optional.of(lent.directory().readAll(TtlFile.NAME, TtlFile.LIMIT_BYTES))
+        : Optional.empty();
   }
 }

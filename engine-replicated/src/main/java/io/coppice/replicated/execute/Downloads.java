@@ -101,7 +101,12 @@ public final class Downloads {
         replica
             .services()
             .transport()
-            .fetch(address, source, part, replica.services().receiveTimeout(), cancelled)) {
+            .fetch(
+                address,
+                replica.endpoint(source),
+                part,
+                replica.services().receiveTimeout(),
+                cancelled)) {
       PartHeader header =
           PartReceiver.receive(
               stream,

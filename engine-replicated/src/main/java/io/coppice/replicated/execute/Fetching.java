@@ -9,6 +9,7 @@ import io.coppice.coordination.MultiResult.Refused;
 import io.coppice.coordination.Op;
 import io.coppice.parts.format.MetadataVersionFile;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.queue.Activity;
@@ -209,6 +210,21 @@ final class Fetching {
       }
       if (placed.isEmpty() || register(entry, ops)) {
         replica.registry().accept(placed, entry.drops());
+        for (PartRegistry.Placed one : placed) {
+          replica
+              .parts()
+              .part(one.name())
+              .flatMap(Part::loaded)
+              .ifPresent(
+                  loaded ->
+                      replica
+                          .shard()
+                          .learn(
+                              tenure,
+                              one.name(),
+                              loaded,
+                              entry.action() instanceof Action.MergeParts));
+        }
       }
     } finally {
       replica.registry().abandon(tenure, placed);

@@ -6,12 +6,15 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.SipHash;
 import io.coppice.coordination.MultiResult.Committed;
 import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.Znode;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.merge.mutate.MutationTask;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.replicated.log.Action;
+import io.coppice.replicated.log.LogEntry;
 import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.queue.Activity;
@@ -42,12 +45,14 @@ final class Making {
   private final Tenure tenure;
   private final Replica replica;
   private final Fetching fetching;
+  private final ServerWork servers;
   private final Consumer<PartName> suspect;
 
   Making(Tenure tenure, Fetching fetching, Consumer<PartName> suspect) {
     this.tenure = tenure;
     this.replica = tenure.replica();
     this.fetching = fetching;
+    this.servers = new ServerWork(tenure);
     this.suspect = suspect;
   }
 
@@ -80,7 +85,7 @@ final class Making {
       }
       throw e;
     }
-    if (!commit(directory, result) && !fetch(entry)) {
+    if (!commit(entry, directory, result) && !fetch(entry)) {
       throw replica.error(
           ErrorCode.NO_REPLICA_HAS_PART,
           "part %s has other bytes on a replica that is not active; start it, or SYSTEM DROP REPLICA",
@@ -104,12 +109,9 @@ final class Making {
         return Optional.of("its source " + source + " is not here");
       }
     }
-    if (result.patch()
-        || entry.action() instanceof Action.MergeParts merge && !merge.patches().isEmpty()
-        || replica.parts().active().stream()
-            .anyMatch(
-                part -> part.name().patchedPartition().equals(Optional.of(result.partition())))) {
-      return Optional.of("patches are left to the replicas that write them");
+    Optional<String> leftToServers = servers.against(entry, age(entry));
+    if (leftToServers.isPresent()) {
+      return leftToServers;
     }
     if (replica.settings().flag(ReplicaSettings.ALWAYS_FETCH)
         && entry.action() instanceof Action.MergeParts) {
@@ -168,7 +170,7 @@ final class Making {
     Runnable between = () -> fetching.requireWanted(entry);
     long seconds = entry.entry().createTimeSeconds();
     if (entry.action() instanceof Action.MergeParts merge) {
-      return replica.local().merge(merge, seconds, between);
+      return replica.local().merge(merge, compact(entry.entry()), seconds, between);
     }
     PartName source = entry.sources().get(0);
     List<Command> commands = new ArrayList<>();
@@ -190,8 +192,31 @@ final class Making {
     return replica.local().mutate(source, result, commands, seconds, between);
   }
 
+  /**
+   * Whether a merge's result is Compact; empty if the settings decide. To servers an entry without
+   * a type means Wide. Earlier Coppice releases and replicas with format 4 never write a type.
+   */
+  private Optional<Boolean> compact(LogEntry entry) {
+    boolean untyped =
+        entry.sourceReplica().isEmpty()
+            || !replica.shard().hasServers()
+                && replica
+                    .shard()
+                    .peer(entry.sourceReplica())
+                    .filter(peer -> peer.mark().isEmpty() || peer.classic())
+                    .isPresent();
+    return Optional.of(entry.compact()).filter(compact -> compact || !untyped);
+  }
+
+  /** Whether replicas may have carried an entry out under different definitions. */
+  private boolean changedSince(QueueEntry entry) {
+    long plannedMillis = 1000 * entry.entry().createTimeSeconds();
+    Znode columns = tenure.require(Read.data(replica.paths().columns()));
+    return columns.version() > 0 && columns.modifiedMillis() >= plannedMillis;
+  }
+
   /** False if another replica has committed other bytes. */
-  private boolean commit(String directory, PartName result) throws IOException {
+  private boolean commit(QueueEntry entry, String directory, PartName result) throws IOException {
     Disk disk = replica.local().directory();
     List<PartRegistry.Placed> placed = new ArrayList<>();
     try {
@@ -208,11 +233,13 @@ final class Making {
         } else if (!header.sameColumns(first.get().header())
             || !header.sameData(first.get().header())) {
           replica.hit(Probe.RESULT_DIFFERED);
+          boolean expected = !header.sameColumns(first.get().header()) || changedSince(entry);
           replica.log(
-              header.sameColumns(first.get().header()) ? Level.WARNING : Level.DEBUG,
-              "part %s came out other than on replica %s, whose bytes count; compare versions and settings",
+              expected ? Level.DEBUG : Level.WARNING,
+              "part %s differs from that of replica %s, which is fetched instead; %s",
               result,
-              first.get().peer().name());
+              first.get().peer().name(),
+              expected ? "an ALTER came in between" : "compare versions and settings");
           return false;
         }
         if (placed.isEmpty()) {

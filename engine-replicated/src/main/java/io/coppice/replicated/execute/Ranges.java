@@ -35,7 +35,9 @@ final class Ranges {
   void drop(Action.DropRange drop) throws IOException {
     if (drop.detach()) {
       for (PartName part : PartRegistry.within(replica.parts().active(), drop.range())) {
-        if (!detachedAlready(part) && !detachAsItReads(part)) {
+        if (replica.local().directory().exists(part.text())
+            && !detachedAlready(part)
+            && !detachAsItReads(part)) {
           replica.parts().detach(part, Optional.empty());
         }
       }
@@ -95,7 +97,12 @@ final class Ranges {
         boolean here =
             replica.parts().covering(part).isPresent()
                 || received.stream().anyMatch(one -> one.part().covers(part));
-        if (!here && !tenure.queue().drops(part)) {
+        if (here || tenure.queue().drops(part)) {
+          continue;
+        }
+        if (replica.loader()) {
+          tenure.log().enqueue(List.of(tenure.log().wish(part)), List.of());
+        } else {
           fetching.download(entry, part).ifPresentOrElse(received::add, () -> missing.add(part));
         }
       }

@@ -16,6 +16,7 @@ import io.coppice.replicated.replica.ReplicaSettings;
 import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.znode.ReplicaAddress;
+import io.coppice.replicated.znode.ReplicaMark;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -65,6 +66,7 @@ public final class Activation {
                         "its znodes are not there; check the coordinator's address, or SYSTEM RESTORE REPLICA"));
     boolean classic = replica.settings().classic();
     List<Op> layout = Membership.layout(replica.paths(), classic, replica.identity());
+    layout.add(Op.create(own.mark(), ""));
     if (!classic) {
       layout.add(
           Op.create(own.metadataVersion(), Integer.toString(replica.local().history().version())));
@@ -78,6 +80,7 @@ public final class Activation {
     }
     ops.add(Op.create(Op.Kind.CREATE_EPHEMERAL, own.active(), identity(replica)));
     ops.add(Op.set(own.host(), address.text(), host.version()));
+    ops.add(Op.set(own.mark(), new ReplicaMark(host.version() + 1, replica.loader()).text()));
     if (classic && replica.settings().flag(ReplicaSettings.CAN_LEAD)) {
       ops.add(
           Op.create(

@@ -6,6 +6,7 @@ import io.coppice.coordination.MultiResult.Refused;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.SequentialName;
+import io.coppice.coordination.Znode;
 import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.probe.Probe;
@@ -34,6 +35,13 @@ import java.util.stream.Stream;
  * a transaction that another was faster than is refused and left at that. Thread-safe.
  */
 public final class Cleanup {
+  /**
+   * The ids of one kind that are kept beside ClickHouse servers, whose windows no znode tells. The
+   * servers delete ids themselves; this limit is for those that they do not know, or while they are
+   * away.
+   */
+  private static final long IDS_BESIDE_SERVERS = 100_000;
+
   private final Tenure tenure;
   private final Replica replica;
   private final TablePaths paths;
@@ -87,7 +95,7 @@ public final class Cleanup {
       trimMutations(peers);
     }
     for (String directory : TablePaths.ID_DIRECTORIES) {
-      trimIds(directory);
+      trimIds(directory, peers.stream().anyMatch(Peer::server));
     }
   }
 
@@ -161,8 +169,21 @@ public final class Cleanup {
             .toList());
   }
 
-  private void trimIds(String directory) {
+  private void trimIds(String directory, boolean besideServers) {
     String path = paths.of(directory);
+    boolean gathered = directory.equals("async_blocks");
+    long window =
+        Math.max(
+            besideServers ? IDS_BESIDE_SERVERS : 0,
+            replica
+                .settings()
+                .number(
+                    gathered ? ReplicaSettings.ASYNC_DEDUP_WINDOW : ReplicaSettings.DEDUP_WINDOW));
+    // Listing so many is expensive, so it waits for a tenth more.
+    if (besideServers
+        && tenure.session().get(path).map(Znode::childCount).orElse(0) - window <= window / 10) {
+      return;
+    }
     List<String> ids = tenure.session().children(path);
     Map<String, Born> born = births.computeIfAbsent(directory, any -> new HashMap<>());
     born.keySet().retainAll(new HashSet<>(ids));
@@ -171,18 +192,19 @@ public final class Cleanup {
     }
     Znodes.data(tenure.session(), path, ids.stream().filter(id -> !born.containsKey(id)).toList())
         .forEach((id, node) -> born.put(id, new Born(node.createdZxid(), node.createdMillis())));
-    boolean gathered = directory.equals("async_blocks");
-    long window =
-        replica
-            .settings()
-            .number(gathered ? ReplicaSettings.ASYNC_DEDUP_WINDOW : ReplicaSettings.DEDUP_WINDOW);
+    // As in ClickHouse, the time counts back from the newest id.
+    long newestMillis = born.values().stream().mapToLong(Born::millis).max().orElse(0);
     long since =
-        coordinatorMillis()
-            - replica
-                .settings()
-                .time(
-                    gathered ? ReplicaSettings.ASYNC_DEDUP_SECONDS : ReplicaSettings.DEDUP_SECONDS)
-                .toMillis();
+        besideServers
+            ? 0
+            : newestMillis
+                - replica
+                    .settings()
+                    .time(
+                        gathered
+                            ? ReplicaSettings.ASYNC_DEDUP_SECONDS
+                            : ReplicaSettings.DEDUP_SECONDS)
+                    .toMillis();
     List<String> newestFirst =
         ids.stream()
             .filter(born::containsKey)
@@ -210,12 +232,5 @@ public final class Cleanup {
         return;
       }
     }
-  }
-
-  /** The coordinator tells its time only by what it writes. */
-  private long coordinatorMillis() {
-    String node = replica.own().of("flags");
-    tenure.commit(List.of(Op.set(node, "")));
-    return tenure.require(Read.data(node)).modifiedMillis();
   }
 }

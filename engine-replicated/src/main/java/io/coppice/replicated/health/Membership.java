@@ -12,6 +12,7 @@ import io.coppice.coordination.Znode;
 import io.coppice.replicated.plan.Leader;
 import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Znodes;
+import io.coppice.replicated.znode.ReplicaMark;
 import io.coppice.replicated.znode.TableSchema;
 import java.util.ArrayList;
 import java.util.List;
@@ -166,6 +167,7 @@ public final class Membership {
       ops.add(Op.create(own.root(), ""));
       OF_REPLICAS.forEach(node -> ops.add(Op.create(own.of(node), "")));
       ops.add(Op.create(own.lost(), table.isPresent() && nodes.get(0).isPresent() ? "1" : "0"));
+      ops.add(Op.create(own.mark(), new ReplicaMark(0, false).text()));
       ops.add(Op.create(own.of("metadata"), schema.metadata()));
       ops.add(Op.create(own.of("columns"), schema.columns()));
       if (!classic) {

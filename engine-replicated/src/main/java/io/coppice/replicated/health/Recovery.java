@@ -13,6 +13,7 @@ import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import io.coppice.parts.set.PartState;
 import io.coppice.replicated.execute.Downloads;
+import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.replica.PartRegistry;
@@ -77,6 +78,10 @@ public final class Recovery {
     registry.trust();
     for (PartName part :
         Replica.partNames(tenure.session().children(replica.paths().quorumFailed()))) {
+      if (active(part)) {
+        tenure.multi(
+            DedupIds.forgetting(tenure, part)); // a server deletes only the id that the entry names
+      }
       detach(part, "noquorum");
       if (registry.registered().contains(part)) {
         registry.forget(tenure, List.of(part));
@@ -106,7 +111,10 @@ public final class Recovery {
   }
 
   private void detach(PartName part, String reason) throws IOException {
-    if (active(part)) {
+    if (active(part) && !replica.local().directory().exists(part.text())) {
+      replica.log(Level.WARNING, "the directory of part %s has vanished", part);
+      parts.remove(part);
+    } else if (active(part)) {
       replica.log(
           Level.WARNING,
           "part %s is moved to detached/%s",
@@ -257,7 +265,10 @@ public final class Recovery {
     Peer model =
         tenure.others().stream()
             .filter(peer -> !peer.lost())
-            .max(Comparator.comparing(Peer::active).thenComparingLong(Peer::logPointer))
+            .max(
+                Comparator.comparing((Peer peer) -> !peer.loader())
+                    .thenComparing(Peer::active)
+                    .thenComparingLong(Peer::logPointer))
             .orElseThrow(
                 () ->
                     replica.error(
@@ -288,7 +299,7 @@ public final class Recovery {
     VirtualParts.of(had)
         .names()
         .forEach(part -> ops.add(tenure.log().queued(tenure.log().wish(part))));
-    entries.values().forEach(node -> ops.add(tenure.log().queued(node.text())));
+    entries.values().forEach(node -> ops.add(tenure.log().queued(tenure.log().own(node.text()))));
     tenure.pieces(ops).forEach(tenure::commit);
     return model;
   }

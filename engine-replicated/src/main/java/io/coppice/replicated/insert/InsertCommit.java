@@ -272,6 +272,7 @@ public final class InsertCommit {
       return;
     }
     List<Read> reads = new ArrayList<>(Quorums.reads(replica.paths()));
+    reads.add(Read.children(replica.paths().quorumFailed()));
     int first = reads.size();
     slices.forEach(
         slice -> slice.part.ids().forEach(id -> reads.add(Read.data(replica.paths().of(id)))));
@@ -279,12 +280,21 @@ public final class InsertCommit {
     List<Optional<Znode>> nodes = tenure.session().read(reads); // 1 RTT
     Set<String> waiting = new HashSet<>(Znodes.names(nodes.get(2)));
     nodes.get(1).ifPresent(status -> waiting.add(QuorumEntry.parse(status.text()).part().text()));
+    Set<String> failed = Set.copyOf(Znodes.names(nodes.get(first - 1)));
     Iterator<Optional<Znode>> ids = nodes.listIterator(first);
     for (Slice slice : slices) {
       slice
           .part
           .ids()
           .forEach(id -> ids.next().ifPresent(node -> slice.known.put(id, node.text())));
+      // A server that gives a part up deletes only the id that its entry names.
+      List<PartName> givenUp =
+          Replica.partNames(
+              slice.known.values().stream().filter(failed::contains).distinct().toList());
+      if (!givenUp.isEmpty()) {
+        givenUp.forEach(part -> tenure.multi(DedupIds.forgetting(tenure, part)));
+        slice.known.values().removeIf(failed::contains);
+      }
       for (PartName part : Replica.partNames(List.copyOf(slice.known.values()))) {
         replica.hit(Probe.INSERT_DUPLICATE);
         quorum.expect(part, waiting.contains(part.text()) ? 1 : 0);

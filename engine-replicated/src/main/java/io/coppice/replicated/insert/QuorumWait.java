@@ -74,7 +74,9 @@ final class QuorumWait {
         tenures.during(
             tenure -> {
               tenure.session().sync();
-              return tenure.peers();
+              return tenure.peers().stream()
+                  .filter(peer -> !peer.loader() || peer.name().equals(replica.name()))
+                  .toList();
             });
     int count = asked.quorum() == ReplicatedInsert.MAJORITY ? peers.size() / 2 + 1 : asked.quorum();
     required = count > 1 ? count : 0;

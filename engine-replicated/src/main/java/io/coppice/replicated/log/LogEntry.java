@@ -25,7 +25,7 @@ import java.util.Optional;
  * follows ClickHouse's sources. These end at version 7; 8 is read as 7.
  *
  * @param createTimeSeconds since 1970; 0 if the text does not say. Servers write their own zone's
- *     time without naming the zone; here it is UTC
+ *     time without naming the zone; the text is read and written as if that were UTC
  * @param blockId of an insert, or empty
  * @param quorum replicas that an insert waits for, or 0
  * @param compact whether the new part is Compact
@@ -63,6 +63,22 @@ public record LogEntry(
   public LogEntry withCompact(boolean isCompact) {
     return new LogEntry(
         createTimeSeconds, sourceReplica, blockId, quorum, isCompact, action, Optional.empty());
+  }
+
+  /**
+   * With another time; {@link #text()} of an entry that was read no longer returns what was read.
+   */
+  public LogEntry withCreateTime(long seconds) {
+    return seconds == createTimeSeconds
+        ? this
+        : new LogEntry(
+            seconds,
+            sourceReplica,
+            blockId,
+            quorum,
+            compact,
+            action,
+            spelling.filter(text -> action instanceof Action.Unknown));
   }
 
   private LogEntry spelled(String text) {

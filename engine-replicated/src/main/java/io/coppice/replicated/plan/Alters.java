@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -48,8 +49,15 @@ public final class Alters {
    * What a statement makes of a table.
    *
    * @param mutation what parts have to go through; none if they stay
+   * @param partitions the ids of the only partitions that the mutation can change
    */
-  public record Change(CreateTable create, List<Command> mutation) {}
+  public record Change(
+      CreateTable create, List<Command> mutation, Optional<Set<String>> partitions) {
+    /** A change of all partitions. */
+    public Change(CreateTable create, List<Command> mutation) {
+      this(create, mutation, Optional.empty());
+    }
+  }
 
   /** Finds out what a statement makes of the local definition, or refuses it. */
   public interface Plan {
@@ -225,13 +233,16 @@ public final class Alters {
                       alterVersion, !mutation.isEmpty(), after.columns(), after.metadata()))));
     }
     try (BlockLocks locks = new BlockLocks(tenure)) {
-      if (!mutation.isEmpty() && !addMutation(tenure, locks, mutation, alterVersion, ops)) {
+      if (!mutation.isEmpty()
+          && !addMutation(tenure, locks, mutation, change.partitions(), alterVersion, ops)) {
         return Optional.empty();
       }
       if (!(tenure.multi(ops) instanceof Committed committed)) {
         return Optional.empty();
       }
-      locks.usedAll();
+      if (ops.stream().anyMatch(op -> op.kind() == Op.Kind.DELETE)) {
+        locks.usedAll();
+      }
       OptionalLong zxid =
           altered && classic
               ? OptionalLong.of(tenure.require(Read.data(paths.columns())).modifiedZxid())
@@ -271,14 +282,26 @@ public final class Alters {
   }
 
   private boolean addMutation(
-      Tenure tenure, BlockLocks locks, List<Command> commands, int alterVersion, List<Op> ops) {
+      Tenure tenure,
+      BlockLocks locks,
+      List<Command> commands,
+      Optional<Set<String>> only,
+      int alterVersion,
+      List<Op> ops) {
     Znode counters = tenure.require(Read.children(paths.blockNumbers()));
     tenure.partitions().addAll(counters.children());
     SortedMap<String, Long> numbers = new TreeMap<>();
+    List<String> partitions =
+        counters.children().stream()
+            .filter(
+                partition ->
+                    only.map(ids -> ids.contains(partition))
+                        .orElseGet(() -> !partition.startsWith("patch-")))
+            .toList();
     List<Op> noNewPartition = List.of(Op.check(paths.blockNumbers(), counters.version()));
     for (Optional<BlockLocks.Lock> lock :
         locks.take(
-            counters.children().stream()
+            partitions.stream()
                 .map(partition -> new BlockLocks.Wish(partition, false, noNewPartition))
                 .toList())) {
       if (lock.isEmpty()) {
@@ -289,12 +312,15 @@ public final class Alters {
     int format = replica.settings().format();
     MutationEntry entry =
         new MutationEntry(
-            replica.nowSeconds(),
+            replica.shardSeconds(),
             replica.name(),
             numbers,
             MutationEntry.commandsText(commands, format),
             alterVersion);
-    ops.addAll(locks.release());
+    // Numbers that do not fit into the request are given back after it, as servers do with all.
+    if (tenure.pieces(locks.release()).size() == 1) {
+      ops.addAll(locks.release());
+    }
     ops.add(Op.create(Op.Kind.CREATE_SEQUENTIAL, paths.mutations() + "/", entry.text(format)));
     return true;
   }

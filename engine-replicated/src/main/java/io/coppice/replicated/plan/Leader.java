@@ -4,6 +4,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Znode;
+import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.znode.ReplicaAddress;
@@ -21,7 +22,7 @@ import java.util.Optional;
  */
 public record Leader(String name, boolean server, List<Op> fence) {
   /** The node by which newer versions keep older ones from leading. */
-  public static final String EVERYBODY = "leader_election-0";
+  public static final String EVERYBODY = TablePaths.EVERYBODY_LEADS;
 
   /** The leader of now. To be asked before anything is read that a plan rests on. */
   public static Leader of(Tenure tenure) {

@@ -12,6 +12,7 @@ import io.coppice.merge.select.MergeChooser;
 import io.coppice.merge.select.MergeDecision;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
+import io.coppice.replicated.execute.ServerWork;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.queue.Activity;
@@ -127,7 +128,14 @@ public final class MergePlanner {
               : "the engine has no background threads";
       return Optional.empty();
     }
-    MergeDecision decision = replica.local().choose(outlook.parts(), outlook, MergeChooser::next);
+    // Servers plan their own merges; one that waits for them would hold up the parts beside it.
+    List<Part> parts =
+        !replica.shard().hasServers()
+            ? outlook.parts()
+            : outlook.parts().stream()
+                .filter(part -> !ServerWork.needsServer(replica, part.loaded().orElseThrow()))
+                .toList();
+    MergeDecision decision = replica.local().choose(parts, outlook, MergeChooser::next);
     if (decision instanceof MergeDecision.Nothing nothing) {
       reason = nothing.reason();
     }
@@ -214,6 +222,10 @@ public final class MergePlanner {
   private void finish() {
     for (Map.Entry<String, MutationEntry> next : tenure.log().unfinished().entrySet()) {
       MutationEntry mutation = next.getValue();
+      if (replica.loader()) { // it keeps no rows, and servers wait for every active replica
+        tenure.log().finished(next.getKey());
+        continue;
+      }
       if (!pulling() || !toDo(tenure, mutation).isEmpty()) {
         return;
       }

@@ -9,6 +9,7 @@ import io.coppice.parts.set.Part;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.queue.MutationList;
+import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.replica.BlockLocks;
 import io.coppice.replicated.replica.Quorums;
@@ -75,11 +76,12 @@ record Outlook(
       Predicate<PartName> held,
       Collection<PartName> unmerged) {
     Set<String> patched = new HashSet<>();
+    List<QueueEntry> open = tenure.queue().open(entry -> true);
     parts.forEach(part -> part.name().patchedPartition().ifPresent(patched::add));
+    open.forEach(
+        entry -> entry.produces().forEach(part -> part.patchedPartition().ifPresent(patched::add)));
     List<PartName> ranges =
-        tenure.queue().open(entry -> true).stream()
-            .flatMap(entry -> entry.drops().or(entry::clears).stream())
-            .toList();
+        open.stream().flatMap(entry -> entry.drops().or(entry::clears).stream()).toList();
     return new Outlook(
         parts.stream().filter(part -> !part.name().patch()).toList(),
         inUse,
@@ -146,11 +148,25 @@ record Outlook(
     Replica replica = tenure.replica();
     List<Op> ops = new ArrayList<>(with);
     ops.add(Op.set(tenure.paths().log(), "", logVersion));
-    actions.forEach(action -> ops.add(replica.append(replica.entry(action))));
+    actions.forEach(
+        action ->
+            ops.add(replica.append(replica.entry(action).withCompact(compact(replica, action)))));
     if (tenure.multi(ops) instanceof Committed committed) {
       return Optional.of(Waiting.Logged.last(ops, committed));
     }
     replica.hit(Probe.LOG_MOVED_WHILE_PLANNING);
     return Optional.empty();
+  }
+
+  /** Every replica gives the result of a merge the type that its entry names. */
+  private boolean compact(Replica replica, Action action) {
+    return action instanceof Action.MergeParts merge
+        && replica
+            .local()
+            .mergesToCompact(
+                parts.stream()
+                    .filter(part -> merge.sources().contains(part.name()))
+                    .flatMap(part -> part.loaded().stream())
+                    .toList());
   }
 }

@@ -118,6 +118,9 @@ public final class Waiting {
   }
 
   private boolean counts(Tenure tenure, Peer peer) {
+    if (peer.loader()) {
+      return false;
+    }
     return awaited.who() == Awaited.Who.ALL
         || awaited.who() == Awaited.Who.ACTIVE
             && tenure

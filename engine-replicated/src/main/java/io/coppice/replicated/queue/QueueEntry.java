@@ -34,9 +34,14 @@ public final class QueueEntry {
 
   /** The entry that the znode {@code queue/<node>} holds as {@code text}. */
   public QueueEntry(String node, String text) {
+    this(node, text, LogEntry.parse(text));
+  }
+
+  /** The same, with what the text means. */
+  public QueueEntry(String node, String text, LogEntry entry) {
     this.node = node;
     this.text = text;
-    this.entry = LogEntry.parse(text);
+    this.entry = entry;
     Action action = entry.action();
     this.produces =
         action instanceof Action.ReplaceRange replace

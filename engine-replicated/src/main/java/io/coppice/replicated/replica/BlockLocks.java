@@ -1,5 +1,6 @@
 package io.coppice.replicated.replica;
 
+import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.MultiResult;
 import io.coppice.coordination.MultiResult.Committed;
 import io.coppice.coordination.Op;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
@@ -25,6 +27,12 @@ import java.util.stream.Collectors;
  * node; closing deletes the rest. Confined to one thread.
  */
 public final class BlockLocks implements AutoCloseable {
+  /** The values of a block number's node by which ClickHouse says what it is for. */
+  private static final String OPERATION = "operation: ";
+
+  private static final String NEW_PART = OPERATION + "1\n";
+  private static final String UPDATE = OPERATION + "2\n";
+
   private final Tenure tenure;
   private final Set<String> held = new LinkedHashSet<>();
   private int roundTrips;
@@ -85,6 +93,7 @@ public final class BlockLocks implements AutoCloseable {
     if (first > 0) {
       tenure.forgotten().checked(results.get(first - 1));
     }
+    locks.stream().flatMap(Optional::stream).forEach(this::requireUsable);
     locks.replaceAll(lock -> lock.filter(tenure.forgotten()::admits));
     return locks;
   }
@@ -110,7 +119,12 @@ public final class BlockLocks implements AutoCloseable {
     held.addAll(paths);
     List<Lock> locks =
         paths.stream().map(path -> new Lock(partition, SequentialName.number(path), path)).toList();
+    locks.forEach(this::requireUsable);
     return tenure.forgotten().admits(locks.get(0)) ? locks : List.of();
+  }
+
+  private void requireUsable(Lock lock) {
+    tenure.counters().require(tenure.paths().blockNumbers(lock.partition()), lock.number());
   }
 
   private List<Op> counter(String partition) {
@@ -144,12 +158,49 @@ public final class BlockLocks implements AutoCloseable {
     Znodes.data(tenure.session(), counter)
         .forEach(
             (name, node) -> {
-              if (SequentialName.number(name) < lock.number()
-                  && !node.text().equals(tenure.paths().lockHolder(false))) {
+              if (SequentialName.number(name) < lock.number() && ofInsert(node.text())) {
                 ops.add(Op.delete(counter + "/" + name));
               }
             });
     Znodes.each(tenure.session(), ops);
+  }
+
+  /** The oldest servers do not say what a number is for; then it counts as an insert's. */
+  private static boolean ofInsert(String holder) {
+    return holder.startsWith(OPERATION)
+        ? holder.equals(NEW_PART)
+        : !holder.endsWith("/abandonable_lock-other");
+  }
+
+  /** Whether a server holds a number below a version for a lightweight UPDATE. 2 RTT. */
+  public static boolean updating(Tenure tenure, String partition, long version) {
+    return Znodes.data(tenure.session(), tenure.paths().blockNumbers(partition)).entrySet().stream()
+        .anyMatch(
+            lock ->
+                SequentialName.number(lock.getKey()) < version
+                    && lock.getValue().text().equals(UPDATE));
+  }
+
+  /**
+   * Deletes the numbers of a session that this process has given up. Keeper keeps them until the
+   * session times out, and they hold up merges and mutations. The new tenure's fence keeps them
+   * from being used.
+   */
+  public static void releaseOf(Tenure tenure, long sessionId) {
+    Coordinator session = tenure.session();
+    String counters = tenure.paths().blockNumbers();
+    List<String> locks = new ArrayList<>();
+    new TreeMap<>(inUse(tenure, session.children(counters)))
+        .forEach(
+            (partition, numbers) ->
+                numbers.forEach(
+                    number -> locks.add(partition + "/block-" + SequentialName.text(number))));
+    Znodes.each(
+        session,
+        Znodes.data(session, counters, locks).entrySet().stream()
+            .filter(lock -> lock.getValue().ephemeralOwner() == sessionId)
+            .map(lock -> Op.delete(counters + "/" + lock.getKey()))
+            .toList());
   }
 
   /** What deletes all that are held. */

@@ -10,6 +10,7 @@ import io.coppice.merge.select.MergeDecision;
 import io.coppice.merge.select.MergePredicate;
 import io.coppice.merge.select.MergeSituation;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import io.coppice.parts.table.TableSettings.Profile;
@@ -73,6 +74,28 @@ public interface LocalTable {
    * @param between run between steps; what it throws ends the work
    */
   String merge(Action.MergeParts merge, long atSeconds, Runnable between) throws IOException;
+
+  /** The same, with the type of the result given: Compact if true, Wide if false. */
+  default String merge(
+      Action.MergeParts merge, Optional<Boolean> compact, long atSeconds, Runnable between)
+      throws IOException {
+    return merge(merge, atSeconds, between);
+  }
+
+  /** Whether the table's settings make the merge of these parts Compact. */
+  default boolean mergesToCompact(List<LoadedPart> sources) {
+    return false;
+  }
+
+  /** The forms of the release that the engine's {@code compatibility} names. */
+  default Optional<PartForms> compatibility() {
+    return Optional.empty();
+  }
+
+  /** The name of the table's ZooKeeper in the configuration. */
+  default String ensembleName() {
+    return "default";
+  }
 
   /** Writes an active part as the definition is now and as commands say; else as {@link #merge}. */
   String mutate(

@@ -17,9 +17,11 @@ import io.coppice.replicated.queue.MutationList;
 import io.coppice.replicated.queue.QueueEntry;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -39,6 +41,7 @@ public final class LogPuller {
   /** Listing the log costs by its length: the duty rests a millisecond for so many entries. */
   private static final int ENTRIES_PER_MILLISECOND = 20;
 
+  private static final int ENTRIES_READ_FOR_ZONES = 100;
   private static final int SHORT_LOG = 200;
   private static final int LONGEST_REST_MILLIS = 200;
 
@@ -76,10 +79,48 @@ public final class LogPuller {
       tenure.commit(List.of(Op.set(replica.own().logPointer(), "0")));
     }
     mutationPointer = Znodes.text(tenure.session().get(replica.own().mutationPointer()));
+    Map<String, Znode> queued = Znodes.data(tenure.session(), replica.own().queue());
+    if (replica.shard().hasServers()) {
+      List<String> names = tenure.session().children(replica.paths().log());
+      Znodes.data(
+              tenure.session(),
+              replica.paths().log(),
+              names.subList(Math.max(0, names.size() - ENTRIES_READ_FOR_ZONES), names.size()))
+          .values()
+          .forEach(this::learnZone);
+    }
     List<QueueEntry> entries = new ArrayList<>();
-    Znodes.data(tenure.session(), replica.own().queue())
-        .forEach((name, entry) -> entries.add(new QueueEntry(name, entry.text())));
+    queued.forEach((name, entry) -> entries.add(entry(name, entry.text())));
     tenure.queue().add(entries);
+  }
+
+  private void learnZone(Znode node) {
+    LogEntry entry = LogEntry.parse(node.text());
+    replica.shard().times().learn(entry.sourceReplica(), entry.createTimeSeconds(), node);
+  }
+
+  private QueueEntry entry(String node, String text) {
+    LogEntry entry = LogEntry.parse(text);
+    return new QueueEntry(
+        node,
+        text,
+        entry.withCreateTime(
+            replica
+                .shard()
+                .times()
+                .meant(entry.sourceReplica(), entry.createTimeSeconds(), replica.nowSeconds())));
+  }
+
+  /**
+   * The text that this replica queues for an entry. A loader asks for the result of a merge or
+   * mutation instead: nobody then waits for it, and its queue still leads to all parts.
+   */
+  public String own(String text) {
+    if (!replica.loader()) {
+      return text;
+    }
+    QueueEntry entry = new QueueEntry("", text);
+    return entry.sources().isEmpty() ? text : wish(entry.produces().get(0));
   }
 
   /** Follows the log by itself from now on. */
@@ -191,10 +232,9 @@ public final class LogPuller {
   }
 
   private void copy(List<String> names) {
-    List<String> texts =
-        Znodes.data(tenure.session(), replica.paths().log(), names).values().stream()
-            .map(Znode::text)
-            .toList();
+    Collection<Znode> nodes = Znodes.data(tenure.session(), replica.paths().log(), names).values();
+    nodes.forEach(this::learnZone);
+    List<String> texts = nodes.stream().map(Znode::text).map(this::own).toList();
     if (texts.size() < names.size()) {
       tenure.end("the log was trimmed beyond its pointer");
       tenure.requireGoing();
@@ -209,6 +249,7 @@ public final class LogPuller {
       pointer = next;
       copied = to;
     }
+    tenure.counters().check(replica.paths().log(), pointer);
     replica.progress().raise();
   }
 
@@ -231,7 +272,7 @@ public final class LogPuller {
         .queue()
         .add(
             IntStream.range(0, texts.size())
-                .mapToObj(i -> new QueueEntry(TablePaths.name(paths.get(i)), texts.get(i)))
+                .mapToObj(i -> entry(TablePaths.name(paths.get(i)), texts.get(i)))
                 .toList());
   }
 
@@ -246,7 +287,7 @@ public final class LogPuller {
             tenure.session(),
             replica.paths().mutations(),
             names.stream().filter(name -> !before.containsKey(name)).toList())
-        .forEach((name, node) -> now.put(name, MutationEntry.parse(node.text())));
+        .forEach((name, node) -> now.put(name, mutation(node)));
     mutations = new MutationList(now);
     before.forEach(
         (name, killed) -> {
@@ -260,6 +301,18 @@ public final class LogPuller {
           }
         });
     tenure.changed();
+  }
+
+  private MutationEntry mutation(Znode node) {
+    MutationEntry entry = MutationEntry.parse(node.text());
+    EntryTimes times = replica.shard().times();
+    times.learn(entry.sourceReplica(), entry.createTimeSeconds(), node);
+    return new MutationEntry(
+        times.meant(entry.sourceReplica(), entry.createTimeSeconds(), replica.nowSeconds()),
+        entry.sourceReplica(),
+        entry.blockNumbers(),
+        entry.commands(),
+        entry.alterVersion());
   }
 
   /**

@@ -7,6 +7,7 @@ import io.coppice.coordination.Znode;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.znode.PartHeader;
+import io.coppice.replicated.znode.ReplicaMark;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -21,6 +22,7 @@ import java.util.stream.Stream;
  * @param host its address as text; empty if it never was active
  * @param hostVersion grows each time that it becomes active
  * @param classic whether it keeps to 18.16's way of ALTER
+ * @param mark present if the program that last ran it wrote one
  */
 public record Peer(
     String name,
@@ -32,7 +34,36 @@ public record Peer(
     int hostVersion,
     long logPointer,
     String mutationPointer,
-    boolean classic) {
+    boolean classic,
+    Optional<ReplicaMark> mark) {
+  /** The name of a loader's table, by which one without a mark is recognized. */
+  public static final String LOADER_TABLE = "coppice_bulk_load";
+
+  /** A replica without a mark. */
+  public Peer(
+      String name,
+      TablePaths.OfReplica paths,
+      boolean active,
+      boolean lost,
+      int lostVersion,
+      String host,
+      int hostVersion,
+      long logPointer,
+      String mutationPointer,
+      boolean classic) {
+    this(
+        name,
+        paths,
+        active,
+        lost,
+        lostVersion,
+        host,
+        hostVersion,
+        logPointer,
+        mutationPointer,
+        classic,
+        Optional.empty());
+  }
 
   /** All replicas of a table but those that are being dropped. 2 RTT. */
   public static List<Peer> all(Coordinator session, TablePaths table) {
@@ -47,7 +78,8 @@ public record Peer(
               of.lost(),
               of.logPointer(),
               of.mutationPointer(),
-              of.metadataVersion())
+              of.metadataVersion(),
+              of.mark())
           .map(Read::data)
           .forEach(reads::add);
     }
@@ -60,6 +92,7 @@ public record Peer(
       long pointer = Znodes.number(nodes.next());
       String mutation = Znodes.text(nodes.next());
       boolean classic = nodes.next().isEmpty();
+      Optional<ReplicaMark> mark = ReplicaMark.parse(Znodes.text(nodes.next()));
       if (host.isPresent() && lost.isPresent()) {
         peers.add(
             new Peer(
@@ -72,7 +105,8 @@ public record Peer(
                 host.get().version(),
                 pointer,
                 mutation,
-                classic));
+                classic,
+                mark.filter(one -> one.hostVersion() >= host.get().version())));
       }
     }
     return peers;
@@ -87,6 +121,20 @@ public record Peer(
     Map<Peer, List<PartName>> parts = new LinkedHashMap<>();
     peers.forEach(peer -> parts.put(peer, Replica.partNames(Znodes.names(nodes.next()))));
     return parts;
+  }
+
+  /**
+   * Whether it is a ClickHouse server, or may be one. Earlier Coppice releases write no mark; their
+   * address has no native port.
+   */
+  public boolean server() {
+    return mark.isEmpty() && !host.contains("\ntcp_port: 0\n");
+  }
+
+  /** Whether it only brings parts: it keeps no rows, and nobody waits for it. */
+  public boolean loader() {
+    return mark.map(ReplicaMark::loader).orElse(false)
+        || host.contains("\ntable: " + LOADER_TABLE + "\n");
   }
 
   /** Whether parts can be had from it. */

@@ -9,6 +9,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.Ensemble;
 import io.coppice.coordination.Op;
+import io.coppice.language.statement.CreateTable;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.PartSet;
@@ -23,6 +24,7 @@ import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -47,8 +49,35 @@ public record Replica(
     PartRegistry registry,
     Set<Activity> stopped,
     Signal progress,
-    Signal news) {
+    Signal news,
+    Shard shard) {
   private static final System.Logger LOG = System.getLogger("io.coppice.replicated");
+
+  /** A replica that knows nothing of the others yet. */
+  public Replica(
+      TablePaths paths,
+      String name,
+      UUID identity,
+      LocalTable local,
+      Ensemble ensemble,
+      Services services,
+      PartRegistry registry,
+      Set<Activity> stopped,
+      Signal progress,
+      Signal news) {
+    this(
+        paths,
+        name,
+        identity,
+        local,
+        ensemble,
+        services,
+        registry,
+        stopped,
+        progress,
+        news,
+        new Shard());
+  }
 
   /**
    * What all replicas of an engine share.
@@ -122,8 +151,44 @@ public record Replica(
 
   /** What appends an entry to the log. */
   public Op append(LogEntry entry) {
+    boolean expiring =
+        (entry.action() instanceof Action.MergeParts || entry.action() instanceof Action.MutatePart)
+            && shard.hasServers()
+            && hasTtl();
     return Op.create(
-        Op.Kind.CREATE_SEQUENTIAL, paths.log() + "/log-", entry.text(settings().format()));
+        Op.Kind.CREATE_SEQUENTIAL,
+        paths.log() + "/log-",
+        entry
+            .withCreateTime(shard.times().written(entry.createTimeSeconds(), expiring))
+            .text(settings().format()));
+  }
+
+  private boolean hasTtl() {
+    CreateTable create = local.create();
+    return !create.ttl().isEmpty()
+        || create.columns().stream().anyMatch(column -> column.ttl().isPresent());
+  }
+
+  /** The time of now as the table's ClickHouse servers write it, in seconds. */
+  public long shardSeconds() {
+    return shard.times().written(nowSeconds(), false);
+  }
+
+  /** The forms of the release that {@code compatibility} names, in the table or else the engine. */
+  public Optional<PartForms> statedForms() {
+    return settings().compatibility().or(local::compatibility);
+  }
+
+  /** The forms that new parts get. */
+  public PartForms partForms() {
+    return statedForms().orElseGet(shard::readable);
+  }
+
+  /** The name under which the replica at a path serves its parts. */
+  public String endpoint(String replicaPath) {
+    return settings().flag(ReplicaSettings.PREFIXED_ENDPOINT)
+        ? local.ensembleName() + ":" + replicaPath
+        : replicaPath;
   }
 
   /** The oldest version of the schema that an active part was written with. */

@@ -88,8 +88,15 @@ public final class ReplicaSettings {
   public static final Setting REMOVE_EMPTY =
       Setting.flag("remove_empty_parts", true, "Whether parts without rows are dropped.");
 
+  public static final Setting PREFIXED_ENDPOINT =
+      Setting.flag(
+          "enable_the_endpoint_id_with_zookeeper_name_prefix",
+          false,
+          "Whether parts are requested by the name of the ZooKeeper too; the same on all replicas.");
+
   private final Map<String, Literal> given;
   private final int format;
+  private final Optional<PartForms> compatibility;
 
   /**
    * The settings of a table.
@@ -100,6 +107,8 @@ public final class ReplicaSettings {
     this.given = Map.copyOf(given);
     boolean classic = profile == Profile.CLASSIC && !given.containsKey(FORMAT_VERSION.name());
     this.format = classic ? CLASSIC_FORMAT : (int) FORMAT_VERSION.check(number(FORMAT_VERSION));
+    this.compatibility =
+        value("compatibility").map(SettingValue::text).flatMap(PartForms::ofRelease);
   }
 
   private static Setting of(String name, long usual, Setting.Unit unit, String text) {
@@ -152,5 +161,15 @@ public final class ReplicaSettings {
    */
   public double wrongPartsRatio() {
     return value("replicated_max_ratio_of_wrong_parts").map(SettingValue::decimal).orElse(0.5);
+  }
+
+  /** The forms of the release that the table's {@code compatibility} names. */
+  Optional<PartForms> compatibility() {
+    return compatibility;
+  }
+
+  /** False if {@code auto_statistics_types} says that the table's merges add no statistics. */
+  public boolean automaticStatistics() {
+    return value("auto_statistics_types").filter(types -> types.text().isBlank()).isEmpty();
   }
 }

@@ -13,6 +13,9 @@ public record TablePaths(String root) {
   /** Where loaders keep their ids; ClickHouse has no such node. */
   public static final String LOADS = "coppice_loads";
 
+  /** The child of {@link #leaderElection} by which newer versions keep older ones from leading. */
+  public static final String EVERYBODY_LEADS = "leader_election-0";
+
   /** Where the ids of blocks are kept: those by files, of gathered inserts, and by rows. */
   public static final List<String> ID_DIRECTORIES =
       List.of("blocks", "async_blocks", "deduplication_hashes");
@@ -121,6 +124,11 @@ public record TablePaths(String root) {
     /** Its address. Set each time it becomes active: the version fences all that it commits. */
     public String host() {
       return of("host");
+    }
+
+    /** Says that it is a Coppice replica; ClickHouse has no such node. */
+    public String mark() {
+      return of("coppice");
     }
 
     /** Goes with its session. */

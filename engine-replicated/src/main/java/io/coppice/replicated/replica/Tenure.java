@@ -50,6 +50,7 @@ public final class Tenure {
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private final Set<String> partitions = ConcurrentHashMap.newKeySet();
   private final Runnable news;
+  private final Counters counters;
   private final ForgottenNumbers forgotten = new ForgottenNumbers(this);
 
   @GuardedBy("this")
@@ -72,6 +73,7 @@ public final class Tenure {
     this.session = session;
     this.fence = Op.check(replica.own().host(), hostVersion);
     this.vacated = vacated;
+    this.counters = new Counters(replica);
     this.news = replica.news()::raise;
     this.queue = new ReplicationQueue(replica.parts(), replica.time(), this::changed);
     this.log = new LogPuller(this);
@@ -96,6 +98,10 @@ public final class Tenure {
 
   public LogPuller log() {
     return log;
+  }
+
+  Counters counters() {
+    return counters;
   }
 
   public ForgottenNumbers forgotten() {
@@ -161,12 +167,17 @@ public final class Tenure {
       end = Optional.of(why);
       empty = users == 0;
     }
-    replica.log(Level.DEBUG, "read-only: %s", why);
+    replica.log(Level.DEBUG, "the tenure ends: %s", why);
     changed();
     replica.news().raise();
     if (empty) {
       vacated.run();
     }
+  }
+
+  /** Why it was ended, if it was. */
+  public Optional<String> whyEnded() {
+    return end;
   }
 
   /** Whether it is over. */

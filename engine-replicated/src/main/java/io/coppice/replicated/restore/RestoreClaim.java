@@ -23,7 +23,7 @@ import java.util.TreeMap;
  *                                       replica: NAME
  *                                       schema version: N
  *                                       finished: 0 or 1
- *     parts/OLD_NAME.CHECKSUM           the part's new name; created by the part's commit
+ *     parts/OLD_NAME.HASHES              the part's new name; created by the part's commit
  *     members/REPLICA                   replicas whose parts have names of the restored table
  * </pre>
  *
@@ -85,7 +85,12 @@ record RestoreClaim(String replica, int schemaVersion, boolean finished, int nod
 
   /** The deduplication id of a part, by which it is added once however often that is tried. */
   static String id(SavedParts.Saved part) {
-    return PARTS + "/" + part.name() + "." + part.header().totalChecksumHex();
+    return PARTS
+        + "/"
+        + part.name()
+        + "."
+        + part.header().totalChecksumHex()
+        + part.header().columnsHash().numberHex();
   }
 
   /** The new names of the parts that were added, by their ids. */

@@ -10,6 +10,7 @@ import io.coppice.parts.set.Part;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.znode.PartHeader;
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -45,7 +46,9 @@ final class SavedParts {
       if (part.loaded().orElseThrow().rowCount() == 0) {
         continue;
       }
-      if (replica.local().outOfShape(part)) {
+      if (!disk.exists(name.text())) {
+        replica.log(Level.WARNING, "part %s is not restored: its directory has vanished", name);
+      } else if (replica.local().outOfShape(part)) {
         String written =
             replica.local().mutate(name, name, List.of(), replica.nowSeconds(), between);
         try {

@@ -20,6 +20,7 @@ import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.queue.QueueInfo;
 import io.coppice.replicated.queue.VirtualParts;
+import io.coppice.replicated.replica.PartForms;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.Quorums;
 import io.coppice.replicated.replica.Replica;
@@ -82,6 +83,14 @@ public final class ReplicatedTable {
 
   /** How it is. Asks the coordinator, if there is one. */
   public ReplicaStatus status() {
+    return status(true);
+  }
+
+  /**
+   * How it is. Without asking the coordinator it tells nothing of the other replicas, the end of
+   * the log and lost parts.
+   */
+  public ReplicaStatus status(boolean asking) {
     boolean canLead = replica.settings().flag(ReplicaSettings.CAN_LEAD);
     int version = replica.local().history().version();
     int suspected = succession.checks().waiting();
@@ -90,6 +99,23 @@ public final class ReplicatedTable {
       if (entered.isPresent()) {
         Tenure tenure = entered.get();
         SortedMap<String, Boolean> replicas = new TreeMap<>();
+        if (!asking) {
+          boolean leads = canLead && replica.shard().leader().map(name()::equals).orElse(true);
+          return new ReplicaStatus(
+              path(),
+              name(),
+              Optional.empty(),
+              false,
+              leads,
+              canLead,
+              version,
+              suspected,
+              tenure.log().pointer(),
+              0,
+              tenure.log().pulledMillis(),
+              0,
+              replicas);
+        }
         tenure.peers().forEach(peer -> replicas.put(peer.name(), peer.active()));
         return new ReplicaStatus(
             path(),
@@ -133,6 +159,25 @@ public final class ReplicatedTable {
 
   private Optional<Tenure> latest() {
     return succession.latest().map(Succession.Wired::tenure);
+  }
+
+  /**
+   * For how many seconds it has lacked inserted rows; asks nobody. A replica that is read-only, is
+   * cloning another or has lost a part may lack rows of any age, and counts from 1970.
+   */
+  public long delaySeconds() {
+    long now = replica.nowSeconds();
+    return succession
+        .now()
+        .map(
+            wired ->
+                wired.tenure().queue().open(QueueEntry::gets).stream()
+                    .map(QueueEntry::entry)
+                    .mapToLong(
+                        entry ->
+                            entry.sourceReplica().isEmpty() ? now : now - entry.createTimeSeconds())
+                    .reduce(0, Math::max))
+        .orElse(now);
   }
 
   /** What it has yet to do, as far as it knows; asks nobody. */
@@ -345,6 +390,8 @@ public final class ReplicatedTable {
   /** Heeds settings that have changed. */
   public void reconfigure(ReplicaSettings before) {
     if (before.format() != replica.settings().format()
+        || before.flag(ReplicaSettings.PREFIXED_ENDPOINT)
+            != replica.settings().flag(ReplicaSettings.PREFIXED_ENDPOINT)
         || before.flag(ReplicaSettings.CAN_LEAD)
             != replica.settings().flag(ReplicaSettings.CAN_LEAD)) {
       succession.end("its settings have changed");
@@ -357,6 +404,14 @@ public final class ReplicatedTable {
               now.cleanup().start();
               now.tenure().changed();
             });
+  }
+
+  /** The forms that new parts get. Waits for an attempt to become active if there has been none. */
+  public PartForms partForms() {
+    if (!replica.shard().known() && replica.statedForms().isEmpty()) {
+      succession.awaitAttempt();
+    }
+    return replica.partForms();
   }
 
   /** For inserts and OPTIMIZE. */

@@ -16,6 +16,7 @@ import io.coppice.replicated.health.Activation;
 import io.coppice.replicated.health.Cleanup;
 import io.coppice.replicated.health.Recovery;
 import io.coppice.replicated.plan.MergePlanner;
+import io.coppice.replicated.replica.BlockLocks;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Tenures;
@@ -57,6 +58,9 @@ final class Succession implements Tenures {
 
   /** Confined to the duty. */
   private int failures;
+
+  /** Whether the log's last word on this replica is that it is read-only. Confined to the duty. */
+  private boolean loggedReadOnly;
 
   /** A tenure whose recovery is done, and what works in it. */
   record Wired(Tenure tenure, SchemaFollower schema, MergePlanner planner, Cleanup cleanup) {}
@@ -113,22 +117,38 @@ final class Succession implements Tenures {
     if (!last.map(Tenure::vacant).orElse(true)) {
       return; // it goes on, or the last who leaves calls again
     }
+    if (!closed && !loggedReadOnly && wired.isPresent()) {
+      loggedReadOnly = true;
+      Tenure ended = wired.get().tenure();
+      replica.log(
+          ended.session().ended() ? Level.WARNING : Level.INFO,
+          "the table is read-only: %s",
+          ended.whyEnded().orElse(reason));
+    }
     failure = Optional.empty();
     long attempt = begun.incrementAndGet();
     try {
       if (!closed) {
         begin(replica.ensemble().session());
+        if (loggedReadOnly) {
+          loggedReadOnly = false;
+          replica.log(Level.INFO, "the table is writable again");
+        }
         failures = 0;
         reason = "it is becoming active again";
       }
     } catch (IOException | RuntimeException e) {
       String why = replica.typed(e).getMessage();
+      boolean quiet =
+          closed
+              || loggedReadOnly && e instanceof SessionLostException
+              || why.equals(reason)
+              || failures == 0 && e instanceof SessionLostException;
+      loggedReadOnly |= !quiet;
       replica.log(
-          closed || why.equals(reason) || failures == 0 && e instanceof SessionLostException
-              ? Level.DEBUG
-              : Level.WARNING,
-          "read-only: %s",
-          why);
+          quiet ? Level.DEBUG : Level.WARNING,
+          "the table is read-only: %s",
+          why.replace(replica + ": ", ""));
       reason = why;
       failure = Optional.of(replica.typed(e));
       activating.wakeIn(BACKOFF.after(++failures));
@@ -150,11 +170,20 @@ final class Succession implements Tenures {
             session,
             Activation.begin(replica, session, address),
             () -> vacated(served.get()));
+    Optional<Coordinator> lost =
+        last.map(Tenure::session)
+            .filter(before -> before.ended() && before.sessionId() != session.sessionId());
     last = Optional.of(tenure);
     tenure.onChange(downloads::cancelUnwanted);
     try {
       stopServing.run();
-      stopServing = replica.services().transport().serve(address, replica.own().root(), checks);
+      stopServing =
+          replica
+              .services()
+              .transport()
+              .serve(address, replica.endpoint(replica.own().root()), checks);
+      replica.shard().follow(tenure);
+      lost.ifPresent(before -> BlockLocks.releaseOf(tenure, before.sessionId()));
       restoration.beforeRecovery(tenure);
       new Recovery(tenure).run(checks.broken());
       Wired next =

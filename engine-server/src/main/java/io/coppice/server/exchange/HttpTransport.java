@@ -17,8 +17,6 @@ import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.net.ConnectException;
 import java.net.SocketTimeoutException;
-import java.net.URI;
-import java.net.URISyntaxException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -37,6 +35,7 @@ import org.apache.hc.client5.http.impl.io.ManagedHttpClientConnectionFactory;
 import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManagerBuilder;
 import org.apache.hc.client5.http.ssl.DefaultClientTlsStrategy;
 import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.HttpHost;
 import org.apache.hc.core5.http.HttpStatus;
 import org.apache.hc.core5.http.MessageConstraintException;
 import org.apache.hc.core5.http.config.Http1Config;
@@ -202,12 +201,13 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
     try {
       int version =
           answer.open(
-              URI.create(
-                  new URI(scheme(), null, address.host(), address.port(), "/", null, null) + query),
+              // Not java.net.URI, which refuses an underscore in a host.
+              new HttpHost(scheme(), address.host().replaceAll("^\\[|]$", ""), address.port()),
+              "/" + query,
               receiveTimeout,
               cancelled);
       return new PartWire.Reading(answer, version);
-    } catch (IOException | URISyntaxException | RuntimeException e) {
+    } catch (IOException | RuntimeException e) {
       answer.close();
       throw answer.failed(e);
     }
@@ -237,8 +237,9 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
     }
 
     /** Asks, and tells the version of the body. */
-    int open(URI uri, Duration timeout, CompletionStage<Void> cancelled) throws IOException {
-      HttpGet asking = new HttpGet(uri);
+    int open(HttpHost host, String path, Duration timeout, CompletionStage<Void> cancelled)
+        throws IOException {
+      HttpGet asking = new HttpGet(path);
       request = asking;
       asking.setConfig(within(timeout));
       settings.authorization().ifPresent(value -> asking.setHeader("Authorization", value));
@@ -247,7 +248,7 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
             wanted = false;
             asking.cancel();
           });
-      ClassicHttpResponse response = client.executeOpen(null, asking, null);
+      ClassicHttpResponse response = client.executeOpen(host, asking, null);
       body =
           new BufferedInputStream(
               response.getEntity() == null

@@ -93,7 +93,11 @@ final class PartRequests extends Handler.Abstract {
           ErrorCode.BAD_ARGUMENTS,
           "expected compress=false, and a number as client_protocol_version");
     }
-    Served served = endpoints.get(endpoint);
+    // A server may put the name of its ZooKeeper before the path.
+    Served served =
+        endpoints.getOrDefault(
+            endpoint,
+            endpoints.get(endpoint.replaceFirst("^" + ENDPOINT + "[^/]+:/", ENDPOINT + "/")));
     if (served == null) {
       throw EngineException.of(
           ErrorCode.NO_SUCH_INTERSERVER_IO_ENDPOINT, "there is no endpoint '%s' here", endpoint);

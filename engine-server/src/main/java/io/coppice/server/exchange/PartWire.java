@@ -78,7 +78,11 @@ final class PartWire {
       number(out, totalBytes);
     }
     if (version >= 2) {
-      string(out, "ttl format version: 1\n{}");
+      string(
+          out,
+          part.ttl()
+              .map(bytes -> new String(bytes, StandardCharsets.UTF_8))
+              .orElse("ttl format version: 1\n{}"));
     }
     if (version >= 3) {
       string(

@@ -4,8 +4,6 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.Table;
 import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
-import io.coppice.replicated.log.Action;
-import io.coppice.replicated.queue.QueueInfo;
 import io.coppice.replicated.table.ReplicatedTable;
 import java.io.IOException;
 import java.util.List;
@@ -25,7 +23,7 @@ final class Health {
           .replica()
           .ifPresent(
               replica -> {
-                long delay = delaySeconds(engine, replica);
+                long delay = replica.delaySeconds();
                 if (replica.readOnly() || delay >= MOST_DELAY_SECONDS) {
                   out.append(table.name().text())
                       .append(
@@ -36,15 +34,6 @@ final class Health {
               });
     }
     return out.toString();
-  }
-
-  private static long delaySeconds(Engine engine, ReplicatedTable replica) {
-    long now = engine.config().time().wallMillis() / 1000;
-    return replica.queue().stream()
-        .map(QueueInfo::entry)
-        .filter(entry -> entry.action() instanceof Action.GetPart)
-        .mapToLong(entry -> now - entry.createTimeSeconds())
-        .reduce(0, Math::max);
   }
 
   /** system.events and system.metrics in the text format of Prometheus, with ClickHouse's names. */
@@ -76,7 +65,10 @@ final class Health {
         out);
     add(
         "ClickHouseAsyncMetrics_ReplicasMaxAbsoluteDelay",
-        replicas.stream().mapToLong(replica -> delaySeconds(engine, replica)).reduce(0, Math::max),
+        replicas.stream()
+            .filter(replica -> !replica.readOnly())
+            .mapToLong(ReplicatedTable::delaySeconds)
+            .reduce(0, Math::max),
         "gauge",
         out);
     return out.toString();

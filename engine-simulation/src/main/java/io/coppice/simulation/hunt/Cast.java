@@ -6,6 +6,7 @@ import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
 import io.coppice.simulation.hunt.Plot.Feature;
 import java.time.Duration;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -44,7 +45,11 @@ final class Cast {
     random = world.random().split();
     ledger = new Ledger(world.time());
     for (int i = 0; i < plot.replicas(); i++) {
-      SimReplica replica = machine("r" + i);
+      SimReplica replica =
+          i == 0 && plot.has(Feature.SERVER)
+              ? world.addServer(
+                  "r0", pick("24.8", "25.8", "25.11", "26.3"), ZoneOffset.ofHours(pick(-8, 0, 9)))
+              : machine("r" + i);
       String settings = settings(i);
       for (String table : plot.tables()) {
         replica.sql(
@@ -82,6 +87,7 @@ final class Cast {
       settings.add(
           pick(
               "min_bytes_for_wide_part = 0",
+              "serialization_info_version = 'basic'",
               "always_fetch_merged_part = 1",
               "execute_merges_on_single_replica_time_threshold = 3",
               "prefer_fetch_merged_part_time_threshold = 0, prefer_fetch_merged_part_size_threshold = 0"));

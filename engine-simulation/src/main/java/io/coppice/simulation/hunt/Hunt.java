@@ -24,6 +24,10 @@ public final class Hunt {
   /** From here on, for a million seeds, they are about SYSTEM RESTORE REPLICA. */
   static final long FIRST_RESTORE_SEED = 2_000_000;
 
+  /** From here on, for a million seeds, one replica is a model of a ClickHouse server. */
+  static final long FIRST_SERVER_SEED = 3_000_000;
+
+  private static final long SEEDS_OF_A_KIND = 1_000_000;
   private static final int SEEDS_PER_LINE = 1000;
 
   private final Variant variant;
@@ -102,7 +106,7 @@ public final class Hunt {
     try (SimWorld world = new SimWorld(seed)) {
       trace.ifPresent(world::traceTo);
       Plot plot = plot(seed, world.random());
-      if (seed / FIRST_HARSH_SEED == FIRST_RESTORE_SEED / FIRST_HARSH_SEED) {
+      if (among(seed, FIRST_RESTORE_SEED)) {
         new RestoreStory(world, plot, variant).tell();
       } else {
         new Story(world, plot, variant).tell();
@@ -119,7 +123,13 @@ public final class Hunt {
 
   /** What the story of a seed is about, by the first use of its chance. */
   static Plot plot(long seed, SplittableRandom random) {
-    return Plot.draw(random.split(), seed >= FIRST_HARSH_SEED);
+    return among(seed, FIRST_SERVER_SEED)
+        ? Plot.draw(random.split(), false).besideServer()
+        : Plot.draw(random.split(), seed >= FIRST_HARSH_SEED);
+  }
+
+  private static boolean among(long seed, long first) {
+    return first <= seed && seed < first + SEEDS_OF_A_KIND;
   }
 
   /** The rare paths that no story has taken so far. */

@@ -50,7 +50,11 @@ record Plot(
     /** One replica has other settings for merges. */
     ODD_REPLICA(0.25),
     /** SYSTEM STOP and START. */
-    STOPS(0.25);
+    STOPS(0.25),
+    /**
+     * The first replica is a model of a ClickHouse server. Never drawn; see {@link #besideServer}.
+     */
+    SERVER(0);
 
     private final double share;
 
@@ -62,7 +66,9 @@ record Plot(
   /** A harsh one is three times as long, and has twice the features. */
   static Plot draw(RandomGenerator random, boolean harsh) {
     Set<Feature> features = EnumSet.allOf(Feature.class);
-    features.removeIf(feature -> random.nextDouble() >= (harsh ? 2 : 1) * feature.share);
+    features.removeIf(
+        feature ->
+            feature == Feature.SERVER || random.nextDouble() >= (harsh ? 2 : 1) * feature.share);
     Weather weather =
         new Weather(
             pick(random, List.of(0.02, 0.05, 0.1, 0.3)),
@@ -81,6 +87,13 @@ record Plot(
 
   static <T> T pick(RandomGenerator random, List<T> among) {
     return among.get(random.nextInt(among.size()));
+  }
+
+  /** The same beside a server, which is too new for the formats of 18.16. */
+  Plot besideServer() {
+    Set<Feature> more = EnumSet.of(Feature.SERVER);
+    features.stream().filter(feature -> feature != Feature.UPGRADE).forEach(more::add);
+    return new Plot(length, Math.max(2, replicas), partitions, pace, weather, theme, more);
   }
 
   boolean has(Feature feature) {

@@ -50,6 +50,12 @@ final class Story {
         "replicas read the same parts differently");
     for (String line : world.logged()) {
       Check.invariant(
+          plot.has(Feature.ODD_REPLICA)
+              || plot.has(Feature.SERVER)
+              || !line.contains("compare versions and settings"),
+          "equal replicas made different parts: %s",
+          line);
+      Check.invariant(
           plot.theme() == Plot.Theme.DAMAGE
               || !line.contains(" is broken") && !line.contains(" is lost:"),
           "a part was broken or lost though none was damaged: %s",

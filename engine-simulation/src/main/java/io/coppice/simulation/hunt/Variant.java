@@ -9,6 +9,7 @@ import io.coppice.coordination.Znode;
 import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.engine.Durability;
 import io.coppice.engine.EngineConfig;
+import io.coppice.replicated.znode.ReplicaMark;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -37,7 +38,9 @@ enum Variant {
   /** A restored replica believes that it is the one to fill the table, whoever holds the claim. */
   RESTORES_UNCLAIMED,
   /** A restore does not record which parts it has added. */
-  RESTORES_WITHOUT_IDS;
+  RESTORES_WITHOUT_IDS,
+  /** A ClickHouse server is taken for a Coppice replica. */
+  OVERLOOKS_SERVERS;
 
   private static final Predicate<List<Op>> COMMITS_PART =
       SimEnsemble.touching("/log/log-")
@@ -55,6 +58,7 @@ enum Variant {
       case UNKNOWN_IS_FAILED -> Pessimistic::new;
       case UNLINKS_BEFORE_COMMIT -> Hasty::new;
       case NO_FENCE -> Unfenced::new;
+      case OVERLOOKS_SERVERS -> Overlooking::new;
       case RESTORES_UNCLAIMED -> Usurping::new;
       case RESTORES_WITHOUT_IDS -> Forgetful::new;
     };
@@ -225,6 +229,28 @@ enum Variant {
           transactions.stream()
               .map(ops -> without(ops, op -> op.path().contains("/coppice_restore/parts/")))
               .toList());
+    }
+  }
+
+  private static final class Overlooking extends ForwardingCoordinator {
+    Overlooking(Coordinator session) {
+      super(session);
+    }
+
+    @Override
+    public List<Optional<Znode>> read(List<Read> reads) {
+      byte[] mark = new ReplicaMark(999_999_999, false).text().getBytes(StandardCharsets.UTF_8);
+      Iterator<Optional<Znode>> nodes = session.read(reads).iterator();
+      return reads.stream()
+          .map(
+              read ->
+                  nodes
+                      .next()
+                      .or(
+                          () ->
+                              Optional.of(new Znode(mark, List.of(), 0, 0, 0, 0, 0, 0, 0, 0, 0))
+                                  .filter(node -> read.path().endsWith("/r0/coppice"))))
+          .toList();
     }
   }
 

@@ -32,6 +32,13 @@ class HuntTest {
   }
 
   @Test
+  void fiftyStoriesBesideAServerEndWell() {
+    assertThat(new Hunt(Variant.SOUND).run(Hunt.FIRST_SERVER_SEED + FIRST, 50, Optional.empty()))
+        .as("seeds that failed")
+        .isEmpty();
+  }
+
+  @Test
   void aSeedTellsTheSameStoryEachTime() {
     Set<List<String>> stories = new HashSet<>();
     for (long seed = FIRST; seed < FIRST + 15; seed++) {
@@ -49,7 +56,7 @@ class HuntTest {
       plot = Hunt.plot(seed, world.random());
     }
     return switch (variant) {
-      case SOUND, RESTORES_UNCLAIMED, RESTORES_WITHOUT_IDS -> true;
+      case SOUND, RESTORES_UNCLAIMED, RESTORES_WITHOUT_IDS, OVERLOOKS_SERVERS -> true;
       case DECIDES_BY_CACHE -> plot.theme() == Plot.Theme.DROPS;
       case UNKNOWN_IS_FAILED, NO_FENCE -> plot.weather().faults() > 0.01;
       case UNLINKS_BEFORE_COMMIT -> plot.partitions() == 1 && plot.has(Plot.Feature.MUTATIONS);
@@ -67,7 +74,12 @@ class HuntTest {
   void everyBrokenProtocolIsCaughtInAStoryThatTheSoundOnePasses() {
     for (Variant variant : EnumSet.complementOf(EnumSet.of(Variant.SOUND))) {
       Hunt hunt = new Hunt(variant);
-      long first = variant.name().startsWith("RESTORES") ? Hunt.FIRST_RESTORE_SEED : 0;
+      long first =
+          switch (variant) {
+            case RESTORES_UNCLAIMED, RESTORES_WITHOUT_IDS -> Hunt.FIRST_RESTORE_SEED;
+            case OVERLOOKS_SERVERS -> Hunt.FIRST_SERVER_SEED;
+            default -> 0;
+          };
       long seed =
           LongStream.range(first, first + 100_000)
               .filter(each -> touches(variant, each))
@@ -79,7 +91,7 @@ class HuntTest {
       System.out.println(variant + " is caught by seed " + seed + ": " + finding.getMessage());
       assertThat(finding)
           .hasMessageFindingMatch(
-              "lost|stale read|no rest|differ|back from the dead|doubled|not updated|overlaps");
+              "lost|stale read|no rest|differ|back from the dead|doubled|not updated|overlaps|harmed");
       assertThat(new Hunt(Variant.SOUND).tell(seed, Optional.empty())).isEmpty();
     }
   }

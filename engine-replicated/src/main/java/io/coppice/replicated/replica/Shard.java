@@ -1,0 +1,161 @@
+package io.coppice.replicated.replica;
+
+import io.coppice.base.duty.Scheduler;
+import io.coppice.base.duty.Turn;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.Znode;
+import io.coppice.parts.format.PackedFile;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.LoadedPart;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * What a replica knows about the other replicas without asking: which are ClickHouse servers, and
+ * what their parts have shown of their releases. It is kept in memory only, so each process begins
+ * by assuming the oldest release. Thread-safe.
+ */
+public final class Shard {
+  private final EntryTimes times = new EntryTimes(this);
+
+  /** The newest forms among the parts that each server was seen to have. */
+  private final Map<String, PartForms> shown = new ConcurrentHashMap<>();
+
+  private volatile Optional<Map<String, Peer>> peers = Optional.empty();
+  private volatile Optional<String> leader = Optional.empty();
+  private volatile Optional<Boolean> statistics = Optional.empty();
+
+  /** Reads the replicas now, and again whenever one joins, leaves or becomes active. */
+  public void follow(Tenure tenure) {
+    new Following(tenure).read();
+  }
+
+  private final class Following {
+    private final Tenure tenure;
+    private final Turn turn;
+    private final Runnable watch;
+
+    Following(Tenure tenure) {
+      this.tenure = tenure;
+      this.turn = new Turn(tenure.replica().services().scheduler(), "read the replicas");
+      this.watch = tenure.duty("read the replicas", Scheduler.Lane.COORDINATION, this::read)::wake;
+    }
+
+    void read() {
+      turn.take(
+          () -> {
+            TablePaths paths = tenure.paths();
+            List<String> names =
+                tenure.require(Read.children(paths.replicas()).watched(watch)).children();
+            tenure
+                .session()
+                .read(
+                    names.stream()
+                        .map(name -> Read.data(paths.replica(name).host()).watched(watch))
+                        .toList());
+            Map<String, Peer> now = new TreeMap<>();
+            tenure.peers().forEach(peer -> now.put(peer.name(), peer));
+            List<String> candidates =
+                Znodes.names(
+                    tenure
+                        .session()
+                        .read(List.of(Read.children(paths.leaderElection()).watched(watch)))
+                        .get(0));
+            leader =
+                candidates.stream()
+                    .findFirst()
+                    .filter(first -> !candidates.contains(TablePaths.EVERYBODY_LEADS))
+                    .flatMap(first -> tenure.session().get(paths.leaderElection() + "/" + first))
+                    .map(Znode::text);
+            peers = Optional.of(now);
+            shown.keySet().retainAll(servers());
+            return now;
+          });
+    }
+  }
+
+  /** Whether the replicas have been read at least once. */
+  public boolean known() {
+    return peers.isPresent();
+  }
+
+  /** A replica as it was when it last became active. */
+  public Optional<Peer> peer(String name) {
+    return peers.map(all -> all.get(name));
+  }
+
+  /** The names of the replicas that are ClickHouse servers, active or not. */
+  public List<String> servers() {
+    return peers.orElse(Map.of()).values().stream().filter(Peer::server).map(Peer::name).toList();
+  }
+
+  /** The one replica that plans merges; empty if any may. Good for reports, not for plans. */
+  public Optional<String> leader() {
+    return leader;
+  }
+
+  /** Whether a replica is a ClickHouse server. */
+  public boolean hasServers() {
+    return !servers().isEmpty();
+  }
+
+  /** The time zones of log entries. */
+  EntryTimes times() {
+    return times;
+  }
+
+  /** The newest forms that all replicas are known to read. */
+  public PartForms readable() {
+    return !known()
+        ? PartForms.V24_8
+        : servers().stream()
+            .map(name -> shown.getOrDefault(name, PartForms.V24_8))
+            .min(Comparator.naturalOrder())
+            .orElse(PartForms.NEWEST);
+  }
+
+  /** The newest forms that any server has shown. */
+  public PartForms newestShown() {
+    return shown.values().stream().max(Comparator.naturalOrder()).orElse(PartForms.V24_8);
+  }
+
+  /** Whether the servers' merges add statistics; empty until one of their results has shown it. */
+  public Optional<Boolean> mergesAddStatistics() {
+    return statistics;
+  }
+
+  /** Whether a part has files of statistics. */
+  public static boolean hasStatistics(LoadedPart part) {
+    return part.files().keySet().stream()
+        .anyMatch(
+            file ->
+                file.equals(PackedFile.STATISTICS)
+                    || file.endsWith(".stats")
+                    || file.endsWith(".stat"));
+  }
+
+  /**
+   * Learns from a part that was fetched: a server that has it can read its forms.
+   *
+   * @param merged whether it was fetched as the result of a merge
+   */
+  public void learn(Tenure tenure, PartName name, LoadedPart part, boolean merged) {
+    if (!hasServers() || part.rowCount() == 0) {
+      return;
+    }
+    if (hasStatistics(part) || merged && statistics.isEmpty()) {
+      statistics = Optional.of(hasStatistics(part));
+    }
+    PartForms forms = PartForms.of(part);
+    for (String server : servers()) {
+      if (shown.getOrDefault(server, PartForms.V24_8).before(forms)
+          && tenure.session().get(tenure.paths().replica(server).part(name)).isPresent()) {
+        shown.merge(server, forms, (one, other) -> one.before(other) ? other : one);
+      }
+    }
+  }
+}

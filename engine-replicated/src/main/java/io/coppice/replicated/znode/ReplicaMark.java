@@ -1,0 +1,44 @@
+package io.coppice.replicated.znode;
+
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The value of {@code replicas/R/coppice}, by which Coppice replicas recognize each other.
+ * ClickHouse does not read it, and deletes it with the replica. Later versions may add lines.
+ * Immutable.
+ *
+ * <pre>
+ * format version: 1
+ * host version: 3
+ * role: replica                        or loader
+ * </pre>
+ *
+ * @param hostVersion of the replica's znode {@code host} when the mark was written. If that has
+ *     changed since, a program that writes no marks has taken the replica over
+ * @param loader whether it only brings parts
+ */
+public record ReplicaMark(int hostVersion, boolean loader) {
+  private static final Pattern TEXT =
+      Pattern.compile(
+          "format version: \\d+\nhost version: (\\d{1,9})\nrole: (\\w+)\n.*", Pattern.DOTALL);
+
+  /** Reads the text; empty if it is no mark. */
+  public static Optional<ReplicaMark> parse(String text) {
+    return Optional.of(TEXT.matcher(text))
+        .filter(Matcher::matches)
+        .map(
+            mark ->
+                new ReplicaMark(Integer.parseInt(mark.group(1)), mark.group(2).equals("loader")));
+  }
+
+  /** The text of the znode. */
+  public String text() {
+    return "format version: 1\nhost version: "
+        + hostVersion
+        + "\nrole: "
+        + (loader ? "loader" : "replica")
+        + "\n";
+  }
+}

@@ -1,0 +1,224 @@
+package io.coppice.simulation.story;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.ForwardingCoordinator;
+import io.coppice.coordination.MultiResult;
+import io.coppice.coordination.MultiResult.Committed;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.SequentialName;
+import io.coppice.coordination.sim.Fault;
+import io.coppice.coordination.sim.FaultPlan;
+import io.coppice.coordination.sim.SimEnsemble;
+import io.coppice.engine.ReplicationConfig;
+import io.coppice.simulation.SimReplica;
+import io.coppice.simulation.Weather;
+import java.io.UncheckedIOException;
+import java.nio.file.NoSuchFileException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What an operator does to replicas, and is told by them. */
+@Tag("simulation")
+class OperatorStoriesTest extends TwoReplicas {
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "SELECT sum(x) FROM t",
+        "CHECK TABLE t",
+        "SYSTEM RESTART REPLICA t; SELECT x FROM t WHERE x = 1",
+        "OPTIMIZE TABLE t FINAL"
+      })
+  void aPartWhoseDirectoryHasVanishedIsFetched(String statements) {
+    create();
+    insert(a, 1);
+    world.settle();
+    b.call(
+        Duration.ofMinutes(1),
+        engine -> {
+          b.table("t").directory().deleteRecursively("0_0_0_0");
+          return engine;
+        });
+    try {
+      Stream.of(statements.split("; "))
+          .forEach(
+              statement -> assertThat(b.sql(statement)).noneMatch(row -> row.contains("Fault[")));
+    } catch (EngineException | UncheckedIOException e) {
+      assertThat(e).hasRootCauseInstanceOf(NoSuchFileException.class);
+    }
+    seconds(5);
+    endsWith(1);
+  }
+
+  @Test
+  void partsThatWereSetAsideAreNotAttachedWithTheirPartition() {
+    create();
+    insert(a, 1);
+    world.settle();
+    ruin(b, "0_0_0_0");
+    seconds(5);
+    b.sql("ALTER TABLE t ATTACH PARTITION ALL");
+    endsWith(1);
+    assertThat(b.sql("SELECT partition_id, reason FROM system.detached_parts"))
+        .containsExactly("0\tbroken");
+  }
+
+  @Test
+  void systemReplicasAsksZooKeeperOnlyForColumnsThatNeedIt() {
+    create();
+    world.settle();
+    world.setWeather(new Weather(1, 0, 0, 0)); // every request takes time
+    long before = world.time().monotonicNanos();
+    assertThat(
+            a.sql(
+                "SELECT table, is_readonly, is_leader, absolute_delay, queue_size FROM system.replicas"))
+        .containsExactly("t\t0\t1\t0\t0");
+    assertThat(world.time().monotonicNanos()).isEqualTo(before);
+    assertThat(a.sql("SELECT table FROM system.replicas WHERE active_replicas = 2"))
+        .containsExactly("t");
+    assertThat(world.time().monotonicNanos()).isGreaterThan(before);
+  }
+
+  @Test
+  void aNewReplicaIsBehindUntilItHasItsParts() {
+    a.sql(table("t"));
+    insert(a, 1);
+    a.sql("SYSTEM STOP REPLICATED SENDS");
+    b.sql(table("t"));
+    assertThat(b.sql("SELECT absolute_delay > 300 FROM system.replicas")).containsExactly("1");
+    a.sql("SYSTEM START REPLICATED SENDS");
+    endsWith(1);
+    assertThat(b.sql("SELECT absolute_delay FROM system.replicas")).containsExactly("0");
+  }
+
+  @Test
+  void theLogSaysOnceThatATableIsReadOnlyAndThatItIsWritable() {
+    create();
+    world.settle();
+    a.ensemble().setReachable(false);
+    seconds(60);
+    a.ensemble().setReachable(true);
+    world.settle();
+    assertThat(world.logged().stream().filter(line -> !line.startsWith("FINE")))
+        .satisfiesExactly(
+            line ->
+                assertThat(line).startsWith("WARNING replica a of /t: the table is read-only: "),
+            line ->
+                assertThat(line).isEqualTo("INFO replica a of /t: the table is writable again"));
+  }
+
+  @Test
+  void mutationsFitARequestWhateverTheNumberOfPartitions() {
+    a.sql(table("t"));
+    a.sql("INSERT INTO t SELECT number, number, 0 FROM numbers(100)");
+    a.ensemble().setRequestLimitBytes(8000);
+    a.sql("ALTER TABLE t UPDATE v = 1 IN PARTITION 7 WHERE 1 SETTINGS mutations_sync = 1");
+    assertThat(a.sql("SELECT length(block_numbers.number) FROM system.mutations"))
+        .containsExactly("1");
+    a.sql("ALTER TABLE t UPDATE v = v + 1 WHERE 1 SETTINGS mutations_sync = 1");
+    assertThat(a.sql("SELECT sum(v) FROM t")).containsExactly("101");
+    world.check();
+  }
+
+  @Test
+  void aNewTenureGivesBackTheNumbersOfASessionThatLingers() {
+    create();
+    insert(a, 1);
+    SimEnsemble lingering =
+        world
+            .keeper()
+            .connect(
+                new FaultPlan() {
+                  @Override
+                  public Duration linger() {
+                    return Duration.ofHours(2);
+                  }
+                });
+    SimReplica c =
+        world.add(
+            "c",
+            config -> {
+              ReplicationConfig old = config.replication().orElseThrow();
+              return config.withReplication(
+                  new ReplicationConfig(
+                      Map.of(ReplicationConfig.DEFAULT, lingering),
+                      old.macros(),
+                      old.network(),
+                      old.scheduler(),
+                      old.seed(),
+                      old.probes()));
+            },
+            session -> session);
+    c.sql(table("t"));
+    lingering.failNext(Fault.LOSE_REQUEST, COMMIT);
+    insert(c, 2);
+    assertThat(world.keeper().children("/t/block_numbers/0")).isEmpty();
+  }
+
+  /** Lets every block number of a replica appear as one number. */
+  private SimReplica countingAt(long number) {
+    String late = "block-" + SequentialName.text(number);
+    return world.add(
+        "c",
+        config -> config,
+        plain ->
+            new ForwardingCoordinator(plain) {
+              private String real = "";
+
+              @Override
+              public List<MultiResult> pipeline(List<List<Op>> transactions) {
+                return session
+                    .pipeline(
+                        transactions.stream()
+                            .map(
+                                ops ->
+                                    ops.stream()
+                                        .map(op -> op.path().endsWith(late) ? Op.delete(real) : op)
+                                        .toList())
+                            .toList())
+                    .stream()
+                    .map(
+                        result ->
+                            result instanceof Committed committed
+                                ? new Committed(
+                                    committed.paths().stream().map(this::shown).toList())
+                                : result)
+                    .toList();
+              }
+
+              private String shown(String path) {
+                real = path.contains("/block-") ? path : real;
+                return path.replaceFirst("block-\\d+$", late);
+              }
+            });
+  }
+
+  @Test
+  void aCounterThatIsHalfUsedIsReported() {
+    SimReplica c = countingAt(1L << 30);
+    c.sql(table("t"));
+    insert(c, 1);
+    assertThat(world.logged())
+        .anyMatch(
+            line ->
+                line.startsWith("WARNING") && line.contains("/t/block_numbers/0 is at 1073741824"));
+  }
+
+  @Test
+  void aCounterAtItsEndRefusesInsertsAndSaysWhatToDo() {
+    SimReplica c = countingAt(Integer.MAX_VALUE);
+    c.sql(table("t"));
+    assertThat(refused(ErrorCode.UNEXPECTED_ZOOKEEPER_ERROR, () -> insert(c, 1)))
+        .contains("run out of numbers", "RESTORE REPLICA");
+
+    assertThat(world.keeper().children("/t/block_numbers/0")).isEmpty();
+  }
+}
