@@ -23,8 +23,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
+import java.util.logging.Handler;
+import java.util.logging.LogRecord;
+import java.util.logging.Logger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.zookeeper.server.NettyServerCnxnFactory;
@@ -311,5 +315,43 @@ class ZooKeeperEnsembleTest extends CoordinatorContract {
       List.of("authProvider.x509", "serverCnxnFactory", "ssl.authProvider")
           .forEach(name -> System.clearProperty("zookeeper." + name));
     }
+  }
+
+  @Test
+  void theLogTellsOfASessionThatIsLostAndRegained(@TempDir Path directory) {
+    List<String> lines = new CopyOnWriteArrayList<>();
+    Logger logger = Logger.getLogger("io.coppice.coordination");
+    try (EmbeddedZooKeeper own = EmbeddedZooKeeper.start(directory)) {
+      Handler capture =
+          new Handler() {
+            @Override
+            public void publish(LogRecord line) {
+              if (line.getMessage().contains(own.settings().hosts())) {
+                lines.add(line.getLevel() + " " + line.getMessage());
+              }
+            }
+
+            @Override
+            public void flush() {}
+
+            @Override
+            public void close() {}
+          };
+      logger.addHandler(capture);
+      try (Ensemble ensemble = own.connect()) {
+        Coordinator first = ensemble.session();
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        first.read(List.of(Read.data("/").watched(() -> ended.complete(null))));
+        own.expire(first.sessionId());
+        ended.join();
+        ensemble.session();
+      } finally {
+        logger.removeHandler(capture);
+      }
+    }
+    assertThat(lines)
+        .satisfiesExactly(
+            line -> assertThat(line).startsWith("WARNING").contains("is lost"),
+            line -> assertThat(line).startsWith("INFO").contains("is regained"));
   }
 }

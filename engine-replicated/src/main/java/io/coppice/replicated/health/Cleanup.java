@@ -192,12 +192,11 @@ public final class Cleanup {
     }
     Znodes.data(tenure.session(), path, ids.stream().filter(id -> !born.containsKey(id)).toList())
         .forEach((id, node) -> born.put(id, new Born(node.createdZxid(), node.createdMillis())));
-    // As in ClickHouse, the time counts back from the newest id.
-    long newestMillis = born.values().stream().mapToLong(Born::millis).max().orElse(0);
+
     long since =
         besideServers
             ? 0
-            : newestMillis
+            : coordinatorMillis()
                 - replica
                     .settings()
                     .time(
@@ -232,5 +231,12 @@ public final class Cleanup {
         return;
       }
     }
+  }
+
+  /** The coordinator tells its time only by what it writes. */
+  private long coordinatorMillis() {
+    String node = replica.own().of("flags");
+    tenure.commit(List.of(Op.set(node, "")));
+    return tenure.require(Read.data(node)).modifiedMillis();
   }
 }

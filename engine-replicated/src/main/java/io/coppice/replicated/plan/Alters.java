@@ -261,7 +261,7 @@ public final class Alters {
     }
   }
 
-  /** No znode tells 18.16 from a Coppice that keeps to its forms, and one may join at any time. */
+  /** Also among Coppice replicas: a server of 18.16 may join at any time. */
   private void refuse(List<String> gaps) {
     if (!gaps.isEmpty()) {
       throw replica.error(

@@ -26,6 +26,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.apache.hc.client5.http.DnsResolver;
+import org.apache.hc.client5.http.SystemDefaultDnsResolver;
 import org.apache.hc.client5.http.classic.methods.HttpGet;
 import org.apache.hc.client5.http.config.RequestConfig;
 import org.apache.hc.client5.http.impl.DefaultHttpRequestRetryStrategy;
@@ -78,7 +80,8 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
   /** Not HttpURLConnection, whose reads no other thread can end. */
   private final CloseableHttpClient client;
 
-  private HttpTransport(ExchangeSettings settings, TimeSource time) {
+  /** Tests resolve names themselves. */
+  HttpTransport(ExchangeSettings settings, TimeSource time, DnsResolver names) {
     this.settings = settings;
     fetches = new Throttle(time, settings.fetchBytesPerSecond());
     requests =
@@ -96,12 +99,13 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
             MOST_CONNECTIONS,
             IDLE,
             requests);
-    client = client(settings);
+    client = client(settings, names);
   }
 
-  private static CloseableHttpClient client(ExchangeSettings settings) {
+  private static CloseableHttpClient client(ExchangeSettings settings, DnsResolver names) {
     PoolingHttpClientConnectionManagerBuilder connections =
         PoolingHttpClientConnectionManagerBuilder.create()
+            .setDnsResolver(names)
             .setMaxConnTotal(MOST_CONNECTIONS)
             .setMaxConnPerRoute(MOST_CONNECTIONS)
             .setConnectionFactory(
@@ -148,7 +152,7 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
    * @throws EngineException NETWORK_ERROR when it can't be
    */
   public static HttpTransport listen(ExchangeSettings settings, TimeSource time) {
-    return new HttpTransport(settings, time);
+    return new HttpTransport(settings, time, SystemDefaultDnsResolver.INSTANCE);
   }
 
   /** The port that it listens on. */

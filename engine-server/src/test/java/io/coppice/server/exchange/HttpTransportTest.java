@@ -11,8 +11,11 @@ import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.SimTime;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.Golden;
 import io.coppice.parts.name.PartName;
+import io.coppice.query.Session;
 import io.coppice.replicated.exchange.PartReceiver;
 import io.coppice.replicated.exchange.PartSender;
 import io.coppice.replicated.exchange.PartSource;
@@ -26,6 +29,7 @@ import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,9 +39,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import org.apache.hc.client5.http.DnsResolver;
+import org.apache.hc.client5.http.SystemDefaultDnsResolver;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Both ends of the interserver port, against the bytes of 18.16.1 and against peers that lie. */
 @Timeout(120)
@@ -256,5 +264,53 @@ class HttpTransportTest {
       }
     }
     assertThat(errors).isGreaterThan(1000);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ch_1", "shard_1.ch_net", "::1", "[::1]"})
+  void anyHostNameIsFetchedFromAlsoWithTheNameOfItsZooKeeper(String host) throws IOException {
+    Disk part = withProjections();
+    DnsResolver loopback =
+        new SystemDefaultDnsResolver() {
+          @Override
+          public InetAddress[] resolve(String name) throws UnknownHostException {
+            assertThat(host).contains(name);
+            return new InetAddress[] {InetAddress.getByName("127.0.0.1")};
+          }
+        };
+    try (HttpTransport ours = new HttpTransport(PLAIN, time, loopback)) {
+      ReplicaAddress address = new ReplicaAddress(host, ours.port(), 0, "g", "ev", "http");
+      ours.serve(address, REPLICA, source(part));
+      for (String endpoint : List.of(REPLICA, "default:" + REPLICA)) {
+        assertThat(receive(ours.fetch(address, endpoint, PART, PATIENT)).bytes())
+            .isEqualTo(PartHeader.of(part).bytes());
+      }
+    }
+  }
+
+  @Test
+  void aListedProjectionThatIsNotSentIsLeftOutAndThePartIsPassedOn() throws IOException {
+    Disk part = withProjections();
+    PartHeader whole = PartHeader.of(part);
+    // Before version 7 no projection is sent, and checksums.txt lists them all the same.
+    assertThat(receive(body(part, 6), 6).bytes()).isEqualTo(whole.bytes());
+    assertThat(receive(body(disk.within("tmp"), PartWire.VERSION), PartWire.VERSION).bytes())
+        .isEqualTo(whole.bytes());
+  }
+
+  @Test
+  void theTtlOfAPartIsAnnouncedBeforeItsFiles() throws IOException {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
+      Session session = new Session(engine);
+      session
+          .execute(
+              "CREATE TABLE t (d DateTime) ENGINE = MergeTree ORDER BY d TTL d + INTERVAL 1 DAY")
+          .close();
+      session.execute("INSERT INTO t VALUES (4000000000)").close();
+      byte[] body = body(engine.table("t").directory().within("all_1_1_0"), 2);
+      assertThat(new String(body, Long.BYTES + 1, body[Long.BYTES], StandardCharsets.UTF_8))
+          .isEqualTo(
+              "ttl format version: 1\n{\"table\":{\"min\":4000086400,\"max\":4000086400,\"finished\":0}}");
+    }
   }
 }

@@ -44,9 +44,14 @@ class DedupStoriesTest extends TwoReplicas {
     long before = a.disk().operations();
     insert(a, 0);
     long operations = a.disk().operations() - before;
-    for (int cut = 1; cut <= operations; cut++) {
+    for (int cut = 1; cut <= operations + 1; cut++) {
       a.sql("TRUNCATE TABLE t");
-      a.disk().crashAt(a.disk().operations() + cut);
+      if (cut > operations) { // the part is durable, and its commit is lost
+        a.ensemble().failNext(Fault.LOSE_REQUEST, COMMIT);
+        a.ensemble().afterNext(COMMIT, a::crash);
+      } else {
+        a.disk().crashAt(a.disk().operations() + cut);
+      }
       boolean acknowledged = succeeds(() -> insert(a, 1));
       a.crash();
       a.start();

@@ -13,6 +13,7 @@ import io.coppice.coordination.sim.Fault;
 import io.coppice.coordination.sim.FaultPlan;
 import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.engine.ReplicationConfig;
+import io.coppice.replicated.probe.Probe;
 import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.Weather;
 import java.io.UncheckedIOException;
@@ -220,5 +221,19 @@ class OperatorStoriesTest extends TwoReplicas {
         .contains("run out of numbers", "RESTORE REPLICA");
 
     assertThat(world.keeper().children("/t/block_numbers/0")).isEmpty();
+  }
+
+  @Test
+  void aMergeThatDiffersBecauseOfAnAlterIsNoWarning() {
+    create();
+    insert(a, 1);
+    world.settle();
+    b.sql("SYSTEM STOP MERGES");
+    a.sql("OPTIMIZE TABLE t FINAL");
+    a.sql("ALTER TABLE t ADD INDEX i v TYPE minmax SETTINGS alter_sync = 2");
+    b.sql("SYSTEM START MERGES");
+    endsWith(1);
+    assertThat(world.hits(Probe.RESULT_DIFFERED)).isEqualTo(1);
+    assertThat(world.logged()).allMatch(line -> line.startsWith("FINE"));
   }
 }

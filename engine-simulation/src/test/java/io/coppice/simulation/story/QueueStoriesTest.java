@@ -165,7 +165,7 @@ class QueueStoriesTest extends TwoReplicas {
     a.sql(PLAN_MERGE);
     endsWith(1, 2);
     assertThat(world.hits(Probe.FETCHED_INSTEAD_OF_MAKING)).isZero();
-    b.sql("ALTER TABLE t MODIFY SETTING min_bytes_for_wide_part = 0");
+    b.sql("ALTER TABLE t MODIFY SETTING serialization_info_version = 'basic'");
     a.sql(PLAN_MERGE);
     endsWith(1, 2);
     assertThat(world.hits(Probe.RESULT_DIFFERED)).isEqualTo(1);

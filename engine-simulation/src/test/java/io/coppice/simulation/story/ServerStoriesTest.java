@@ -399,17 +399,6 @@ class ServerStoriesTest extends TwoReplicas {
   }
 
   @Test
-  void theWindowCountsBackFromTheNewestId() {
-    create("replicated_deduplication_window_seconds = 2");
-    insert(a, 1);
-    seconds(100);
-    assertThat(insert(a, 1).rows()).isZero();
-    insert(a, 2);
-    seconds(10);
-    assertThat(insert(a, 1).rows()).isEqualTo(1);
-  }
-
-  @Test
   void dropPartitionTakesAwayOnlyTheNumbersOfInserts() {
     create();
     insert(a, 1);
