@@ -26,7 +26,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -104,6 +103,11 @@ class AwkwardArgumentsTest {
   private static final List<String> ORDINARY =
       List.of("c0", "c11", "c15", "c29", "1", "'a'", "'day'", "toIntervalDay(1)");
 
+  private interface Trial {
+    /** Calls a function with these arguments; false if it refuses them. */
+    boolean answers(List<String> arguments);
+  }
+
   @TempDir Path directory;
 
   private final Random random = new Random(SEED);
@@ -157,7 +161,7 @@ class AwkwardArgumentsTest {
       table.columns().forEach(column -> types.put(column.name(), column.type()));
       ExpressionCompiler compiler = ExpressionCompiler.of(types);
       for (String function : ExpressionCompiler.functions()) {
-        Predicate<List<String>> call =
+        Trial call =
             given -> {
               List<Expression> trees =
                   given.stream()
@@ -170,14 +174,15 @@ class AwkwardArgumentsTest {
               return answers(
                   function + given, () -> print(compiler.compile(expression), table.batch()));
             };
-        call.test(List.of());
-        arguments.forEach(argument -> call.test(List.of(argument)));
+        call.answers(List.of());
+        arguments.forEach(argument -> call.answers(List.of(argument)));
         search(call, TRIES);
         if (function.startsWith("array")) {
           for (String lambda : LAMBDAS) {
             arguments.forEach(
                 a ->
-                    call.test(lambda.startsWith("(") ? List.of(lambda, a, a) : List.of(lambda, a)));
+                    call.answers(
+                        lambda.startsWith("(") ? List.of(lambda, a, a) : List.of(lambda, a)));
           }
         }
       }
@@ -186,37 +191,31 @@ class AwkwardArgumentsTest {
   }
 
   @Test
-  void aggregatesFailOnlyWithCodes() throws IOException {
+  void aggregatesFailOnlyWithCodes() {
     List<String> endings =
         List.of("", "", "", "If", "Array", "State", "OrNull", "Distinct", "Merge");
-    for (String function : ExpressionCompiler.aggregates()) {
-      if (AggregateFunctions.known(function) && supported(function)) {
-        Predicate<List<String>> call =
-            given -> {
-              String parameters = random.nextInt(8) == 0 ? "(" + any(arguments) + ")" : "";
-              return answers(
-                  "SELECT %s%s%s(%s) FROM t %s"
-                      .formatted(
-                          function,
-                          any(endings),
-                          parameters,
-                          String.join(", ", given),
-                          any(List.of("", "GROUP BY c10", "WHERE c0 = 7"))));
-            };
-        arguments.forEach(argument -> call.test(List.of(argument)));
-        search(call, TRIES / 3);
+    for (String function : AggregateFunctions.served()) {
+      Trial call =
+          given -> {
+            String parameters = random.nextInt(8) == 0 ? "(" + any(arguments) + ")" : "";
+            return answers(
+                "SELECT %s%s%s(%s) FROM t %s"
+                    .formatted(
+                        function,
+                        any(endings),
+                        parameters,
+                        String.join(", ", given),
+                        any(List.of("", "GROUP BY c10", "WHERE c0 = 7"))));
+          };
+      arguments.forEach(argument -> call.answers(List.of(argument)));
+      search(call, TRIES / 3);
+      for (String ending : new java.util.TreeSet<>(endings)) {
+        for (String nothing : List.of("NULL", "[]", "[NULL]", "[][1]", "c0, NULL", "[], []")) {
+          answers("SELECT %s%s(%s) FROM t".formatted(function, ending, nothing));
+        }
       }
     }
     assertNoFaults(300);
-  }
-
-  private boolean supported(String aggregate) throws IOException {
-    try {
-      session.execute("SELECT " + aggregate + "(c0) FROM t").close();
-      return true;
-    } catch (EngineException e) {
-      return e.code() != ErrorCode.NOT_IMPLEMENTED;
-    }
   }
 
   @Test
@@ -240,7 +239,7 @@ class AwkwardArgumentsTest {
   }
 
   /** Calls with several arguments. A call that was answered is varied, to get past type checks. */
-  private void search(Predicate<List<String>> call, int tries) {
+  private void search(Trial call, int tries) {
     List<List<String>> taken = new ArrayList<>();
     for (int i = 0; i < tries; i++) {
       List<String> given = new ArrayList<>();
@@ -256,7 +255,7 @@ class AwkwardArgumentsTest {
           given.set(random.nextInt(given.size()), any(arguments));
         }
       }
-      if (call.test(given)
+      if (call.answers(given)
           && given.stream().noneMatch(text -> text.endsWith("NULL") || text.endsWith("(NULL)"))) {
         taken.add(given);
       }

@@ -683,7 +683,7 @@ final class TypeParser {
     if (c == '`' || c == '"') {
       return quoted(c);
     }
-    if (!wordStart(c)) {
+    if (!wordPart(c)) {
       throw syntax("a name");
     }
     int start = at;

@@ -6,6 +6,7 @@ import io.coppice.base.bytes.Memory;
 import io.coppice.parts.column.Vectors;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.NullVector;
 import org.apache.arrow.vector.complex.ListVector;
 
 /** Gives a function the elements of arrays one by one: the combinator Array. */
@@ -34,8 +35,11 @@ final class OfElements extends Wrapping {
           Memory.getInt(offsets + (row + 1) * 4L),
           groups[row]);
     }
-    of.take(
-        arguments.stream().map(list -> ((ListVector) list).getDataVector()).toList(), chosen, end);
+    List<FieldVector> elements =
+        arguments.stream().map(list -> ((ListVector) list).getDataVector()).toList();
+    if (elements.stream().noneMatch(NullVector.class::isInstance)) {
+      of.take(elements, chosen, end);
+    }
   }
 
   @Override

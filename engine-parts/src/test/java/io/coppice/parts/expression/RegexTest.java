@@ -1,0 +1,107 @@
+package io.coppice.parts.expression;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.re2j.Pattern;
+import com.google.re2j.PatternSyntaxException;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+class RegexTest {
+  private static final List<String> SYNTAX =
+      List.of(
+          "a",
+          "a",
+          "b",
+          "b",
+          "A",
+          "é",
+          "😀",
+          ".",
+          "*",
+          "+",
+          "?",
+          "|",
+          "(",
+          ")",
+          "(?:",
+          "(?i)",
+          "(?-s)",
+          "(?i:",
+          "[",
+          "[^",
+          "]",
+          "-",
+          "^",
+          "$",
+          "{2}",
+          "{0,1}",
+          "{",
+          "\\.",
+          "\\d",
+          "\\W",
+          "\\b",
+          "\\x61",
+          "\\141",
+          "\\Q",
+          "\\E",
+          "\\pL",
+          "\\PL",
+          "\\P{^L}",
+          "[:alpha:]",
+          "1");
+  private static final List<String> TEXT =
+      List.of("a", "a", "b", "b", "A", "é", "😀", ".", "1", "\n", "-", "]", "{");
+
+  /** The search for required bytes and the rewriting for stray bytes must not change an answer. */
+  @Test
+  void shortcutsAgreeWithRe2j() {
+    long seed = Long.getLong("coppice.seed", 20261226L);
+    System.out.println("seed: -Dcoppice.seed=" + seed);
+    Random random = new Random(seed);
+    int compared = 0;
+    for (int i = 0; i < 30_000; i++) {
+      String source = draw(random, SYNTAX);
+      Pattern plain;
+      try {
+        plain = Pattern.compile(source, Pattern.DOTALL);
+      } catch (PatternSyntaxException e) {
+        assertThatThrownBy(() -> Regex.of(source), "%s", source)
+            .isInstanceOf(EngineException.class);
+        continue;
+      }
+      Regex regex = Regex.of(source);
+      Pattern strict = Pattern.compile(new RegexSyntax(source).withoutStrayBytes(), Pattern.DOTALL);
+      for (int k = 0; k < 10; k++) {
+        String text = draw(random, TEXT);
+        boolean found = plain.matcher(text).find();
+        assertThat(List.of(regex.isFoundIn(text), strict.matcher(text).find()))
+            .as("%s in %s", source, text)
+            .containsOnly(found);
+        compared++;
+      }
+    }
+    assertThat(compared).isGreaterThan(50_000);
+  }
+
+  @Test
+  void anExpressionTooDeepForTheStackIsAnError() {
+    String deep = "(".repeat(50_000) + "a" + ")".repeat(50_000);
+    assertThatThrownBy(() -> Regex.of(deep).isFoundIn("a"))
+        .isInstanceOfSatisfying(
+            EngineException.class,
+            e -> assertThat(e.code()).isEqualTo(ErrorCode.CANNOT_COMPILE_REGEXP));
+  }
+
+  private static String draw(Random random, List<String> pieces) {
+    return random
+        .ints(random.nextInt(7), 0, pieces.size())
+        .mapToObj(pieces::get)
+        .collect(Collectors.joining());
+  }
+}
