@@ -1,0 +1,93 @@
+package io.coppice.query;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.disk.LocalDisk;
+import io.coppice.engine.Engine;
+import io.coppice.language.statement.TableName;
+import java.io.IOException;
+import java.net.URISyntaxException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Data that a release wrote still opens and answers alike. In {@code releases/bb22a77}, that
+ * release ran {@code make.sql} to write {@code directory.tar.gz}, and then {@code questions.sql} to
+ * write {@code answers.tsv}. These files are never made again by later code.
+ */
+class ReleasedDataTest {
+  @TempDir Path directory;
+
+  private Path release;
+
+  @BeforeEach
+  void unpack() throws IOException, InterruptedException, URISyntaxException {
+    release = Path.of(ReleasedDataTest.class.getResource("/releases/bb22a77").toURI());
+    Process tar =
+        new ProcessBuilder(
+                "tar",
+                "-xzf",
+                release.resolve("directory.tar.gz").toString(),
+                "-C",
+                directory.toString())
+            .redirectErrorStream(true)
+            .start();
+    String said = new String(tar.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(tar.waitFor()).as(said).isZero();
+  }
+
+  @Test
+  void theDirectoryAnswersAsItDid() throws IOException {
+    List<String> answers = new ArrayList<>();
+    try (Engine engine = Engine.open(directory.resolve("data"))) {
+      assertThat(engine.unserved()).isEmpty();
+      Session session = new Session(engine);
+      for (String sql : Files.readAllLines(release.resolve("questions.sql"))) {
+        Texts.tsv(session, engine.allocator(), sql).lines().forEach(answers::add);
+      }
+      for (String table : List.of("wide", "versions", "patched", "pending", "lenient")) {
+        assertThat(
+                Texts.tsv(
+                    session,
+                    engine.allocator(),
+                    "CHECK TABLE shop." + table + " SETTINGS check_query_single_value_result = 1"))
+            .as(table)
+            .isEqualTo("1");
+      }
+    }
+    assertThat(answers).isEqualTo(Files.readAllLines(release.resolve("answers.tsv")));
+  }
+
+  @Test
+  void itsDetachedPartIsAttachedWithTheNewType() throws IOException {
+    try (Engine engine = Engine.open(directory.resolve("data"))) {
+      Session session = new Session(engine);
+      session.execute("ALTER TABLE shop.pending ATTACH PARTITION 1").close();
+
+      assertThat(Texts.tsv(session, engine.allocator(), "SELECT * FROM shop.pending WHERE k = 1"))
+          .isEqualTo("1\t10\t100");
+    }
+  }
+
+  @Test
+  void itsBackupIsRestored() throws IOException {
+    try (Engine engine = Engine.open(directory.resolve("other"))) {
+      engine.restoreTable(
+          new LocalDisk(directory.resolve("backup")),
+          TableName.of("shop", "versions"),
+          TableName.of("default", "t"),
+          false);
+
+      assertThat(
+              Texts.tsv(
+                  new Session(engine), engine.allocator(), "SELECT s FROM t FINAL ORDER BY k"))
+          .isEqualTo("new\nonly");
+    }
+  }
+}

@@ -1,0 +1,16 @@
+SHOW TABLES FROM shop;
+SHOW CREATE TABLE shop.wide;
+SELECT *, twice FROM shop.wide ORDER BY k;
+SELECT count(), sum(price) FROM shop.wide WHERE price > 5 AND name = '3';
+SELECT * FROM shop.versions FINAL ORDER BY k;
+SELECT * FROM shop.patched ORDER BY k;
+SELECT * FROM shop.lenient;
+INSERT INTO shop.versions VALUES (1, 2, 'new');
+SELECT count() FROM shop.versions WHERE s = 'new';
+ALTER TABLE shop.pending UPDATE a = a + 1 WHERE 1;
+SELECT *, toTypeName(b) FROM shop.pending ORDER BY k;
+INSERT INTO shop.lenient VALUES (2, 3, {'b': 1});
+OPTIMIZE TABLE shop.lenient FINAL;
+OPTIMIZE TABLE shop.wide FINAL;
+OPTIMIZE TABLE shop.patched FINAL;
+SELECT (SELECT sum(twice) FROM shop.wide), (SELECT sum(v) FROM shop.patched), (SELECT sum(v) FROM shop.lenient);
