@@ -153,6 +153,10 @@ final class RandomScript {
   }
 
   private void write() throws Unlike {
+    if (number % 5 == 3) {
+      new DependentsScript(random, prefix + "t0", this::add).write();
+      return;
+    }
     while (tables.isEmpty()) {
       create();
     }
