@@ -44,6 +44,7 @@ public final class BackupWriter implements Closeable {
   public BackupWriter(Disk backup, UUID uuid) throws IOException {
     this.backup = backup;
     this.uuid = uuid;
+    backup.createDirectories("");
     requireEntries(0);
     try (WritableFile lock = backup.create(LOCK)) {
       lock.write(StandardCharsets.UTF_8.encode(uuid.toString()));

@@ -1,6 +1,7 @@
 package io.coppice.cli;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.engine.PendingAlters;
 import io.coppice.parts.inspect.Fault;
 import io.coppice.parts.inspect.InspectionReport;
 import io.coppice.parts.inspect.PartInspector;
@@ -72,13 +73,20 @@ final class VerifyCommand implements Callable<Integer> {
   private boolean verify(PartPaths.Found part, Progress progress, BufferAllocator allocator) {
     PartInspector inspector = PartInspector.of(part.disk(), part.name()).zone(options.zone());
     Optional<TableDefinition> table;
+    boolean waiting;
     try {
       table = options.table(part, shell);
+      waiting = table.isPresent() && PendingAlters.exist(part.above(), part.disk(), part.name());
     } catch (EngineException | IOException e) {
       shell.line(part.label() + ": not verified: " + Words.of(e));
       return false;
     }
-    if (table.isPresent()) {
+    if (waiting) {
+      shell.line(
+          part.label()
+              + ": waits for an ALTER, so its columns and keys are not compared with the table's");
+      inspector = inspector.granularityOf(table.get());
+    } else if (table.isPresent()) {
       inspector = inspector.table(table.get());
     }
     InspectionReport report = inspector.inspect(allocator);

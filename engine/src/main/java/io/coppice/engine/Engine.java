@@ -972,7 +972,7 @@ public final class Engine implements AutoCloseable {
    * Writes a backup of a table, which ClickHouse restores too; it is durable when this returns.
    *
    * @param as the table's name in the backup
-   * @param to an empty directory
+   * @param to an empty directory; it is created if it does not exist
    * @return the backup's id
    * @throws EngineException BACKUP_ALREADY_EXISTS; BACKUP_DAMAGED when a file is not as its
    *     checksum says; INCONSISTENT_METADATA_FOR_BACKUP while a mutation is not done

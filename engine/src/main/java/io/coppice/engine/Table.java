@@ -957,15 +957,27 @@ public final class Table {
 
   /**
    * The parts that are active at this moment, each row in one of them: the states of {@link
-   * #allParts} change while they are looked at. They are not held.
+   * #allParts} change while they are looked at. They are not held. A scan of one sees its pending
+   * ALTERs and lightweight UPDATEs. Patch parts are listed too, and hold no rows of the table.
    */
   public List<Part> activeParts() {
     begin();
     try {
-      return parts.active();
+      List<Part> active = parts.active();
+      List<Part> patches = active.stream().filter(part -> part.name().patch()).toList();
+      return active.stream().map(part -> asRead(part, patches)).toList();
     } finally {
       end();
     }
+  }
+
+  private Part asRead(Part part, List<Part> allPatches) {
+    List<Part> patches = Patches.of(part.name(), allPatches, Long.MAX_VALUE);
+    if (part.name().patch() || patches.isEmpty() && changes(part).isEmpty()) {
+      return part;
+    }
+    return part.readAs(
+        ofReplicatedEngine ? shape().seen(part, patches) : seen(part, patches, definition()));
   }
 
   /**

@@ -2,6 +2,7 @@ package io.coppice.base.disk;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.FileSystemException;
 
 /**
  * Second names of files: what is never changed needs no second copy. Disks without links get
@@ -17,6 +18,12 @@ public final class SecondNames {
     try {
       disk.link(from, to);
     } catch (UnsupportedOperationException noLinks) {
+      copy(disk, from, to);
+    } catch (FileSystemException e) {
+      // Mounts without hard links say EPERM, ENOTSUP or EXDEV, for which Java has no subclass.
+      if (e.getClass() != FileSystemException.class || disk.exists(to)) {
+        throw e;
+      }
       copy(disk, from, to);
     }
   }

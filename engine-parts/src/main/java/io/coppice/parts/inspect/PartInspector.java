@@ -810,7 +810,8 @@ public final class PartInspector {
         Optional<DataType> wanted = table.get().column(column.getKey()).map(ColumnDefinition::type);
         if (wanted.isPresent()
             && !wanted.get().equals(column.getValue())
-            && !ArrowMapping.readsAs(column.getValue(), wanted.get())) {
+            && !ArrowMapping.readsAs(column.getValue(), wanted.get())
+            && !ArrowMapping.sameBytes(column.getValue(), wanted.get())) {
           fault(
               ColumnsFile.NAME,
               ErrorCode.TYPE_MISMATCH,

@@ -10,6 +10,10 @@ import java.util.Optional;
  */
 public final class Part {
   private final PartName name;
+
+  /** The part of the set; another one only for a view by {@link #readAs}. */
+  private final Part origin;
+
   // Both are written under the set's lock only; volatile so that anybody can look without it.
   private volatile PartState state;
   private volatile Optional<LoadedPart> loaded = Optional.empty();
@@ -27,6 +31,33 @@ public final class Part {
   Part(PartName name, PartState state) {
     this.name = name;
     this.state = state;
+    this.origin = this;
+  }
+
+  private Part(Part origin, LoadedPart seen) {
+    this.name = origin.name;
+    this.origin = origin;
+    this.loaded = Optional.of(seen);
+    this.ofDrop = origin.ofDrop;
+    this.writtenMillis = origin.writtenMillis;
+  }
+
+  /**
+   * This part, equal to it, with {@link #loaded} giving its rows as its table reads them. Internal.
+   */
+  public Part readAs(LoadedPart seen) {
+    return new Part(origin, seen);
+  }
+
+  @Override
+  @SuppressWarnings("ReferenceEquality") // a part of a set has identity
+  public boolean equals(Object other) {
+    return other instanceof Part part && part.origin == origin;
+  }
+
+  @Override
+  public int hashCode() {
+    return System.identityHashCode(origin);
   }
 
   public PartName name() {
@@ -34,7 +65,7 @@ public final class Part {
   }
 
   public PartState state() {
-    return state;
+    return origin.state;
   }
 
   /**
@@ -68,7 +99,7 @@ public final class Part {
 
   @Override
   public String toString() {
-    return name.text() + " " + state;
+    return name.text() + " " + state();
   }
 
   /** Notes that this part, which has no rows, only keeps parts away that a user has dropped. */
