@@ -240,3 +240,26 @@ SELECT count() FROM system.mutations;
 -- expect:
 -- error 48
 -- 0
+
+-- case unstored_column_in_zone: a column that old parts compute has the values that a merge will store
+CREATE TABLE t (k UInt8, at DateTime) ENGINE = MergeTree ORDER BY k;
+INSERT INTO t VALUES (1, 0);
+ALTER TABLE t ADD COLUMN h UInt8 MATERIALIZED toHour(at);
+SET session_timezone = 'Asia/Dubai';
+SELECT h FROM t;
+OPTIMIZE TABLE t FINAL;
+SELECT h FROM t;
+-- expect:
+-- 0
+-- 0
+
+-- case tuple_elements_by_name: the elements of a named tuple keep their values when they are reordered
+CREATE TABLE t (k UInt8, p Tuple(a UInt8, b UInt8)) ENGINE = MergeTree ORDER BY k;
+INSERT INTO t VALUES (1, (1, 2));
+ALTER TABLE t MODIFY COLUMN p Tuple(b UInt8, a UInt64);
+SELECT p.a, p.b FROM t;
+ALTER TABLE t MODIFY COLUMN p Tuple(c String, a UInt64, b UInt8);
+SELECT p FROM t;
+-- expect:
+-- 1	2
+-- ('',1,2)

@@ -226,3 +226,17 @@ SELECT * FROM t ORDER BY k;
 -- expect:
 -- 1	2025-05-01 00:30:00	1	2025-04-10 01:00:00
 -- 2	2025-04-09 23:00:00	23	
+
+-- case subcolumn_in_batch: a batched mutation reads the subcolumn of what an earlier one wrote (26.7 reads the old one)
+CREATE TABLE t (k UInt8, box Tuple(w Int8, h Int8)) ENGINE = MergeTree ORDER BY k SETTINGS min_bytes_for_wide_part = 0;
+INSERT INTO t VALUES (1, (-1, 0)), (2, (-1, 0));
+SYSTEM STOP MERGES t;
+ALTER TABLE t UPDATE box = (5, 0) WHERE k = 1 SETTINGS mutations_sync = 0;
+DELETE FROM t WHERE box.w < 0 SETTINGS lightweight_deletes_sync = 0;
+ALTER TABLE t RENAME COLUMN box TO other;
+SYSTEM START MERGES t;
+ALTER TABLE t DELETE WHERE k = 9;
+SELECT k FROM t;
+-- expect:
+-- error 36
+-- 1

@@ -590,7 +590,13 @@ final class ArithmeticFunctions {
     if (operation == Operation.INT_DIV && right.isPresent()) {
       int sign = Numbers.big(right.get(), b, 0).signum();
       boolean unsignedTwin = a == PlainType.UINT64 && Types.signed(b);
-      if (sign == 0 || unsignedTwin) {
+      // A divisor beyond the signed type of the quotient is taken with another sign.
+      boolean turns =
+          !Types.signed(b)
+              && Types.signed(a)
+              && Types.width(a) <= Types.width(b)
+              && Numbers.big(right.get(), b, 0).bitLength() == 8 * Types.width(b);
+      if (sign == 0 || unsignedTwin || turns) {
         return MonotonicityRule.NONE;
       }
       return (low, high) -> sign > 0 ? Monotonicity.INCREASING : Monotonicity.DECREASING;

@@ -195,4 +195,17 @@ final class Calendar {
     int year = year(ymd(thursday));
     return year << 6 | (int) ((thursday - days(year, 1, 1)) / 7 + 1);
   }
+
+  /** Whether clocks are set back after {@code from} and not later than {@code to}, in seconds. */
+  boolean setBack(long from, long to) {
+    int at = Arrays.binarySearch(starts, from);
+    for (int i = Math.max(1, at >= 0 ? at + 1 : -at - 1);
+        i < starts.length && starts[i] <= to;
+        i++) {
+      if (offsets[i] < offsets[i - 1]) {
+        return true;
+      }
+    }
+    return false;
+  }
 }

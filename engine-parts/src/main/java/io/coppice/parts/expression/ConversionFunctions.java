@@ -309,7 +309,7 @@ final class ConversionFunctions {
     return new Resolved(
         target,
         (args, rows) -> Conversions.convert(args[0], from, target, call, rows),
-        rule(Types.notNull(from), Types.notNull(target)));
+        rule(Types.notNull(from), Types.notNull(target), call));
   }
 
   /** The code of 26.7 for a conversion that is none. */
@@ -343,7 +343,17 @@ final class ConversionFunctions {
     }
   }
 
-  private static MonotonicityRule rule(DataType from, DataType to) {
+  private static MonotonicityRule rule(DataType from, DataType to, Call call) {
+    if (from == PlainType.DATE && to instanceof DateTimeType) {
+      // The first day of 1970 begins before the first DateTime east of Greenwich.
+      return TimeOrder.where(
+          from, (low, high) -> high < 49_710 && (low > 0 || keepsOrder(from, to, call, 0, 1)));
+    }
+    if (from instanceof DateTimeType && to == PlainType.DATE) {
+      // West of Greenwich the first hours of DateTime are of 1969, which wraps round to 2149.
+      return TimeOrder.where(
+          from, (low, high) -> low >= 86_400 || keepsOrder(from, to, call, low, 86_400));
+    }
     if (from.equals(to) || Conversions.widening(from, to)) {
       return MonotonicityRule.INCREASING;
     }
@@ -381,6 +391,13 @@ final class ConversionFunctions {
           : MonotonicityRule.NONE;
     }
     return MonotonicityRule.NONE;
+  }
+
+  private static boolean keepsOrder(
+      DataType from, DataType to, Call call, long first, long second) {
+    Values pair = new Values.Longs(new long[] {first, second}, false, null);
+    long[] converted = ((Values.Longs) Conversions.convert(pair, from, to, call, 2)).values;
+    return converted[0] <= converted[1];
   }
 
   /**

@@ -25,6 +25,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.FieldVector;
@@ -196,6 +197,24 @@ final class Conversions {
   }
 
   private static Values tuples(Values.Tuples values, TupleType a, TupleType b, Call call) {
+    List<Optional<String>> names = a.elements().stream().map(DataType.Element::name).toList();
+    if (b.elements().stream().anyMatch(e -> e.name().isPresent() && names.contains(e.name()))) {
+      // Tuples that share a name are converted by name; an element that is new gets its default.
+      List<Values> named = new ArrayList<>();
+      for (DataType.Element element : b.elements()) {
+        int at = names.indexOf(element.name());
+        named.add(
+            at < 0
+                ? Defaults.of(element.type()).pick(new int[values.size()], values.size())
+                : convert(
+                    values.elements.get(at),
+                    a.elements().get(at).type(),
+                    element.type(),
+                    call,
+                    values.size()));
+      }
+      return new Values.Tuples(values.size(), named, values.constant(), values.nulls());
+    }
     if (a.elements().size() != b.elements().size()) {
       throw EngineException.of(
           ErrorCode.TYPE_MISMATCH, "cannot convert %s to %s", a.text(), b.text());

@@ -70,7 +70,21 @@ final class RoundingFunctions {
           }
           return Numbers.ofBigs(out, type, args[0].constant());
         },
-        MonotonicityRule.INCREASING);
+        mode == Mode.TRUNC ? MonotonicityRule.INCREASING : awayFromEnds(type, unit));
+  }
+
+  /** Within a unit of the ends of its type, a rounded number may wrap round. */
+  private static MonotonicityRule awayFromEnds(DataType type, BigInteger unit) {
+    return (low, high) -> {
+      boolean above =
+          Types.integer(type) && !Types.signed(type)
+              || low.filter(v -> Numbers.fits(Types.bigAt(v, type, 0).subtract(unit), type))
+                  .isPresent();
+      boolean below =
+          high.filter(v -> !v.isNull(0) && Numbers.fits(Types.bigAt(v, type, 0).add(unit), type))
+              .isPresent();
+      return above && below ? Monotonicity.INCREASING_HERE : Monotonicity.NONE;
+    };
   }
 
   /** What is added before the digits are cut off; it wraps at the ends of a type, as in 26.7. */

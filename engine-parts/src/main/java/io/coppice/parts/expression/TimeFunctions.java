@@ -166,8 +166,19 @@ final class TimeFunctions {
                   result,
                   local -> component.of(Calendar.floorDay(local), Math.floorMod(local, 86400L)),
                   calendar),
-              monotonic ? MonotonicityRule.INCREASING : within(call, name, calendar));
+              monotonic ? counting(call.type(0), name, calendar) : within(call, name, calendar));
         });
+  }
+
+  /** Numbers that only grow: of the wall clock while it is not set back, of days from 1970 on. */
+  private static MonotonicityRule counting(DataType type, String name, Calendar calendar) {
+    return switch (name) {
+      case "toYYYYMMDDhhmmss" ->
+          TimeOrder.where(type, (low, high) -> TimeOrder.steady(low, high, type, calendar));
+      case "toRelativeDayNum", "toRelativeWeekNum" ->
+          TimeOrder.where(type, (low, high) -> local(low, type, ticks(type), calendar) >= 0);
+      default -> MonotonicityRule.INCREASING;
+    };
   }
 
   /** Parts that begin anew: monotonic inside of one year, quarter, month, day … */
@@ -190,7 +201,14 @@ final class TimeFunctions {
       }
       long from = local(((Values.Longs) low.get()).values[0], type, ticks, calendar);
       long to = local(((Values.Longs) high.get()).values[0], type, ticks, calendar);
-      return period.applyAsLong(from) == period.applyAsLong(to)
+      boolean steady =
+          TimeOrder.steady(
+              ((Values.Longs) low.get()).values[0],
+              ((Values.Longs) high.get()).values[0],
+              type,
+              calendar);
+      boolean clock = name.equals("toHour") || name.equals("toMinute") || name.equals("toSecond");
+      return period.applyAsLong(from) == period.applyAsLong(to) && (steady || !clock)
           ? Monotonicity.INCREASING_HERE
           : Monotonicity.NONE;
     };
@@ -263,7 +281,7 @@ final class TimeFunctions {
           Types.wrap(out, PlainType.UINT32);
           return new Values.Longs(out, args[0].constant(), null);
         },
-        MonotonicityRule.INCREASING);
+        TimeOrder.where(type, (low, high) -> TimeOrder.inDateTime(low, high, type, calendar)));
   }
 
   private static Resolved toTimeZone(Call call) {
@@ -354,23 +372,27 @@ final class TimeFunctions {
           }
           return new Values.Longs(out, args[0].constant(), null);
         };
-    if (type instanceof DateTimeType || wide) {
+    if (wide) {
       return new Resolved(result, kernel, MonotonicityRule.INCREASING);
     }
-    // Seconds are cut to 32 bits, so that only times which fit keep their order.
-    long last = day(type) ? 0xffffffffL / 86400 - 1 : (0xffffffffL - 86400) * ticks;
+    // Seconds are cut to 32 bits: a start before 1970 wraps round to 2106, a later time to 1970.
     return new Resolved(
         result,
         kernel,
-        (low, high) ->
-            low.isPresent()
-                    && high.isPresent()
-                    && !low.get().isNull(0)
-                    && !high.get().isNull(0)
-                    && ((Values.Longs) low.get()).values[0] >= (day(type) ? 1 : 86400 * ticks)
-                    && ((Values.Longs) high.get()).values[0] <= last
-                ? Monotonicity.INCREASING_HERE
-                : Monotonicity.NONE);
+        TimeOrder.where(
+            type,
+            (low, high) -> {
+              long start =
+                  ((Values.Longs) kernel.run(new Values[] {Values.Longs.constant(low)}, 1))
+                      .values[0];
+              boolean even =
+                  unit == Unit.DAY
+                      || unit == Unit.HOUR
+                      || 1800 % spans == 0; // a change of clocks moves no border
+              return (even || TimeOrder.sameOffset(low, high, type, calendar))
+                  && TimeOrder.inDateTime(low, high, type, calendar)
+                  && start <= TimeOrder.seconds(low, type, calendar) + 86400;
+            }));
   }
 
   private static long clampDay(long day) {
@@ -689,11 +711,15 @@ final class TimeFunctions {
     return new Resolved(
         result,
         kernel,
-        fixed && type.equals(result) ? overflowRule(kernel, call) : MonotonicityRule.NONE);
+        fixed && type.equals(result)
+            ? overflowRule(kernel, call, unit, calendar)
+            : MonotonicityRule.NONE);
   }
 
   /** Monotonic as long as neither end wraps: the shifted ends must be in order. */
-  private static MonotonicityRule overflowRule(Kernel kernel, Call call) {
+  private static MonotonicityRule overflowRule(
+      Kernel kernel, Call call, Unit unit, Calendar calendar) {
+    DataType type = call.type(0);
     Values delta = call.arguments().get(1).constant().orElseThrow();
     return (low, high) -> {
       if (low.isEmpty() || high.isEmpty() || low.get().isNull(0) || high.get().isNull(0)) {
@@ -704,8 +730,23 @@ final class TimeFunctions {
       long a = ((Values.Longs) kernel.run(new Values[] {low.get(), delta}, 1)).values[0];
       long b = ((Values.Longs) kernel.run(new Values[] {high.get(), delta}, 1)).values[0];
       boolean sameWay = Long.signum(Long.compare(a, from)) == Long.signum(Long.compare(b, to));
-      return a <= b && sameWay ? Monotonicity.INCREASING_HERE : Monotonicity.NONE;
+      // Days are added on the wall clock. Months bring several days to the last one of a month, and
+      // the times of those days then mix.
+      boolean onClock = !day(type) && unit.compareTo(Unit.DAY) >= 0;
+      boolean mixes =
+          onClock
+              && (!TimeOrder.steady(from, to, type, calendar)
+                  || !TimeOrder.steady(a, b, type, calendar)
+                  || b - a != to - from
+                  || unit.compareTo(Unit.WEEK) > 0 && reachesEndOfMonth(from, to, type, calendar));
+      return a <= b && sameWay && !mixes ? Monotonicity.INCREASING_HERE : Monotonicity.NONE;
     };
+  }
+
+  private static boolean reachesEndOfMonth(long from, long to, DataType type, Calendar calendar) {
+    int first = Calendar.ymd(Calendar.floorDay(local(from, type, ticks(type), calendar)));
+    int last = Calendar.ymd(Calendar.floorDay(local(to, type, ticks(type), calendar)));
+    return first >> 5 != last >> 5 || Calendar.day(last) > 28;
   }
 
   private static DataType shiftedType(DataType type, Unit unit, Widening widening) {

@@ -223,6 +223,10 @@ public abstract class SingleValue {
         vector.reAlloc();
       }
       vector.setNull(row);
+      if (vector instanceof BaseVariableWidthVector strings) {
+        // Arrow leaves the offsets of a last NULL unset, and comparisons read them.
+        strings.fillEmpties(row + 1);
+      }
     }
 
     @Override

@@ -133,6 +133,9 @@ final class FilterSimplifier {
       if (constant.isPresent()) {
         return constant(constant.get() != not && (!not || known(expression)));
       }
+      if (!followsOrder(call)) {
+        return TRUE;
+      }
       Optional<Expression> elements = elements(call, not);
       if (elements.isPresent()) {
         return elements.get();
@@ -160,6 +163,85 @@ final class FilterSimplifier {
     return truth(expression)
         .map(t -> constant(t != not && (!not || known(expression))))
         .orElse(not ? FunctionCall.of("not", expression) : expression);
+  }
+
+  /**
+   * Whether a comparison or an IN with constants can be judged by an order and by equality. It
+   * cannot with NaN, with NULL inside a tuple or an array, or where IN converts a member to a value
+   * that does not equal it, as a time to its day.
+   */
+  private boolean followsOrder(FunctionCall call) {
+    if (call.arguments().size() != 2
+        || !OPPOSITES.containsKey(call.name())
+        || call.name().endsWith("ike")) {
+      return true;
+    }
+    boolean set = !FLIPPED.containsKey(call.name());
+    Expression left = call.arguments().get(0).bare();
+    Expression right = call.arguments().get(1).bare();
+    if (!set) {
+      return reflexive(left) && reflexive(right);
+    }
+    if (ValueSet.of(right).isPresent()) {
+      return true;
+    }
+    Optional<DataType> type = type(left);
+    if (type.isEmpty()) {
+      return false;
+    }
+    List<Expression> members =
+        right instanceof FunctionCall list
+                && (list.name().equals("tuple") || list.name().equals("array"))
+            ? list.arguments()
+            : List.of(right);
+    if (composite(type.get())
+        && type(right).filter(t -> depth(t) == depth(type.get())).isPresent()) {
+      // One member, not a list of them. Only the elements of a tuple are compared one by one.
+      return left instanceof FunctionCall tuple
+          && tuple.name().equals("tuple")
+          && equalsItsMember(right, type.get());
+    }
+    return members.stream().allMatch(member -> equalsItsMember(member, type.get()));
+  }
+
+  private static int depth(DataType given) {
+    DataType type = given.bare();
+    if (type instanceof TupleType tuple) {
+      return 1 + tuple.elements().stream().mapToInt(e -> depth(e.type())).max().orElse(0);
+    }
+    if (type instanceof MapType map) {
+      return 1 + depth(map.value());
+    }
+    return type instanceof ArrayType array ? 1 + depth(array.element()) : 0;
+  }
+
+  /** Whether an expression is no constant, is NULL, or equals itself. */
+  private boolean reflexive(Expression expression) {
+    return expression instanceof Identifier
+        || expression instanceof Literal.IntegerLiteral
+        || expression instanceof Literal.StringLiteral
+        || !fixed(expression)
+        || isNull(expression)
+        || holds("equals", expression, expression);
+  }
+
+  /** Whether IN finds just the values of a type that equal a member. */
+  private boolean equalsItsMember(Expression member, DataType type) {
+    boolean same =
+        type == PlainType.STRING
+            ? member instanceof Literal.StringLiteral
+            : member instanceof Literal.IntegerLiteral
+                && type instanceof PlainType plain
+                && plain.integer();
+    if (same || isNull(member)) {
+      return true;
+    }
+    Expression value = FunctionCall.of("CAST", member, new Literal.StringLiteral(type.text()));
+    Optional<Boolean> found =
+        truth(FunctionCall.of("in", value, FunctionCall.of("tuple", member, member)));
+    return reflexive(member)
+        && found.isPresent()
+        && found.equals(truth(FunctionCall.of("equals", value, member)));
   }
 
   /** Ranges that cover the set of an IN that is too large for a list of constants. */

@@ -281,7 +281,8 @@ final class KeyCondition {
     List<Integer> keys = new ArrayList<>();
     for (int i = 0; i < space.size(); i++) {
       if (names.contains(KeySpace.name(i))
-          && (space.ends() == KeySpace.Ends.VALUE || !floating(space.types().get(i)))) {
+          && (space.ends() == KeySpace.Ends.VALUE
+              || !floating(space.types().get(i)) && !partlyOrdered(space.types().get(i)))) {
         keys.add(i);
       }
     }
@@ -361,7 +362,10 @@ final class KeyCondition {
     }
     List<Node> all = new ArrayList<>();
     Optional<Integer> key = onlyKey(compiled.get().columns());
-    if (key.isPresent() && chained(compiled.get())) {
+    if (key.isPresent()
+        && chained(compiled.get())
+        && !partlyOrdered(compiled.get().type())
+        && !partlyOrdered(space.types().get(key.get()))) {
       all.add(atom(key.get(), rewritten, compiled.get(), op, constant, false));
     }
     if (bareSide instanceof Identifier identifier) {
@@ -458,6 +462,23 @@ final class KeyCondition {
         && p.floating();
   }
 
+  /**
+   * Whether a tuple, array or map can hold NULL or NaN. Such values lie anywhere between two keys,
+   * and fail comparisons that both keys pass.
+   */
+  static boolean partlyOrdered(DataType given) {
+    DataType type = given.bare();
+    List<DataType> inner = List.of();
+    if (type instanceof DataType.TupleType tuple) {
+      inner = tuple.elements().stream().map(DataType.Element::type).toList();
+    } else if (type instanceof DataType.ArrayType array) {
+      inner = List.of(array.element());
+    } else if (type instanceof DataType.MapType map) {
+      inner = List.of(map.key(), map.value());
+    }
+    return inner.stream().anyMatch(t -> t.nullable() || floating(t) || partlyOrdered(t));
+  }
+
   /** The expression with the space's expressions replaced by their names. */
   private Expression rewrite(Expression given) {
     Expression expression = given.bare();
@@ -515,7 +536,12 @@ final class KeyCondition {
       return Optional.empty();
     }
     Optional<TypedExpression> compiled = compiles(key);
-    if (compiled.isEmpty() || !compiled.get().columns().equals(Set.of(column.name()))) {
+    // 0 and -0 are equal, and a function may tell them apart.
+    if (compiled.isEmpty()
+        || !compiled.get().columns().equals(Set.of(column.name()))
+        || partlyOrdered(compiled.get().type())
+        || partlyOrdered(columns.get(column.name()))
+        || floating(columns.get(column.name())) && wholeDirection(compiled.get()).isEmpty()) {
       return Optional.empty();
     }
     DataType type = bare(columns.get(column.name()));
@@ -531,6 +557,12 @@ final class KeyCondition {
       return Optional.empty();
     }
     Optional<Boolean> increasing = wholeDirection(compiled.get());
+    if (increasing.isEmpty()
+        && op != Op.EQUAL
+        && op != Op.NOT_EQUAL
+        && plain instanceof DataType.DateTimeType) {
+      return pastFirstDay(op, column, converted, index, compiled.get());
+    }
     boolean strict = increasing.isPresent() && strict(compiled.get());
     Op on = op;
     if (op != Op.EQUAL) {
@@ -546,6 +578,54 @@ final class KeyCondition {
     Expression name = Identifier.of(KeySpace.name(index));
     Op finalOp = on;
     return compiles(name).map(c -> atom(index, name, c, finalOp, applied, !strict));
+  }
+
+  /**
+   * As {@link #wrapped}, for a function of a DateTime that grows from the second day of 1970 on. In
+   * some zones the first hours wrap round to the greatest result, so that one may always pass.
+   */
+  private Optional<Node> pastFirstDay(
+      Op op, Identifier column, Expression time, int index, TypedExpression compiled) {
+    Expression secondDay = Literal.IntegerLiteral.of(86_400);
+    boolean grows =
+        compiled instanceof TypedExpression.FunctionResult f
+            && f.variableArgument()
+                .filter(TypedExpression.ColumnReference.class::isInstance)
+                .isPresent()
+            && f.monotonicity(
+                    compiles(secondDay).flatMap(TypedExpression::constantValue), Optional.empty())
+                .equals(Monotonicity.INCREASING_HERE)
+            && compiles(
+                    FunctionCall.of(
+                        "greaterOrEquals", FunctionCall.of("toUInt32", time), secondDay))
+                .filter(e -> e.filter(new VectorSchemaRoot(List.of(), List.of(), 1)).get(0))
+                .isPresent();
+    Expression name = Identifier.of(KeySpace.name(index));
+    Optional<TypedExpression> side = compiles(name).filter(any -> grows);
+    if (side.isEmpty()) {
+      return Optional.empty();
+    }
+    Expression key = space.expressions().get(index).bare();
+    Expression bound = substitute(key, column.name(), time);
+    if (op == Op.GREATER || op == Op.GREATER_OR_EQUAL) {
+      return Optional.of(atom(index, name, side.get(), Op.GREATER_OR_EQUAL, bound, true));
+    }
+    Expression first =
+        FunctionCall.of(
+            "CAST",
+            Literal.IntegerLiteral.of(0),
+            new Literal.StringLiteral(columns.get(column.name()).bare().text()));
+    return Optional.of(
+        new Or(
+            List.of(
+                atom(index, name, side.get(), Op.LESS_OR_EQUAL, bound, true),
+                atom(
+                    index,
+                    name,
+                    side.get(),
+                    Op.GREATER_OR_EQUAL,
+                    substitute(key, column.name(), first),
+                    true))));
   }
 
   /** Whether a monotonic chain gives different whole numbers for different ones. */
@@ -585,7 +665,9 @@ final class KeyCondition {
     while (at instanceof TypedExpression.FunctionResult f) {
       Monotonicity m = f.monotonicity(Optional.empty(), Optional.empty());
       Optional<TypedExpression> next = f.variableArgument();
-      if (!m.monotonic() || next.isEmpty()) {
+      if (!m.monotonic()
+          || next.isEmpty()
+          || floating(next.get().type()) && !floating(f.type())) { // NaN would lose its place
         return Optional.empty();
       }
       up ^= !m.increasing();
@@ -967,7 +1049,9 @@ final class KeyCondition {
                 .monotonicity(
                     from < 0 ? Optional.empty() : Optional.of(argument.constantAt(from)),
                     to < 0 ? Optional.empty() : Optional.of(argument.constantAt(to)));
-        if (!m.monotonic()) {
+        if (!m.monotonic()
+            || floating(inward.get(i).variableArgument().orElseThrow().type())
+                && !floating(inward.get(i).type())) {
           return Optional.empty();
         }
         up ^= !m.increasing();

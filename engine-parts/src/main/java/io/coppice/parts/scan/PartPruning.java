@@ -194,7 +194,13 @@ final class PartPruning implements Pruning {
         asking.certain()
                 && new ConditionText(filter, primarySpace, types).exact()
                 && askedOf(filter).noneMatch(PartPruning::unordered)
-            ? Optional.of(new KeyCondition(FunctionCall.of("not", simplified), primarySpace, types))
+                && !ExpressionCompiler.of(types).typeOf(filter).nullable()
+            ? Optional.of(
+                new KeyCondition(
+                    FilterSimplifier.simplify(
+                        FunctionCall.of("not", dependencies.withoutAliases(filter)), types),
+                    primarySpace,
+                    types))
             : Optional.empty();
   }
 
@@ -209,7 +215,9 @@ final class PartPruning implements Pruning {
 
   /** Whether a type has values that pass neither a condition nor its opposite. */
   private static boolean unordered(DataType type) {
-    return type.nullable() || type.storage() instanceof PlainType plain && plain.floating();
+    return type.nullable()
+        || KeyCondition.partlyOrdered(type)
+        || type.storage() instanceof PlainType plain && plain.floating();
   }
 
   private Optional<ConditionText> text(Expression written, KeySpace space) {

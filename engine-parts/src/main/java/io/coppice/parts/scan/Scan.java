@@ -76,6 +76,7 @@ public final class Scan {
     private boolean deleted;
     private boolean stepping;
     private boolean readingAhead;
+    private boolean ofEngine;
     private String database = "";
     private Optional<Executor> executor = Optional.empty();
     private int parallelism = 1;
@@ -92,6 +93,7 @@ public final class Scan {
       Wishes copy = copy();
       copy.parts = held.parts();
       copy.lease = held.lease();
+      copy.ofEngine = true;
       copy.source = Optional.empty();
       return copy;
     }
@@ -111,6 +113,7 @@ public final class Scan {
       copy.deleted = deleted;
       copy.stepping = stepping;
       copy.readingAhead = readingAhead;
+      copy.ofEngine = ofEngine;
       copy.database = database;
       copy.executor = executor;
       copy.parallelism = parallelism;
@@ -525,7 +528,10 @@ public final class Scan {
     Optional<Expression> filter = wishes.filter.map(now::fixed);
     Optional<VirtualColumns> virtual =
         wishes.table.map(table -> new VirtualColumns(table, wishes.database));
-    ScanPlanner planner = new ScanPlanner(types, wishes.table, virtual, now);
+    // An engine stores the defaults of columns in UTC, whatever the zone of who reads.
+    ScanPlanner planner =
+        new ScanPlanner(
+            types, wishes.table, virtual, now, wishes.ofEngine ? now.in(ZoneOffset.UTC) : now);
     for (String column : wanted) {
       planner.need(column);
     }

@@ -27,13 +27,16 @@ final class ScanPlanner {
   private final Optional<TableDefinition> table;
   private final Optional<VirtualColumns> virtual;
   private final Surroundings surroundings;
+  private final Surroundings ofDefaults;
   private final Map<String, ColumnPlan> plans = new LinkedHashMap<>();
 
   ScanPlanner(
       Map<String, DataType> types,
       Optional<TableDefinition> table,
       Optional<VirtualColumns> virtual,
-      Surroundings surroundings) {
+      Surroundings surroundings,
+      Surroundings ofDefaults) {
+    this.ofDefaults = ofDefaults;
     this.virtual = virtual;
     this.surroundings = surroundings;
     this.types = types;
@@ -84,7 +87,7 @@ final class ScanPlanner {
             column.defaultKind().name(),
             column.type(),
             column.expression().orElseThrow(),
-            ExpressionCompiler.of(types).in(surroundings));
+            ExpressionCompiler.of(types).in(column.stored() ? ofDefaults : surroundings));
     Field field = ArrowMapping.field(column.name(), column.type());
     boolean alias = column.defaultKind() == DefaultKind.ALIAS;
     return new ColumnPlan.Computed() {

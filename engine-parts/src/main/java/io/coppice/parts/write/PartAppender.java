@@ -345,6 +345,9 @@ public final class PartAppender implements AutoCloseable {
     for (SerializationFile.Column column :
         part.serialization().map(SerializationFile::columns).orElse(List.of())) {
       DataType type = part.columns().get(column.name());
+      if (type == null) {
+        continue;
+      } // a pending ALTER has dropped or renamed it
       boolean nullable = part.options(column.name(), Encoding.Mode.COMPACT).sparseNullable();
       infos.put(column.name(), WrittenInfo.known(column.info(), type, nullable));
     }

@@ -1,0 +1,93 @@
+package io.coppice.parts.expression;
+
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.DateTimeType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.Function.MonotonicityRule;
+import java.util.Optional;
+
+/**
+ * Where functions of dates and times keep the order of their argument. They do not where a result
+ * wraps round the end of its type, or where clocks are set back. Stateless.
+ */
+final class TimeOrder {
+  private static final long DAY = 86_400;
+
+  /** The last second of a DateTime. */
+  static final long LAST_DATE_TIME = 0xffffffffL;
+
+  private TimeOrder() {}
+
+  /** A condition on the first and the last value of a range, in the units of their type. */
+  interface Ends {
+    boolean hold(long low, long high);
+  }
+
+  /** Increasing on the ranges whose ends fulfil a condition; an open end is that of the type. */
+  static MonotonicityRule where(DataType type, Ends ends) {
+    return (low, high) -> {
+      boolean open = open(low) && open(high);
+      return ends.hold(
+              open(low) ? least(type) : value(low), open(high) ? greatest(type) : value(high))
+          ? (open ? Monotonicity.INCREASING : Monotonicity.INCREASING_HERE)
+          : Monotonicity.NONE;
+    };
+  }
+
+  private static boolean open(Optional<Values> end) {
+    return end.isEmpty() || end.get().isNull(0);
+  }
+
+  private static long value(Optional<Values> end) {
+    return ((Values.Longs) end.orElseThrow()).values[0];
+  }
+
+  private static long least(DataType type) {
+    if (type == PlainType.DATE || type instanceof DateTimeType) {
+      return 0;
+    }
+    return type == PlainType.DATE32
+        ? -25_567
+        : Math.max(Long.MIN_VALUE / ticks(type), -25_568 * DAY) * ticks(type);
+  }
+
+  private static long greatest(DataType type) {
+    if (type == PlainType.DATE || type instanceof DateTimeType) {
+      return type == PlainType.DATE ? 0xffff : LAST_DATE_TIME;
+    }
+    return type == PlainType.DATE32
+        ? 120_529
+        : Math.min(Long.MAX_VALUE / ticks(type), 120_531 * DAY) * ticks(type);
+  }
+
+  private static long ticks(DataType type) {
+    return Numbers.power10(Types.scale(type)).longValueExact();
+  }
+
+  /** Seconds since 1970 of a value; a date stands for its midnight. */
+  static long seconds(long value, DataType type, Calendar calendar) {
+    return type == PlainType.DATE || type == PlainType.DATE32
+        ? calendar.startOfDay(value)
+        : Math.floorDiv(value, ticks(type));
+  }
+
+  /** Whether the wall clock is never set back between two values. */
+  static boolean steady(long low, long high, DataType type, Calendar calendar) {
+    return type == PlainType.DATE
+        || type == PlainType.DATE32
+        || !calendar.setBack(seconds(low, type, calendar), seconds(high, type, calendar));
+  }
+
+  /** Whether the wall clock is neither set back nor forward between two values. */
+  static boolean sameOffset(long low, long high, DataType type, Calendar calendar) {
+    long from = seconds(low, type, calendar);
+    long to = seconds(high, type, calendar);
+    return steady(low, high, type, calendar)
+        && calendar.local(to) - calendar.local(from) == to - from;
+  }
+
+  /** Whether the seconds of both values fit a DateTime. */
+  static boolean inDateTime(long low, long high, DataType type, Calendar calendar) {
+    return seconds(low, type, calendar) >= 0 && seconds(high, type, calendar) <= LAST_DATE_TIME;
+  }
+}

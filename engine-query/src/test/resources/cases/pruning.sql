@@ -1,0 +1,68 @@
+-- case nullable_key_crash: a range on a Nullable(String) key that holds NULL
+CREATE TABLE towns (name Nullable(String)) ENGINE = MergeTree ORDER BY name SETTINGS allow_nullable_key = 1;
+INSERT INTO towns VALUES ('oslo'), ('bern'), (NULL);
+SELECT count() FROM towns WHERE name > 'c';
+-- expect:
+-- 1
+
+-- case minmax_index_nullable_string: a minmax index whose granule has NULL and a string
+CREATE TABLE t (k UInt8, s Nullable(String), INDEX i s TYPE minmax GRANULARITY 1) ENGINE = MergeTree ORDER BY k;
+INSERT INTO t VALUES (1, NULL), (2, 'fir');
+SELECT k FROM t WHERE s = 'fir';
+-- expect:
+-- 2
+
+-- case tuple_null_count: count() by a Tuple key with NULL inside agrees with the filter
+CREATE TABLE pairs (k Tuple(Nullable(Int32), Int32)) ENGINE = MergeTree ORDER BY k SETTINGS allow_nullable_key = 1, index_granularity = 2;
+INSERT INTO pairs VALUES ((1, 0)), ((50, 0)), ((90, 0)), ((NULL, 4)), ((NULL, 6));
+SELECT count() FROM pairs WHERE k > (20, 0);
+-- expect:
+-- 2
+
+-- case nan_in: the primary key keeps the rows of IN (nan)
+CREATE TABLE temps (c Float64) ENGINE = MergeTree ORDER BY c;
+INSERT INTO temps VALUES (21.5), (nan);
+SELECT count() FROM temps WHERE c IN (nan);
+-- expect:
+-- 1
+
+-- case zone_partition: a partition expression is computed in the session's zone
+CREATE TABLE bills (at DateTime) ENGINE = MergeTree PARTITION BY toYYYYMM(at) ORDER BY tuple();
+INSERT INTO bills VALUES (1743460200);
+SELECT toYYYYMM(at) FROM bills SETTINGS session_timezone = 'Asia/Dubai';
+SELECT count() FROM bills WHERE toYYYYMM(at) = 202504 SETTINGS session_timezone = 'Asia/Dubai';
+-- expect:
+-- 202504
+-- 1
+
+-- case far_date_prunes_ordinary_rows: a far Date in the key hides no rows
+CREATE TABLE t (d Date) ENGINE = MergeTree ORDER BY d;
+INSERT INTO t VALUES ('2019-03-03'), ('2026-05-05'), ('2027-05-05'), ('2140-01-01');
+SELECT d FROM t WHERE d >= toDateTime('2025-01-10 00:00:00') ORDER BY d;
+-- expect:
+-- 2026-05-05
+-- 2027-05-05
+-- 2140-01-01
+
+-- case first_day_in_the_west: a time of 1969 under toDate() in the key is found, and other days are still pruned
+CREATE TABLE t (at DateTime('America/New_York')) ENGINE = MergeTree ORDER BY toDate(at) SETTINGS index_granularity = 1;
+INSERT INTO t SELECT if(number = 0, 0, 1700000000 + number * 86400) FROM numbers(100);
+SELECT count(), sum(toUInt32(at) = 0) FROM t WHERE at < '2023-11-18 00:00:00';
+EXPLAIN ESTIMATE SELECT at FROM t WHERE at < '2023-11-18 00:00:00';
+-- expect:
+-- 4	1
+-- default	t	1	6	6
+
+-- case clocks_set_back: toHour and toMinute of a key are not in order when clocks are set back
+CREATE TABLE t (at DateTime('America/New_York')) ENGINE = MergeTree ORDER BY at;
+INSERT INTO t VALUES (1730610600), (1730613000), (1730614800);
+SELECT count(), sum(toUInt32(at)) FROM t WHERE toMinute(at) = 50;
+-- expect:
+-- 1	1730613000
+
+-- case in_converts_its_members: a time in the list of a Date finds its day, with and without the key
+CREATE TABLE t (d Date) ENGINE = MergeTree ORDER BY d SETTINGS index_granularity = 1;
+INSERT INTO t VALUES ('2024-01-01'), ('2024-01-02'), ('2024-01-03');
+SELECT (SELECT sum(toDayOfMonth(d)) FROM t WHERE d IN (toDateTime('2024-01-01 12:00:00'))) = (SELECT sumIf(toDayOfMonth(d), d IN (toDateTime('2024-01-01 12:00:00'))) FROM t);
+-- expect:
+-- 1
