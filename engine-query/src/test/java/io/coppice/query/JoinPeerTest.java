@@ -49,6 +49,8 @@ class JoinPeerTest {
           "(k UInt64, d Date, v Int64) ENGINE = ReplicatedMergeTree(@) ORDER BY k TTL d + 1 GROUP BY k SET v = SUM(v)",
           "(k UInt64, d Date) ENGINE = ReplicatedMergeTree(@) ORDER BY (k, d DESC) SETTINGS allow_experimental_reverse_key = 1",
           "(k UInt64, d Date, PROJECTION p (select d,count() group by d), PROJECTION q (select * order by d,k)) ENGINE = ReplicatedMergeTree(@) ORDER BY k",
+          "(k UInt64, s String, PROJECTION p INDEX s TYPE basic, PROJECTION q INDEX s,k+1 TYPE basic WITH SETTINGS (index_granularity=4), PROJECTION r (select s order by s) WITH SETTINGS (index_granularity=4)) ENGINE = ReplicatedMergeTree(@) ORDER BY k",
+          "(k UInt64, v Array(Float32), INDEX i v TYPE vector_similarity('hnsw', 'L2Distance', 2)) ENGINE = ReplicatedMergeTree(@) ORDER BY k",
           "(k UInt64, a Nullable(Int8)) ENGINE = ReplicatedCoalescingMergeTree(@, a) PRIMARY KEY k",
           "(k UInt64, v UInt8, gone UInt8) ENGINE = ReplicatedReplacingMergeTree(@, v, gone) ORDER BY k SETTINGS index_granularity_bytes = 4096, add_minmax_index_for_numeric_columns = 1");
 

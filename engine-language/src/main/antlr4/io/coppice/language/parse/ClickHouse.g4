@@ -207,7 +207,7 @@ alterCommand
                                                                                # addIndex
   | ADD CONSTRAINT (IF NOT EXISTS)? identifier kind=(CHECK | ASSUME) expression
                                                                                # addConstraint
-  | ADD PROJECTION (IF NOT EXISTS)? identifier parenthesized place?            # addProjection
+  | ADD PROJECTION (IF NOT EXISTS)? identifier projectionBody place?           # addProjection
   | kind=(ADD | MODIFY) STATISTICS (IF NOT EXISTS)? identifier (',' identifier)*
     TYPE function (',' function)*                                              # setStatistics
   | MODIFY ORDER BY direction                                                  # modifyOrderBy
@@ -290,10 +290,16 @@ columnsModifier
 tableElement
   : INDEX identifier expression TYPE function (GRANULARITY NUMBER)?            # indexElement
   | CONSTRAINT identifier kind=(CHECK | ASSUME) expression                     # constraintElement
-  | PROJECTION identifier parenthesized                                        # projectionElement
+  | PROJECTION identifier projectionBody                                       # projectionElement
   | PRIMARY KEY expression                                                     # primaryKeyElement
   | columnSpec                                                                 # columnElement
   ;
+
+projectionBody
+  : (parenthesizedSelect=parenthesized | INDEX projectionKey TYPE identifier) (WITH SETTINGS parenthesizedSettings=parenthesized)?
+  ;
+
+projectionKey: expression (',' expression)*;
 
 columnName: (anyName | SELECT | WITH | CAST | SUBSTRING | TRIM | CODEC | STATISTICS | INTERVAL | CASE) ('.' identifier)*;
 

@@ -26,7 +26,7 @@ import org.antlr.v4.runtime.tree.TerminalNode;
 /** The tree of one CREATE TABLE, gathered clause by clause. */
 final class CreateTableBuilder {
   /** As ClickHouse has it when the index type does not say otherwise. */
-  private static final int TEXT_INDEX_GRANULARITY = 100_000_000;
+  private static final int WHOLE_PART_GRANULARITY = 100_000_000;
 
   private final TreeBuilder expressions;
   private final List<Column> columns = new ArrayList<>();
@@ -127,7 +127,7 @@ final class CreateTableBuilder {
               constraint.kind.getType() == ClickHouseParser.ASSUME,
               expressions.expression(constraint.expression())));
     } else if (node instanceof ClickHouseParser.ProjectionElementContext projection) {
-      projections.add(projection(projection.identifier(), projection.parenthesized()));
+      projections.add(projection(projection.identifier(), projection.projectionBody()));
     } else {
       once(primaryKey, "PRIMARY KEY");
       primaryKey =
@@ -138,10 +138,19 @@ final class CreateTableBuilder {
   }
 
   CreateTable.Projection projection(
-      ClickHouseParser.IdentifierContext name, ClickHouseParser.ParenthesizedContext body) {
-    String select = expressions.source(body);
+      ClickHouseParser.IdentifierContext name, ClickHouseParser.ProjectionBodyContext body) {
     return new CreateTable.Projection(
-        TreeBuilder.name(name), select.substring(1, select.length() - 1));
+        TreeBuilder.name(name),
+        body.parenthesizedSelect != null
+            ? inside(body.parenthesizedSelect)
+            : expressions.source(body.projectionKey()),
+        Optional.ofNullable(body.identifier()).map(TreeBuilder::name),
+        Optional.ofNullable(body.parenthesizedSettings).map(this::inside));
+  }
+
+  private String inside(ClickHouseParser.ParenthesizedContext node) {
+    String text = expressions.source(node);
+    return text.substring(1, text.length() - 1);
   }
 
   private CreateTable.Index index(ClickHouseParser.IndexElementContext index) {
@@ -154,7 +163,8 @@ final class CreateTableBuilder {
       ClickHouseParser.FunctionContext kind,
       TerminalNode number) {
     Definition type = definition(kind);
-    int granularity = type.name().equals("text") ? TEXT_INDEX_GRANULARITY : 1;
+    int granularity =
+        List.of("text", "vector_similarity").contains(type.name()) ? WHOLE_PART_GRANULARITY : 1;
     if (number != null) {
       granularity =
           TreeBuilder.number(number.getSymbol(), "")

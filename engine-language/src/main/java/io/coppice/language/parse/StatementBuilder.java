@@ -376,7 +376,7 @@ final class StatementBuilder {
     }
     if (node instanceof ClickHouseParser.AddProjectionContext projection) {
       return new Alter.AddProjection(
-          definitions.projection(projection.identifier(), projection.parenthesized()),
+          definitions.projection(projection.identifier(), projection.projectionBody()),
           projection.EXISTS() != null,
           place(projection.place()));
     }

@@ -209,11 +209,19 @@ public record CreateTable(
   }
 
   /**
-   * {@code PROJECTION name (select)}.
+   * {@code PROJECTION name (select)} or {@code PROJECTION name INDEX key TYPE type}. Projections
+   * are not understood, so their texts are kept as written.
    *
-   * @param select the text between the brackets as written; projections are not understood
+   * @param select the text between the brackets, or the key of an index
+   * @param settings the text between the brackets of {@code WITH SETTINGS}
    */
-  public record Projection(String name, String select) {}
+  public record Projection(
+      String name, String select, Optional<String> indexType, Optional<String> settings) {
+    /** {@code PROJECTION name (select)}. */
+    public Projection(String name, String select) {
+      this(name, select, Optional.empty(), Optional.empty());
+    }
+  }
 
   /** {@code CONSTRAINT name CHECK expression} or {@code ASSUME}. */
   public record Constraint(String name, boolean assume, Expression expression) {

@@ -87,7 +87,17 @@ final class CreateTableText {
   }
 
   static String projection(CreateTable.Projection projection) {
-    return Identifiers.backQuoteIfNeeded(projection.name()) + "\n    (" + projection.select() + ")";
+    return Identifiers.backQuoteIfNeeded(projection.name())
+        + projection
+            .indexType()
+            .map(
+                type ->
+                    " INDEX "
+                        + projection.select()
+                        + " TYPE "
+                        + Identifiers.backQuoteIfNeeded(type))
+            .orElse("\n    (" + projection.select() + ")")
+        + projection.settings().map(settings -> " WITH SETTINGS (" + settings + ")").orElse("");
   }
 
   static String column(Column column) {

@@ -249,7 +249,11 @@ final class MetadataText {
   CreateTable elements() {
     StringBuilder sql = new StringBuilder("CREATE TABLE t (c Int8");
     items(value(Line.INDICES)).forEach(item -> sql.append(", INDEX ").append(item));
-    items(value(Line.PROJECTIONS)).forEach(item -> sql.append(", PROJECTION ").append(item));
+    boolean inKey = false; // the key of a projection index has commas of its own
+    for (String item : items(value(Line.PROJECTIONS))) {
+      sql.append(inKey ? "," : ", PROJECTION ").append(item);
+      inKey = (inKey || item.matches("(?s) *(`[^`]*`|\\w+) INDEX .*")) && !item.contains(" TYPE ");
+    }
     items(value(Line.CONSTRAINTS)).forEach(item -> sql.append(", CONSTRAINT ").append(item));
     return Parser.createTable(
         sql + ") ENGINE = MergeTree ORDER BY c" + (has(Line.TTL) ? " TTL " + value(Line.TTL) : ""));

@@ -93,7 +93,19 @@ enum Spelling {
   static String projections(CreateTable table) {
     return list(
         table.projections(),
-        p -> Identifiers.backQuoteIfNeeded(p.name()) + " (" + oneLine(p.select()) + ")");
+        p ->
+            Identifiers.backQuoteIfNeeded(p.name())
+                + p.indexType()
+                    .map(type -> " INDEX " + reprinted("SELECT ", p.select()) + " TYPE " + type)
+                    .orElseGet(() -> " (" + oneLine(p.select()) + ")")
+                + p.settings()
+                    .map(settings -> " WITH SETTINGS (" + reprinted("SET ", settings) + ")")
+                    .orElse(""));
+  }
+
+  /** A list as it is printed in a statement that begins with a keyword. */
+  private static String reprinted(String keyword, String list) {
+    return oneLine(keyword + list).substring(keyword.length());
   }
 
   private static String oneLine(String select) {
