@@ -2,30 +2,50 @@ package io.coppice.query;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Literal;
+import io.coppice.parts.column.InMemorySize;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
-/** The result of a query, which fails beyond {@code max_result_rows}. */
+/** The result of a query, within {@code max_result_rows} and {@code max_result_bytes}. */
 final class BoundedRows implements Rows {
+  private static final String MAX_BYTES = "max_result_bytes";
+
   private final Rows from;
   private final long mostRows;
+  private final long mostBytes;
+  private final boolean breaks;
   private long rowCount;
+  private long sizeBytes;
 
-  private BoundedRows(Rows from, long mostRows) {
+  private BoundedRows(Rows from, long mostRows, long mostBytes, boolean breaks) {
     this.from = from;
     this.mostRows = mostRows;
+    this.mostBytes = mostBytes;
+    this.breaks = breaks;
+  }
+
+  /** Whether settings limit a result. */
+  static boolean isSetBy(Map<String, Literal> settings) {
+    return Settings.resultRows(settings) > 0 || Settings.number(settings, MAX_BYTES) > 0;
   }
 
   /** Rows, which are taken over, as far as the settings let them go. */
   static Rows of(Rows from, Context context) {
-    long most = Settings.resultRows(context.settings());
-    if (most == 0) {
+    if (!isSetBy(context.settings())) {
       return from;
     }
-    return Settings.breaksResult(context.settings())
-        ? new LimitRows(from, most, 0, from.columns().size(), context.allocator())
-        : new BoundedRows(from, most);
+    long most = Settings.resultRows(context.settings());
+    boolean breaks = Settings.breaksResult(context.settings());
+    return new BoundedRows(
+        breaks && most > 0
+            ? new LimitRows(from, most, 0, from.columns().size(), context.allocator())
+            : from,
+        most,
+        Settings.number(context.settings(), MAX_BYTES),
+        breaks);
   }
 
   @Override
@@ -35,15 +55,28 @@ final class BoundedRows implements Rows {
 
   @Override
   public boolean next() throws IOException {
-    boolean more = from.next();
-    rowCount += more ? from.batch().getRowCount() : 0;
-    if (rowCount > mostRows) {
-      throw EngineException.of(
-          ErrorCode.TOO_MANY_ROWS_OR_BYTES,
-          "the result has more than max_result_rows, %d rows; add a LIMIT, or say result_overflow_mode = 'break'",
-          mostRows);
+    if ((breaks && mostBytes > 0 && sizeBytes >= mostBytes) || !from.next()) {
+      return false;
     }
-    return more;
+    int rows = batch().getRowCount();
+    rowCount += rows;
+    for (int i = 0; mostBytes > 0 && i < columns().size(); i++) {
+      sizeBytes += InMemorySize.of(batch().getVector(i), columns().get(i).type(), rows);
+    }
+    if (mostRows > 0 && rowCount > mostRows) {
+      throw tooLarge("max_result_rows, " + mostRows + " rows");
+    }
+    if (!breaks && sizeBytes > mostBytes) {
+      throw tooLarge(MAX_BYTES + ", " + mostBytes + " bytes");
+    }
+    return true;
+  }
+
+  private static EngineException tooLarge(String limit) {
+    return EngineException.of(
+        ErrorCode.TOO_MANY_ROWS_OR_BYTES,
+        "the result has more than %s; add a LIMIT, or say result_overflow_mode = 'break'",
+        limit);
   }
 
   @Override

@@ -11,6 +11,7 @@ import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.text.FormatSettings;
 import io.coppice.query.system.SystemTables;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
@@ -47,9 +48,34 @@ record Context(
     }
   }
 
-  /** Rows of a block of those that queries read and give: {@code max_block_size}. */
+  /**
+   * The context of a subquery that has a SETTINGS clause.
+   *
+   * @throws EngineException as {@link SettingChanges#checkNested}
+   */
+  Context nested(Map<String, Literal> own) {
+    SettingChanges.checkNested(settings, own);
+    Map<String, Literal> all = new LinkedHashMap<>(settings);
+    all.putAll(own);
+    return new Context(
+        engine,
+        database,
+        all,
+        inputs,
+        surroundings,
+        Settings.formats(all),
+        read.limitedBy(own),
+        allocator,
+        client);
+  }
+
+  /**
+   * Rows of a block of those that queries read and give: {@code max_block_size}, but no more than
+   * may be read at all, so that a small LIMIT stays within {@code max_rows_to_read}.
+   */
   int blockRows() {
-    return InsertSetting.blockRows(settings);
+    long most = Settings.number(settings, ReadCounter.MAX_ROWS);
+    return (int) Math.min(InsertSetting.blockRows(settings), most > 0 ? most : Long.MAX_VALUE);
   }
 
   /** What a table of the database {@code system} needs to know. */

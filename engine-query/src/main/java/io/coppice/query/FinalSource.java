@@ -160,12 +160,10 @@ final class FinalSource implements Source {
     Scan scan =
         plain.scan(FinalRead.columns(definition, columns)).batchRows(BATCH_ROWS).readingAhead(true);
     scan = early.isPresent() ? scan.where(early.get()) : scan;
+    plain.checkLimits(columns, scan);
     scan = whole.isPresent() ? scan.nearKey(whole.get()) : scan;
     PartStreams parts = scan.openParts(false, Integer.MAX_VALUE, context.allocator()).orElseThrow();
-    boolean apart =
-        Optional.ofNullable(context.settings().get(APART))
-            .filter(value -> !Settings.text(value).equals("0"))
-            .isPresent();
+    boolean apart = Settings.flag(context.settings(), APART);
     FinalRead read =
         FinalRead.of(
             parts,

@@ -159,6 +159,7 @@ final class Names {
    * @throws EngineException UNKNOWN_IDENTIFIER, NOT_IMPLEMENTED
    */
   Expression resolve(Expression expression) {
+    subqueries.elements().add(expression, !within.isEmpty());
     if (expression instanceof Literal) {
       return expression;
     }

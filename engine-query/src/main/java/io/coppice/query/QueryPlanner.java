@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -27,6 +28,8 @@ import java.util.stream.IntStream;
 
 /** Makes chains of rows of queries. What WITH names around a query is known in it too. */
 final class QueryPlanner {
+  private static final int PLAN_BYTES = 8 << 10;
+
   private final Context context;
   private final Map<String, Query.Body> queries;
   private final Map<String, Expression> values;
@@ -34,19 +37,24 @@ final class QueryPlanner {
   /** The names among {@code values} that the innermost WITH gives. */
   private final Set<String> own;
 
+  /** Whether it plans a subquery. The settings of the outermost query are in the context. */
+  private final boolean nested;
+
   private QueryPlanner(
       Context context,
       Map<String, Query.Body> queries,
       Map<String, Expression> values,
-      Set<String> own) {
+      Set<String> own,
+      boolean nested) {
     this.own = own;
+    this.nested = nested;
     this.context = context;
     this.queries = queries;
     this.values = values;
   }
 
   static QueryPlanner of(Context context) {
-    return new QueryPlanner(context, Map.of(), Map.of(), Set.of());
+    return new QueryPlanner(context, Map.of(), Map.of(), Set.of(), false);
   }
 
   /** A planner that knows what WITH names as well. */
@@ -62,7 +70,7 @@ final class QueryPlanner {
         named.add(value.name());
       }
     }
-    return new QueryPlanner(context, moreQueries, moreValues, named);
+    return new QueryPlanner(context, moreQueries, moreValues, named, true);
   }
 
   /** The expressions that WITH names. A column of the source hides one of an outer query. */
@@ -76,14 +84,23 @@ final class QueryPlanner {
   private QueryPlanner inside(String query) {
     Map<String, Query.Body> others = new LinkedHashMap<>(queries);
     others.remove(query);
-    return new QueryPlanner(context, others, values, own);
+    return new QueryPlanner(context, others, values, own, true);
   }
 
   /** The rows of a query; the caller closes them. */
   Rows plan(Query.Body body) throws IOException {
-    return body instanceof Select select
-        ? new SelectPlanner(context, with(select.with()), select).plan()
-        : union((Query.Union) body);
+    // A query that WITH names is planned anew for each use, which can double at each level.
+    Heap.taking(PLAN_BYTES);
+    context.read().cancellation().check();
+    if (!(body instanceof Select select)) {
+      return new QueryPlanner(context, queries, values, own, true).union((Query.Union) body);
+    }
+    if (!nested || select.settings().isEmpty()) {
+      return new SelectPlanner(context, with(select.with()), select).plan();
+    }
+    Context inner = context.nested(select.settings());
+    Rows rows = new QueryPlanner(inner, queries, values, own, false).plan(select);
+    return BoundedRows.isSetBy(select.settings()) ? BoundedRows.of(rows, inner) : rows;
   }
 
   private Rows union(Query.Union union) throws IOException {
@@ -245,7 +262,7 @@ final class QueryPlanner {
     if (argument.bare() instanceof Identifier name && values.containsKey(name.name())) {
       Map<String, Expression> others = new LinkedHashMap<>(values);
       Expression value = others.remove(name.name());
-      return new QueryPlanner(context, queries, others, own).writtenOut(value);
+      return new QueryPlanner(context, queries, others, own, true).writtenOut(value);
     }
     return !values.isEmpty() && argument.bare() instanceof FunctionCall call
         ? withValues(call)

@@ -25,18 +25,6 @@ final class ReplicationSettings {
   private static final String OF_SELECT = "deduplicate_insert_select";
   private static final long SYNC_SECONDS = 300;
 
-  /**
-   * Those that are served beside the numbers of {@link InsertSetting}; the engine asks for the
-   * waits.
-   */
-  static final Set<String> NAMES =
-      Set.of(
-          QUORUM,
-          CONSISTENT,
-          OF_SELECT,
-          "replication_alter_partitions_sync",
-          "replication_wait_for_inactive_replica_timeout");
-
   private enum OfSelect {
     DISABLE,
     FORCE_ENABLE,

@@ -32,6 +32,7 @@ import io.coppice.language.statement.UseDatabase;
 import io.coppice.language.text.ByteText;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.stream.DirectMemory;
+import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.parts.text.FormatSettings;
 import io.coppice.query.system.SystemTables;
 import java.io.ByteArrayInputStream;
@@ -223,14 +224,13 @@ public final class Session {
     return Settings.queryBytes(settings);
   }
 
+  /** Whether a server is to keep a statement in its query log: {@code log_queries}. */
+  public boolean logs(Statement statement) {
+    Map<String, Literal> own = own(statement);
+    return Settings.flag(own.containsKey("log_queries") ? own : settings, "log_queries");
+  }
+
   private void requireAllowed(Statement statement) {
-    if (readOnly()
-        && statement instanceof SetSettings set
-        && set.settings().containsKey(Settings.READONLY)
-        && !Settings.readOnly(set.settings())) {
-      throw EngineException.of(
-          ErrorCode.READONLY, "can't switch the setting readonly off; use another session or user");
-    }
     boolean reads =
         READING.contains(statement.getClass()) || statement instanceof Kill kill && kill.queries();
     if (!reads
@@ -255,16 +255,18 @@ public final class Session {
       return QueryResult.written(0);
     }
     if (statement instanceof SetSettings set) {
-      Settings.check(set.settings());
+      SettingChanges.check(settings, set.settings());
       settings.putAll(set.settings());
       return QueryResult.written(0);
     }
     Map<String, Literal> own = own(statement);
-    Settings.check(own);
+    SettingChanges.check(settings, own);
     Map<String, Literal> all = new LinkedHashMap<>(settings);
     all.putAll(own);
     Settings.timeLimit(all)
         .ifPresent(limit -> read.cancellation().limit(engine.config().time(), limit));
+    boolean sendsRows =
+        statement instanceof Insert insert && !(insert.source() instanceof Insert.Source.Rows);
     BufferAllocator allocator =
         engine.allocator().newChildAllocator("statement", 0, Settings.memoryBytes(all));
     boolean handedOver = false;
@@ -278,7 +280,7 @@ public final class Session {
               Map.copyOf(inputs),
               surroundings(all),
               formats,
-              read,
+              sendsRows ? read : read.limitedBy(all),
               allocator,
               client);
       if (statement instanceof Query query && query.outfile().isPresent()
@@ -330,14 +332,35 @@ public final class Session {
     if (statement instanceof OptimizeTable optimize) {
       return optimize.settings();
     }
+    if (statement instanceof DescribeTable describe) {
+      return describe.settings();
+    }
     Map<String, Literal> own = new LinkedHashMap<>();
     if (statement instanceof Query query) {
-      if (query.body() instanceof Select select) {
-        own.putAll(select.settings());
-      }
+      own.putAll(trailing(query.body()));
       own.putAll(query.settings());
+    } else if (statement instanceof CreateTable create && !create.attach()) {
+      if (create.source().orElse(null) instanceof CreateTable.Source.Rows rows) {
+        own.putAll(trailing(rows.body()));
+      }
+      create
+          .settings()
+          .forEach(
+              (name, value) -> {
+                if (!SettingsRegistry.ofTables().containsKey(name)
+                    && SettingsRegistry.ofQueries().containsKey(name)) {
+                  own.put(name, value);
+                }
+              });
     }
     return own;
+  }
+
+  /** The SETTINGS clause at the end of a query, which holds for all of it. */
+  private static Map<String, Literal> trailing(Query.Body body) {
+    return body instanceof Query.Union union
+        ? trailing(union.operands().get(union.operands().size() - 1))
+        : ((Select) body).settings();
   }
 
   private Surroundings surroundings(Map<String, Literal> all) {
@@ -378,6 +401,7 @@ public final class Session {
   /** Carries out a statement that gives no rows; says what it wrote. */
   private QueryResult change(Statement statement, Optional<InputStream> data, Context context)
       throws IOException {
+    new Safeguards(context).check(statement);
     if (statement instanceof Insert insert) {
       return QueryResult.inserted(new Inserts(context).insert(insert, data));
     }

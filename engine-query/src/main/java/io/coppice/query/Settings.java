@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
 import io.coppice.parts.table.SettingValue;
+import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.parts.text.FormatSetting;
 import io.coppice.parts.text.FormatSettings;
 import java.math.BigDecimal;
@@ -17,7 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** The settings of a session that are served, by ClickHouse's names. Stateless. */
+/** The settings of a session, read by ClickHouse's names. Stateless. */
 final class Settings {
   /** The zone of times that name none. */
   static final String TIMEZONE = "session_timezone";
@@ -39,39 +40,6 @@ final class Settings {
   /** Allows only statements that read; a session can't take it back. */
   static final String READONLY = "readonly";
 
-  /** Those that change no result: how much is done at once is the engine's matter. */
-  private static final Set<String> WITHOUT_EFFECT =
-      Set.of(
-          "max_threads",
-          "max_insert_threads",
-          // These types are always there.
-          "enable_time_time64_type",
-          "allow_experimental_bfloat16_type",
-          "optimize_move_to_prewhere",
-          "use_uncompressed_cache",
-          // Asked where they matter.
-          "allow_drop_detached",
-          "alter_sync",
-          "enable_lightweight_update",
-          "allow_experimental_lightweight_update",
-          "lightweight_delete_mode",
-          "lightweight_deletes_sync",
-          "mutations_sync",
-          "allow_unrestricted_reads_from_keeper",
-          "optimize_skip_merged_partitions",
-          "optimize_throw_if_noop",
-          "insert_deduplication_token",
-          "check_query_single_value_result",
-          FinalSource.APART,
-          "enable_automatic_decision_for_merging_across_partitions_for_final",
-          "enable_vertical_final",
-          "split_parts_ranges_into_intersecting_and_non_intersecting_final",
-          "split_intersecting_parts_ranges_into_layers_final",
-          "use_skip_indexes_on_data_read",
-          "optimize_trivial_count_query",
-          "enable_parallel_replicas",
-          "log_queries");
-
   /** Those that let CREATE and ALTER make what is refused without them. */
   private static final Set<String> ALLOWING =
       Set.of(
@@ -79,6 +47,8 @@ final class Settings {
           "allow_suspicious_fixed_string_types",
           "allow_suspicious_indices",
           "allow_suspicious_low_cardinality_types");
+
+  private static final Set<String> ON_BY_DEFAULT = Set.of("allow_ddl", "log_queries");
 
   private Settings() {}
 
@@ -99,9 +69,7 @@ final class Settings {
   static void check(Map<String, Literal> settings) {
     settings.forEach(
         (name, value) -> {
-          if (!name.equals(ReplicationSettings.VERSION)) {
-            KnownSettings.check(name, value, served(name));
-          }
+          KnownSettings.check(name, value);
           if (name.equals(TIMEZONE)) {
             zone(value);
           }
@@ -115,19 +83,23 @@ final class Settings {
     }
   }
 
-  private static boolean served(String name) {
-    return name.equals(TIMEZONE)
-        || name.equals(MAX_MEMORY_USAGE)
-        || name.equals(MAX_EXECUTION_TIME)
-        || name.equals(MAX_RESULT_ROWS)
-        || name.equals(RESULT_OVERFLOW_MODE)
-        || name.equals(MAX_QUERY_SIZE)
-        || name.equals(READONLY)
-        || WITHOUT_EFFECT.contains(name)
-        || ALLOWING.contains(name)
-        || ReplicationSettings.NAMES.contains(name)
-        || InsertSetting.named(name).isPresent()
-        || FormatSetting.named(name).isPresent();
+  /** A count or a size that is 0 unless it is set. */
+  static long number(Map<String, Literal> settings, String name) {
+    return number(settings, name, 0);
+  }
+
+  static long number(Map<String, Literal> settings, String name, long otherwise) {
+    Literal value = settings.get(name);
+    return value == null ? otherwise : new SettingValue(name, value).whole();
+  }
+
+  /** Whether a Bool setting is on. */
+  static boolean flag(Map<String, Literal> settings, String name) {
+    Literal value = settings.get(name);
+    // The registry is not read for a statement without settings.
+    return value == null
+        ? ON_BY_DEFAULT.contains(name)
+        : SettingsRegistry.ofQueries().get(name).text(value).equals("1");
   }
 
   /** Those of formats. */
@@ -142,7 +114,7 @@ final class Settings {
     return formats;
   }
 
-  /** How many bytes of memory outside the heap a statement may hold at once. */
+  /** How many bytes of memory a statement may hold at once. */
   static long memoryBytes(Map<String, Literal> settings) {
     Literal value = settings.get(MAX_MEMORY_USAGE);
     if (value == null) {
@@ -205,7 +177,6 @@ final class Settings {
 
   /** Whether {@link #READONLY} is on. */
   static boolean readOnly(Map<String, Literal> settings) {
-    Literal value = settings.get(READONLY);
-    return value != null && !text(value).matches("0|(?i)false");
+    return number(settings, READONLY) != 0;
   }
 }

@@ -51,13 +51,20 @@ final class Subqueries implements AutoCloseable {
   /** Told apart by identity: two queries may give equal sets. */
   private final List<Expression> sets = new ArrayList<>();
 
+  private final ElementCount elements;
   private final Reserved reserved;
   private long heldBytes;
 
   Subqueries(Context context, QueryPlanner planner) {
     this.context = context;
     this.planner = planner;
+    this.elements = new ElementCount(context.settings());
     this.reserved = new Reserved(context.allocator(), "IN (SELECT …)");
+  }
+
+  /** The size of the expressions of the query that these stand in. */
+  ElementCount elements() {
+    return elements;
   }
 
   /** The one value of a query, NULL when it has no row. */
@@ -170,10 +177,17 @@ final class Subqueries implements AutoCloseable {
             columns.stream().map(ResultColumn::type).toList(),
             this::hold);
     List<Expression> constants = new ArrayList<>();
+    long mostMembers = Settings.number(context.settings(), "max_rows_in_set");
     boolean small = true;
     while (rows.next()) {
       VectorSchemaRoot batch = rows.batch();
       int[] fresh = members.add(batch.getFieldVectors(), batch.getRowCount());
+      if (mostMembers > 0 && members.size() > mostMembers) {
+        throw EngineException.of(
+            ErrorCode.SET_SIZE_LIMIT_EXCEEDED,
+            "the set of IN has more than max_rows_in_set = %d values",
+            mostMembers);
+      }
       small &= members.size() <= MOST_CONSTANTS && members.heapBytes() <= MOST_CONSTANT_BYTES;
       for (int i = 0; small && i < fresh.length; i++) {
         constants.add(constant(batch, fresh[i], columns));

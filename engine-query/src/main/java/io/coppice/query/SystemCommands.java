@@ -6,9 +6,36 @@ import io.coppice.engine.Table;
 import io.coppice.language.statement.SystemCommand;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** SYSTEM: what is not about data, but about what an engine does by itself and keeps at hand. */
 final class SystemCommands {
+  /** One cache holds marks and the contents of indexes. */
+  private static final Set<String> CLEARING_MARKS =
+      Set.of("CLEAR MARK CACHE", "CLEAR INDEX MARK CACHE", "CLEAR PRIMARY INDEX CACHE");
+
+  /**
+   * Commands whose effect holds anyway: the logs are in memory and up to date, nothing moves on one
+   * disk, and these caches do not exist.
+   */
+  private static final Set<String> ALREADY_TRUE =
+      Set.of(
+          "FLUSH LOGS",
+          "STOP MOVES",
+          "START MOVES",
+          "CLEAR COMPILED EXPRESSION CACHE",
+          "CLEAR FILESYSTEM CACHE",
+          "CLEAR FORMAT SCHEMA CACHE",
+          "CLEAR INDEX UNCOMPRESSED CACHE",
+          "CLEAR MMAP CACHE",
+          "CLEAR PAGE CACHE",
+          "CLEAR PARQUET METADATA CACHE",
+          "CLEAR QUERY CACHE",
+          "CLEAR QUERY CONDITION CACHE",
+          "CLEAR SCHEMA CACHE",
+          "CLEAR UNCOMPRESSED CACHE",
+          "CLEAR VECTOR SIMILARITY INDEX CACHE");
+
   private final Context context;
 
   SystemCommands(Context context) {
@@ -24,12 +51,12 @@ final class SystemCommands {
   void run(SystemCommand system) {
     Optional<Table> table =
         system.table().map(name -> context.engine().table(name.in(context.database())));
-    String command = system.command();
+    String command = system.command().replaceFirst("^DROP (.* CACHE)$", "CLEAR $1");
     if (command.equals("FLUSH ASYNC INSERT QUEUE")) {
       context.engine().asyncInserts().flush(table);
       return;
     }
-    if (command.equals("CLEAR MARK CACHE") || command.equals("CLEAR INDEX MARK CACHE")) {
+    if (CLEARING_MARKS.contains(command)) {
       context.engine().clearMarkCache();
       return;
     }
@@ -42,18 +69,16 @@ final class SystemCommands {
       meant.forEach(each -> each.stopTtlMerges(command.startsWith("STOP")));
       return;
     }
-    // Logs are tables in memory that are always up to date; other caches are not kept.
-    boolean nothing =
-        command.equals("FLUSH LOGS")
-            || command.startsWith("CLEAR ") && command.endsWith(" CACHE")
-            || command.equals("RELOAD CONFIG")
-            // There is one disk: nothing moves.
-            || command.equals("STOP MOVES")
-            || command.equals("START MOVES");
-    if (!nothing) {
+    if (command.startsWith("RELOAD ")) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "SYSTEM %s is not served; there are STOP MERGES, START MERGES, FLUSH LOGS,"
+          "SYSTEM %s is not supported; restart the server to apply a changed configuration",
+          command);
+    }
+    if (!ALREADY_TRUE.contains(command)) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "SYSTEM %s is not supported; there are STOP MERGES, START MERGES, FLUSH LOGS,"
               + " FLUSH ASYNC INSERT QUEUE, CLEAR MARK CACHE and those about replicas",
           command);
     }

@@ -119,6 +119,7 @@ final class TableSource implements Source {
     // Without a condition the first rows of parts are the ones wanted: few are read then.
     boolean few = filter.isEmpty() && wanted < Scan.DEFAULT_BATCH_ROWS;
     Scan scan = filter.map(scan(names)::where).orElseGet(() -> scan(names));
+    checkLimits(names, scan);
     Optional<PartStreams> parts =
         scan.batchRows(few ? (int) Math.max(1, wanted) : Scan.DEFAULT_BATCH_ROWS)
             .openParts(order.reversed(), MOST_MERGED, context.allocator());
@@ -159,7 +160,13 @@ final class TableSource implements Source {
     return rows(read, scan);
   }
 
+  /** Refuses a scan of these columns that the settings forbid. */
+  void checkLimits(List<String> names, Scan scan) throws IOException {
+    ReadLimits.check(context, table, names.size(), scan);
+  }
+
   private Rows rows(List<ResultColumn> read, Scan scan) throws IOException {
+    checkLimits(read.stream().map(ResultColumn::name).toList(), scan);
     return RewrittenRows.of(
         new ScanRows(read, scan.open(context.allocator()), context.read()), context.allocator());
   }
@@ -176,6 +183,7 @@ final class TableSource implements Source {
       return Optional.empty();
     }
     Scan scan = filter.map(scan(wanted)::where).orElseGet(() -> scan(wanted));
+    checkLimits(wanted, scan);
     return Optional.of(scan.counting(counting).openRuns(sinks, context.allocator()));
   }
 

@@ -114,6 +114,7 @@ class LargeSetTest {
     assertThat(tsv("SELECT count() FROM t WHERE k IN " + set)).isEqualTo("5000");
     assertThat(tsv("SELECT count() FROM t WHERE k NOT IN " + set)).isEqualTo("195000");
     assertThat(tsv("SELECT count() FROM t WHERE NOT (k NOT IN " + set + ")")).isEqualTo("5000");
-    assertThat(tsv("EXPLAIN indexes = 1 SELECT v FROM t WHERE k IN " + set)).contains("PrimaryKey");
+    assertThat(tsv("EXPLAIN indexes = 1 SELECT v FROM t WHERE k IN " + set))
+        .contains("(k in 5000-element set)");
   }
 }

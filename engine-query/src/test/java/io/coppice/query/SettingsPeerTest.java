@@ -60,6 +60,16 @@ class SettingsPeerTest {
   }
 
   @Test
+  void namesAndTypesOfTableSettingsAre26s() throws Exception {
+    String query = "SELECT name, type, is_obsolete FROM system.merge_tree_settings ORDER BY name";
+    try (Engine engine = Engine.open(EngineConfig.at(directory));
+        ChdbPeer peer = ChdbPeer.start()) {
+      assertThat(Texts.tsv(new Session(engine), engine.allocator(), query))
+          .isEqualTo(peer.text(query));
+    }
+  }
+
+  @Test
   void valuesAreTakenAndRefusedAsThere() throws Exception {
     List<String> different = new ArrayList<>();
     try (Engine engine = Engine.open(EngineConfig.at(directory));
@@ -89,7 +99,7 @@ class SettingsPeerTest {
       org.assertj.core.api.Assertions.assertThatThrownBy(
               () -> session.execute("SELECT 1 SETTINGS join_use_nulls = 1"))
           .isInstanceOf(EngineException.class)
-          .hasMessageContaining("setting join_use_nulls is not served; leave it at 0");
+          .hasMessageContaining("setting join_use_nulls = 1 is not supported");
     }
   }
 }

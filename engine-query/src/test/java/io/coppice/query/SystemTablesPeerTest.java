@@ -111,7 +111,8 @@ class SystemTablesPeerTest {
     return "SELECT name, type, position, default_kind, default_expression FROM system.columns"
         + " WHERE database = 'system' AND table = '"
         + table
-        + "' ORDER BY position";
+        + "' AND NOT (table LIKE '%settings' AND name IN ('status', 'status_reason'))" // our own
+        + " ORDER BY position";
   }
 
   private static List<String> tables() {

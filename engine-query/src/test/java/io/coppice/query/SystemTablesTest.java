@@ -56,7 +56,7 @@ class SystemTablesTest {
                       .name()
                       .matches(
                           "asynchronous_inserts|merges|mutations|errors|detached_parts|data_skipping_indices"
-                              + "|clusters|processes|query_log|macros|replica.*|zookeeper_log")
+                              + "|clusters|processes|query_log|macros|replica.*|zookeeper_log|warnings")
                   ? "0"
                   : "1");
       text("SELECT * FROM system." + table.name());
@@ -170,6 +170,6 @@ class SystemTablesTest {
         .hasMessageContaining("nothing does not exist");
     assertThatThrownBy(() -> text("SYSTEM SHUTDOWN"))
         .isInstanceOf(EngineException.class)
-        .hasMessageContaining("SYSTEM SHUTDOWN is not served");
+        .hasMessageContaining("SYSTEM SHUTDOWN is not supported");
   }
 }

@@ -71,6 +71,7 @@ public final class CoppiceServer implements AutoCloseable {
                 });
     try {
       if (!config.below("zookeeper").isEmpty()) {
+        warnOfOpenInterserverPort(config);
         ReplicaLinks links = new ReplicaLinks(config, 9009);
         shutdown.before("leaving ZooKeeper and the other replicas", links::close);
         local = local.withReplication(links.replication());
@@ -90,6 +91,17 @@ public final class CoppiceServer implements AutoCloseable {
     } catch (RuntimeException e) {
       close();
       throw e;
+    }
+  }
+
+  private static void warnOfOpenInterserverPort(ServerConfig config) {
+    if (!config.names("users").isEmpty()
+        && config.below("interserver_http_credentials").isEmpty()) {
+      System.getLogger(CoppiceServer.class.getName())
+          .log(
+              System.Logger.Level.WARNING,
+              "the configuration has users but no interserver_http_credentials: anybody who reaches"
+                  + " the interserver port can fetch the parts of replicated tables");
     }
   }
 

@@ -88,9 +88,16 @@ public record ServerConfig(SortedMap<String, String> values) {
    */
   public static ServerConfig read(Path file) throws IOException {
     SortedMap<String, String> values = new TreeMap<>();
+    String text = Files.readString(file);
+    if (text.replace("\uFEFF", "").stripLeading().startsWith("<")) {
+      throw EngineException.of(
+          ErrorCode.INVALID_CONFIG_PARAMETER,
+          "%s is XML, which is not supported; write the same keys as YAML, as in docs/operations.md",
+          file);
+    }
     try {
       new Compose(LoadSettings.builder().setLabel(file.toString()).build())
-          .composeString(Files.readString(file))
+          .composeString(text)
           .ifPresent(root -> flatten("", root, values));
     } catch (YamlEngineException e) {
       throw new EngineException(
@@ -115,6 +122,8 @@ public record ServerConfig(SortedMap<String, String> values) {
                       prefix + (pair.getKeyNode() instanceof ScalarNode key ? key.getValue() : "?"),
                       pair.getValueNode(),
                       into));
+    } else if (path.isEmpty()) {
+      throw new YamlEngineException("expected lines of the form 'key: value'");
     } else if (node instanceof SequenceNode sequence) {
       List<Node> list = sequence.getValue();
       for (int i = 0; i < list.size(); i++) {

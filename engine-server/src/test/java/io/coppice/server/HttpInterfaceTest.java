@@ -167,6 +167,66 @@ class HttpInterfaceTest {
   }
 
   @Test
+  void aStatementLongerThanMaxQuerySizeIsRefusedByThatName() throws IOException {
+    start("");
+    String list =
+        "SELECT count() FROM numbers(10) WHERE number IN (" + "12345,".repeat(60_000) + "1)";
+    for (String statement :
+        List.of(list, "INSERT INTO t " + list, "SELECT 1" + " + 1".repeat(70_000))) {
+      assertThatThrownBy(() -> client.sql(statement))
+          .hasMessageContaining("Code: 62.")
+          .hasMessageContaining("longer than max_query_size, 262144 bytes");
+    }
+    assertThat(client.sql(list, "max_query_size=1000000")).isEqualTo("1\n");
+    client.sql("INSERT INTO t VALUES " + "('a'),".repeat(99) + "('a')", "max_query_size=30");
+    assertThat(client.sql("SELECT count() FROM t")).isEqualTo("100\n");
+  }
+
+  @Test
+  void aReaderCannotLiftTheLimitsOfItsProfile() throws IOException {
+    start(
+        "profiles: {default: {readonly: 1, max_result_rows: 2, max_bytes_before_external_sort: 9}}");
+    refused(ErrorCode.READONLY, () -> client.sql("SELECT 1", "max_result_rows=0"));
+    refused(ErrorCode.READONLY, () -> client.sql("SELECT 1", "readonly=2", "max_result_rows=0"));
+    refused(ErrorCode.READONLY, () -> client.sql("SET max_result_rows = 0", "session_id=1"));
+    refused(ErrorCode.READONLY, () -> client.sql("SELECT 1 SETTINGS max_memory_usage = 999999999"));
+    assertThat(client.sql("SELECT 1", "max_result_rows=2", "enable_http_compression=1"))
+        .isEqualTo("1\n");
+  }
+
+  @Test
+  void secretsAreHiddenFromOtherUsers() throws IOException {
+    start("");
+    for (String statement :
+        List.of(
+            "CREATE TABLE m (x Int8) ENGINE = MySQL('host:3306', 'db', 't', 'me', 'it''s hunter2')",
+            "SELECT encrypt /* it's */ ('aes-128-ecb', 'text', concat('hunter2', 'hunter2'))",
+            "SELECT * FROM url('https://me:hunter2@host/file', 'CSV')",
+            "CREATE TABLE k (x Int8) ENGINE = Kafka SETTINGS kafka_sasl_password = 'hunter2'")) {
+      assertThatThrownBy(() -> client.sql(statement)).isInstanceOf(EngineException.class);
+    }
+    client.sql("SELECT 'unlogged' SETTINGS log_queries = 0");
+    assertThat(client.sql("SELECT query, exception FROM system.query_log FORMAT TSVRaw"))
+        .contains("MySQL('host:3306', '[HIDDEN]'", "'aes-128-ecb'", "me:[HIDDEN]@host", "Kafka")
+        .doesNotContain("hunter2", "unlogged");
+    assertThat(client.sql("SELECT * FROM system.errors")).doesNotContain("hunter2");
+    assertThat(
+            client.sql("SELECT query FROM system.processes WHERE 1 OR 'a' = 'ftp://a:hunter2@b'"))
+        .contains("[HIDDEN]")
+        .doesNotContain("hunter2");
+  }
+
+  @Test
+  void aConfigurationInXmlIsRefusedAsSuch() throws IOException {
+    start("");
+    assertThatThrownBy(
+            () ->
+                ServerConfig.read(
+                    Files.writeString(directory.resolve("c.xml"), "<clickhouse>\n</clickhouse>\n")))
+        .hasMessageContaining("c.xml is XML");
+  }
+
+  @Test
   void bodiesAreCompressedBothWaysAndBombsAreRefused() throws IOException {
     start("max_request_size: 3000000");
     for (String way : List.of("gzip", "zstd", "deflate", "identity")) {

@@ -30,6 +30,7 @@ import io.coppice.parts.create.CreateCheck;
 import io.coppice.parts.scan.MarkCache;
 import io.coppice.parts.scan.VirtualColumns;
 import io.coppice.parts.table.MergingKind;
+import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.replicated.table.ReplicatedTable;
 import java.io.IOException;
@@ -300,6 +301,8 @@ public final class Engine implements AutoCloseable {
   }
 
   private Table opened(TableEntry entry) throws IOException {
+    SettingsRegistry.warnings(entry.name().text(), entry.create().settings())
+        .forEach(warning -> LOG.log(System.Logger.Level.WARNING, warning));
     return Table.open(entry, disk.within(Layout.store(entry.uuid())), environment);
   }
 
@@ -596,7 +599,11 @@ public final class Engine implements AutoCloseable {
 
   /** Makes a table from the text of a CREATE TABLE. */
   public Table createTable(String createTable) {
-    return createTable(Parser.createTable(createTable));
+    CreateTable create = Parser.createTable(createTable);
+    if (!create.attach()) {
+      TableProtection.checkSettings(create.settings(), Replication.of(create));
+    }
+    return createTable(create);
   }
 
   /**
@@ -1024,7 +1031,8 @@ public final class Engine implements AutoCloseable {
     TableName name = inDefault(alter.table());
     refuseIfReadOnly("alter table " + name.text());
     Table table = table(name);
-    table.refuseIfReadOnly("alter");
+    table.refuseIfOpenedReadOnly("alter");
+    TableProtection.checkAlter(table, alter, allocator);
     ViewRules.check(name, alter.commands(), unserved());
     List<Alter.Command> definition = new ArrayList<>();
     List<Alter.Command> rows = new ArrayList<>();
@@ -1073,6 +1081,7 @@ public final class Engine implements AutoCloseable {
   private void mutate(
       Table table, List<Alter.Command> given, Map<String, Literal> settings, String sync) {
     table.refuseIfReadOnly("change rows of");
+    TableProtection.requireFewMutations(table, settings);
     List<Alter.Command> commands =
         given.stream()
             .map(command -> SessionZone.pin(table.definition(), command, settings))
@@ -1105,6 +1114,7 @@ public final class Engine implements AutoCloseable {
     TableName name = inDefault(delete.table());
     refuseIfReadOnly("delete from table " + name.text());
     Table table = table(name);
+    TableProtection.requireWritable(table, "delete from");
     Alter.Update update =
         new Alter.Update(
             List.of(
@@ -1167,6 +1177,7 @@ public final class Engine implements AutoCloseable {
       }
     }
     Table table = table(name);
+    TableProtection.requireWritable(table, "update");
     onParts(
         "update table " + name.text(),
         () -> table.updates().run(update.update(), update.settings()));

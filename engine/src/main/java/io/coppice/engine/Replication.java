@@ -199,7 +199,7 @@ public final class Replication {
   CreateTable join(TableEntry table) {
     Place place = place(argument(table, 0));
     String name = replicaName(table);
-    if (TableDefinition.of(table.create(), profile).oldSyntax()) {
+    if (TableDefinition.ofStored(table.create(), profile).oldSyntax()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
           "table %s: keys among the engine's arguments are not replicated; say PARTITION BY and ORDER BY",

@@ -315,14 +315,14 @@ public final class Table {
   static TableDefinition definition(
       CreateTable create, Durability durability, TableSettings.Profile profile) {
     // What is there is not judged again by what a CREATE may say.
-    TableDefinition definition = TableDefinition.of(create, profile).existing();
+    TableDefinition definition = TableDefinition.ofStored(create, profile).existing();
     if (durability == Durability.FAST) {
       return definition;
     }
     Map<String, Literal> settings = new LinkedHashMap<>();
     settings.put("fsync_after_insert", Literal.IntegerLiteral.of(1));
     settings.put("fsync_part_directory", Literal.IntegerLiteral.of(1));
-    settings.putAll(create.settings());
+    settings.putAll(TableSettings.usable(create.settings(), profile));
     return definition.with(TableSettings.of(settings, profile));
   }
 
@@ -550,6 +550,7 @@ public final class Table {
 
   private void refuseInsert(InsertSettings settings) {
     refuseIfReadOnly("insert into");
+    TableProtection.requireFreeSpace(this, create().settings());
     List<String> views = settings.withoutViews() ? List.of() : viewsFedBy.apply(name());
     if (!views.isEmpty()) {
       throw EngineException.of(
@@ -800,6 +801,12 @@ public final class Table {
   }
 
   void refuseIfReadOnly(String what) {
+    refuseIfOpenedReadOnly(what);
+    TableProtection.requireWritable(this, what);
+  }
+
+  /** As {@link #refuseIfReadOnly}, for what the setting {@code table_readonly} allows. */
+  void refuseIfOpenedReadOnly(String what) {
     if (readOnly && ofReplicatedEngine) {
       throw EngineException.of(
           ErrorCode.TABLE_IS_READ_ONLY,
@@ -1179,7 +1186,7 @@ public final class Table {
    * @return false if it cannot be ended, for the table's definition has changed with it
    */
   public boolean killMutation(MutationInfo mutation) throws IOException {
-    refuseIfReadOnly("kill a mutation of");
+    refuseIfOpenedReadOnly("kill a mutation of");
     return replicated.isPresent()
         ? replicated.get().protocol().alters().kill(mutation.id())
         : mutating.kill(mutation);

@@ -196,7 +196,7 @@ final class TableMerges {
 
   /** Begins the next merge if one is due. The caller carries it out and closes it. */
   Optional<PartWork> next() throws IOException {
-    if (stopped()) {
+    if (stopped() || TableProtection.readOnly(table)) {
       return Optional.empty();
     }
     choosing.lock();

@@ -76,7 +76,9 @@ final class TableMutations {
 
   /** Takes the part that is next, if one can go on. The caller carries the work out. */
   Optional<PartWork> next() {
-    return merges.stopped() ? Optional.empty() : begin(Long.MAX_VALUE, true).map(run -> run);
+    return merges.stopped() || TableProtection.readOnly(table)
+        ? Optional.empty()
+        : begin(Long.MAX_VALUE, true).map(run -> run);
   }
 
   /**

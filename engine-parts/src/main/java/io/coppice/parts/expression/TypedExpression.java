@@ -27,6 +27,7 @@ public abstract sealed class TypedExpression {
   private final String text;
 
   private TypedExpression(DataType type, DataType declaredType, String text) {
+    Heap.taking(text.length());
     this.type = type;
     this.declaredType = declaredType;
     this.text = text;

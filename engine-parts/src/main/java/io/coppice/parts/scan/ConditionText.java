@@ -12,6 +12,7 @@ import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.expression.ValueSet;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -497,7 +498,12 @@ final class ConditionText {
 
   private Term in(List<Expression> arguments, boolean yes) {
     Optional<List<Expression>> elements = elements(arguments.get(0), arguments.get(1).bare());
-    if (elements.isEmpty()) {
+    // A large set prunes by ranges that cover it, so it is never exact.
+    Optional<ValueSet> large =
+        ValueSet.of(arguments.get(1))
+            .filter(set -> yes && compiles(arguments.get(0)).isPresent())
+            .filter(set -> set.covering(arguments.get(0), compiler).isPresent());
+    if (elements.isEmpty() && large.isEmpty()) {
       return UNKNOWN;
     }
     List<Expression> sides =
@@ -505,12 +511,12 @@ final class ConditionText {
             ? tuple.arguments()
             : List.of(arguments.get(0));
     Set<String> distinct = new HashSet<>();
-    elements.get().stream()
+    elements.orElse(List.of()).stream()
         .filter(element -> !(element.bare() instanceof Literal.NullLiteral))
         .forEach(element -> distinct.add(KeyCondition.plain(element)));
     List<String> printed = new ArrayList<>();
     int key = -1;
-    boolean straight = true;
+    boolean straight = large.isEmpty();
     for (Expression each : sides) {
       Optional<Side> side = side(each);
       if (side.isPresent()) {
@@ -533,7 +539,11 @@ final class ConditionText {
     String of = printed.size() == 1 ? printed.get(0) : "(" + String.join(", ", printed) + ")";
     boolean point = yes && distinct.size() == 1 && printed.size() == 1 && straight;
     return new Term(
-        "(" + of + (yes ? " in " : " notIn ") + distinct.size() + SET,
+        "("
+            + of
+            + (yes ? " in " : " notIn ")
+            + large.map(ValueSet::size).orElse((long) distinct.size())
+            + SET,
         point ? Shape.POINT : Shape.OTHER,
         printed.size() == 1 ? key : -1,
         straight);

@@ -97,6 +97,11 @@ public record TableDefinition(
     return of(Parser.createTable(createTable), profile);
   }
 
+  /** As {@link #of}, for a table that exists: a refused setting does not keep it from opening. */
+  public static TableDefinition ofStored(CreateTable create, Profile profile) {
+    return of(create.with(TableSettings.usable(create.settings(), profile)), profile);
+  }
+
   /**
    * The definition that a CREATE TABLE gives, with a profile's defaults under its own settings.
    *

@@ -1,9 +1,11 @@
 package io.coppice.query.system;
 
+import io.coppice.parts.table.RegisteredSetting;
+import io.coppice.parts.table.SettingsRegistry;
 import java.util.List;
 
 /**
- * A setting that ClickHouse 26.7 has.
+ * A setting that ClickHouse 26.7 has. {@link SettingsRegistry} also tells its status.
  *
  * @param type its name for the kind of values
  * @param otherwise the value that it has unless it is set
@@ -12,21 +14,9 @@ import java.util.List;
 public record KnownSetting(String name, String type, String otherwise, String aliasFor) {
   /** All settings of statements. */
   public static List<KnownSetting> ofStatements() {
-    return read("settings.tsv");
-  }
-
-  /** All settings of tables. */
-  static List<KnownSetting> ofTables() {
-    return read("merge-tree-settings.tsv");
-  }
-
-  private static List<KnownSetting> read(String resource) {
-    return SystemTables.lines(resource).stream().map(KnownSetting::parse).toList();
-  }
-
-  private static KnownSetting parse(String line) {
-    String[] fields = line.split("\t", -1);
-    return new KnownSetting(
-        fields[0], fields[1], fields[2].translateEscapes(), fields.length > 3 ? fields[3] : "");
+    return SettingsRegistry.ofQueries().values().stream()
+        .filter(RegisteredSetting::listed)
+        .map(one -> new KnownSetting(one.name(), one.type(), one.defaultValue(), one.aliasFor()))
+        .toList();
   }
 }

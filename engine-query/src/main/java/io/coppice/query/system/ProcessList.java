@@ -17,8 +17,8 @@ import java.util.Optional;
 
 /**
  * The statements that a server runs, and the last that have ended: {@code system.processes} and
- * {@code system.query_log}. Both are in memory, and keep {@value #MOST_CHARS} characters of a text.
- * Thread-safe.
+ * {@code system.query_log}. Both are in memory, and keep {@value #MOST_CHARS} characters of a text,
+ * without its {@link Secrets}. Thread-safe.
  */
 public final class ProcessList {
   private static final int MOST_CHARS = 2000;
@@ -35,7 +35,7 @@ public final class ProcessList {
   /** Who asks what. */
   public record Origin(String id, String user, String address, String database, String query) {
     public Origin {
-      query = cut(query);
+      query = cut(Secrets.mask(query.substring(0, Math.min(query.length(), 4 * MOST_CHARS))));
     }
   }
 
@@ -91,15 +91,36 @@ public final class ProcessList {
 
     /** Moves it to the log. */
     public void end(Counts last, Optional<EngineException> failure) {
+      end(
+          last,
+          failure.map(e -> e.code().number()).orElse(0),
+          failure.map(e -> Secrets.mask(e.getMessage())).orElse(""),
+          true);
+    }
+
+    /**
+     * Ends it.
+     *
+     * @param statement its whole text, whose secrets are hidden in the error too
+     * @param logged whether it goes to the log
+     */
+    public void end(
+        Counts last, Optional<EngineException> failure, String statement, boolean logged) {
+      end(
+          last,
+          failure.map(e -> e.code().number()).orElse(0),
+          failure.map(e -> Secrets.mask(e.getMessage(), statement)).orElse(""),
+          logged);
+    }
+
+    private void end(Counts last, int code, String message, boolean logged) {
       counts = last;
       synchronized (ProcessList.this) {
-        end =
-            new End(
-                elapsedMillis(),
-                failure.map(e -> e.code().number()).orElse(0),
-                cut(failure.map(Throwable::getMessage).orElse("")));
+        end = new End(elapsedMillis(), code, cut(message));
         running.remove(origin.id());
-        log.add(this);
+        if (logged) {
+          log.add(this);
+        }
         if (log.size() > mostLogged) {
           log.removeFirst();
         }

@@ -13,9 +13,6 @@ final class StaticTables {
   private StaticTables() {}
 
   static void addTo(Map<String, SystemTables.Source> sources) {
-    sources.put("settings", asked -> settings(KnownSetting.ofStatements(), asked.settings(), 0));
-    // As in ClickHouse, what a session sets is no matter of tables.
-    sources.put("merge_tree_settings", asked -> settings(KnownSetting.ofTables(), Map.of(), 1));
     sources.put("functions", asked -> functions());
     sources.put("formats", asked -> formats());
     sources.put("codecs", asked -> codecs());
@@ -23,25 +20,6 @@ final class StaticTables {
     sources.put("build_options", asked -> buildOptions());
     sources.put("table_engines", asked -> engines());
     sources.put("table_functions", asked -> tableFunctions());
-  }
-
-  private static List<SystemRow> settings(
-      List<KnownSetting> known, Map<String, String> set, int readOnly) {
-    List<SystemRow> rows = new ArrayList<>();
-    for (KnownSetting setting : known) {
-      String value = set.getOrDefault(setting.name(), setting.otherwise());
-      rows.add(
-          new SystemRow()
-              .set("name", setting.name())
-              .set("value", value)
-              .set("default", setting.otherwise())
-              .set("changed", !value.equals(setting.otherwise()))
-              .set("readonly", readOnly)
-              .set("type", setting.type())
-              .set("alias_for", setting.aliasFor())
-              .set("tier", "Production"));
-    }
-    return rows;
   }
 
   private static List<SystemRow> functions() {

@@ -59,7 +59,7 @@ final class StatisticsTables {
               .set("code", error.code().number())
               .set("value", error.count())
               .time("last_error_time", error.lastMillis())
-              .set("last_error_message", error.lastMessage()));
+              .set("last_error_message", Secrets.mask(error.lastMessage())));
     }
     return rows;
   }

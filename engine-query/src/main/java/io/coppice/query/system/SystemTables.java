@@ -138,6 +138,7 @@ public final class SystemTables {
     ZooKeeperTables.addTo(sources);
     SchemaTables.addTo(sources);
     StaticTables.addTo(sources);
+    SettingTables.addTo(sources);
     ServerState.addTo(sources);
     StatisticsTables.addTo(sources);
     Map<String, SystemTable> tables = new LinkedHashMap<>();

@@ -34,7 +34,7 @@ public record TableSchema(String metadata, String columns) {
   public static TableSchema of(CreateTable create, TableSettings.Profile profile, int pinned) {
     boolean classic = pinned <= ZnodeText.CLASSIC_VERSION;
     return new TableSchema(
-        new MetadataText(create, TableDefinition.of(create, profile), classic).text(),
+        new MetadataText(create, TableDefinition.ofStored(create, profile), classic).text(),
         ColumnsText.write(create.columns(), classic));
   }
 

@@ -25,6 +25,8 @@ import org.eclipse.jetty.server.Request;
 
 /** What a request says in its URL and headers. For the request's thread. */
 final class Asked {
+  private static final System.Logger LOG = System.getLogger(Asked.class.getName());
+  private static final int MOST_LOGGED_CHARS = 100;
   private static final String VALUE_PREFIX = "param_";
   private static final String CANCEL_ON_CLOSE = "cancel_http_readonly_queries_on_client_close";
   private static final int MOST_ID_CHARS = 500;
@@ -96,12 +98,27 @@ final class Asked {
     user =
         Optional.ofNullable(users.get(name))
             .filter(known -> known.admits(password, from))
-            .orElseThrow(
-                () ->
-                    EngineException.of(
-                        ErrorCode.AUTHENTICATION_FAILED,
-                        "%s: no such user, a wrong password, or not allowed from this address",
-                        name));
+            .orElseThrow(() -> failedLogin(name, users.get(name), from));
+  }
+
+  /** Tells the log why a login failed. The client is not told. */
+  private static EngineException failedLogin(String name, User known, InetAddress from) {
+    String shown = name.substring(0, Math.min(name.length(), MOST_LOGGED_CHARS));
+    LOG.log(
+        System.Logger.Level.WARNING,
+        "failed login of user '%s' from %s: %s"
+            .formatted(
+                shown.replaceAll("\\p{C}", "?"),
+                from.getHostAddress(),
+                known == null
+                    ? "no such user"
+                    : known.local() && !from.isLoopbackAddress()
+                        ? "not allowed from this address"
+                        : "wrong password"));
+    return EngineException.of(
+        ErrorCode.AUTHENTICATION_FAILED,
+        "%s: no such user, a wrong password, or not allowed from this address",
+        name);
   }
 
   /** Bytes that are not UTF-8 stay what they are. */

@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.query.system.ProcessList;
+import io.coppice.query.system.Secrets;
 import io.coppice.query.system.ServerState;
 import io.coppice.server.listen.Listener;
 import io.coppice.server.listen.Port;
@@ -161,7 +162,7 @@ public final class HttpInterface implements AutoCloseable {
         code == ErrorCode.LOGICAL_ERROR || failure instanceof OutOfMemoryError
             ? Level.ERROR
             : Level.DEBUG,
-        "a request failed: " + failure,
+        "a request failed: " + Secrets.mask(failure.toString()),
         failure);
     return new EngineException(code, failure.toString(), failure);
   }

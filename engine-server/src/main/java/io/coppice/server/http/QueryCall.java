@@ -47,6 +47,8 @@ final class QueryCall {
   private final Cancellation cancellation = new Cancellation();
   private volatile Optional<HangUp> hangUp = Optional.empty();
   private volatile Optional<ProcessList.Running> listed = Optional.empty();
+  private String statementText = "";
+  private boolean logged;
   private final LongAdder resultRows = new LongAdder();
   private volatile Optional<InsertResult> inserted = Optional.empty();
 
@@ -80,11 +82,12 @@ final class QueryCall {
     response.getHeaders().put("X-ClickHouse-Query-Id", caller.queryId());
     try (Cancellation.Binding bound = cancellation.bind()) {
       ByteBuffer last = carryOut(body, mostBytes);
-      listed.orElseThrow().end(counts(), Optional.empty());
+      listed.orElseThrow().end(counts(), Optional.empty(), statementText, logged);
       return last;
     } catch (IOException | RuntimeException | Error e) {
       EngineException failure = HttpInterface.typed(e);
-      listed.ifPresent(running -> running.end(counts(), Optional.of(failure)));
+      listed.ifPresent(
+          running -> running.end(counts(), Optional.of(failure), statementText, logged));
       if (progress.filter(ProgressHeaders::end).isPresent() && !response.isCommitted()) {
         // The client has status 200, so this answer too is cut behind the error's text.
         HttpInterface.mark(response, failure);
@@ -139,6 +142,8 @@ final class QueryCall {
               asked.values(),
               session.maxQueryBytes());
       Statement statement = text.item().statement();
+      statementText = text.item().text();
+      logged = session.logs(statement);
       place.admit(statement, session.database());
       listed =
           Optional.of(
@@ -170,7 +175,10 @@ final class QueryCall {
 
   private ByteBuffer answer(QueryResult result) throws IOException {
     HeldBody body =
-        new HeldBody(response, asked.flag("wait_end_of_query"), () -> summarize(result));
+        new HeldBody(
+            response,
+            asked.flag("wait_end_of_query") || asked.flag("http_wait_end_of_query"),
+            () -> summarize(result));
     try {
       if (result.givesRows()) {
         write(result, body);

@@ -5,6 +5,8 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
 import io.coppice.engine.Engine;
+import io.coppice.parts.table.RegisteredSetting;
+import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.query.Session;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -17,6 +19,7 @@ import java.util.Optional;
 
 /** The sessions that clients name by {@code session_id}, each user's apart. Thread-safe. */
 final class Sessions {
+  private static final System.Logger LOG = System.getLogger(Sessions.class.getName());
   private static final int MOST = 10_000;
   private static final int LONGEST_SECONDS = 3600;
 
@@ -44,12 +47,32 @@ final class Sessions {
     for (User user : users) {
       Session session = new Session(engine);
       try {
-        Asked.configure(session, user.settings());
+        Asked.configure(session, supported(user));
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
       fresh.put(user.name(), session);
     }
+  }
+
+  /** A user's settings without those that are refused but may stand in a profile. */
+  private static Map<String, String> supported(User user) {
+    Map<String, String> supported = new HashMap<>(user.settings());
+    user.settings()
+        .forEach(
+            (name, text) -> {
+              RegisteredSetting setting = SettingsRegistry.ofQueries().get(name);
+              if (setting != null
+                  && setting.toleratedInProfile()
+                  && setting.refuses(Session.settingValue(name, text))) {
+                supported.remove(name);
+                LOG.log(
+                    System.Logger.Level.WARNING,
+                    "the setting %s of user %s is not honoured. %s"
+                        .formatted(name, user.name(), setting.reason()));
+              }
+            });
+    return supported;
   }
 
   /**

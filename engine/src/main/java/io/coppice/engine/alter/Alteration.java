@@ -55,7 +55,7 @@ public record Alteration(CreateTable create, List<Command> mutation) {
       AlterRules.refuseUnserved(command);
     }
     AlterRules.checkRenames(commands);
-    TableDefinition before = TableDefinition.of(create, profile);
+    TableDefinition before = TableDefinition.ofStored(create, profile);
     AlterRules rules = new AlterRules(create, before);
     Draft draft = new Draft(create);
     ColumnCommands columns = new ColumnCommands(draft, rules);
@@ -75,14 +75,14 @@ public record Alteration(CreateTable create, List<Command> mutation) {
     }
     rules.checkSortingKey(draft);
     CreateTable after = draft.finish();
-    rules.checkKeyTypes(TableDefinition.of(allowing(after, settings), profile));
+    rules.checkKeyTypes(TableDefinition.ofStored(allowing(after, settings), profile));
     check(create, after, profile, settings);
-    mutation.addAll(Recomputation.of(before, TableDefinition.of(after, profile), commands));
+    mutation.addAll(Recomputation.of(before, TableDefinition.ofStored(after, profile), commands));
     if (ttlChanges) {
       mutation.add(new Alter.MaterializeTtl(Optional.empty()));
     }
     if (commands.stream().anyMatch(Alter.MaterializeTtl.class::isInstance)
-        && TableDefinition.of(after, profile).ttl().isEmpty()) {
+        && TableDefinition.ofStored(after, profile).ttl().isEmpty()) {
       throw EngineException.of(
           ErrorCode.INCORRECT_QUERY, "MATERIALIZE TTL: %s has no TTL", after.name().text());
     }
@@ -136,9 +136,9 @@ public record Alteration(CreateTable create, List<Command> mutation) {
   /** Tables from a time that allowed more may be altered; what they have is not judged again. */
   private static void check(
       CreateTable before, CreateTable after, Profile profile, Map<String, Literal> settings) {
-    TableDefinition altered = TableDefinition.of(allowing(after, settings), profile);
+    TableDefinition altered = TableDefinition.ofStored(allowing(after, settings), profile);
     try {
-      CreateCheck.check(TableDefinition.of(allowing(before, settings), profile));
+      CreateCheck.check(TableDefinition.ofStored(allowing(before, settings), profile));
     } catch (EngineException e) {
       System.getLogger(Alteration.class.getName())
           .log(System.Logger.Level.DEBUG, "altered unchecked, it was not in order before", e);

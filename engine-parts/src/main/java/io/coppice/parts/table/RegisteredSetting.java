@@ -1,0 +1,119 @@
+package io.coppice.parts.table;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Literal;
+import java.math.BigDecimal;
+import java.util.Locale;
+
+/**
+ * A setting of ClickHouse 26.7, and what Coppice does with it.
+ *
+ * @param type ClickHouse's name for the kind of its values
+ * @param aliasFor the setting that this is another name of; empty if it is none
+ * @param group the key of its reason in {@link SettingsRegistry#reasons}; empty if it needs none
+ */
+public record RegisteredSetting(
+    String name, String type, String defaultValue, String aliasFor, Status status, String group) {
+
+  /** What a value other than the default does. */
+  public enum Status {
+    /** It has the effect that it has in ClickHouse. */
+    HONOURED,
+    /** It is accepted and has no effect, which harms nothing. */
+    IGNORED,
+    /** It is an error. */
+    REFUSED;
+
+    /** The status as documents and system tables show it. */
+    public String text() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  /** Why it has its status; empty for most that are honoured. */
+  public String reason() {
+    return SettingsRegistry.reasons().getOrDefault(group, "");
+  }
+
+  /** Whether ClickHouse itself only accepts and ignores it. */
+  public boolean obsolete() {
+    return group.equals("obsolete");
+  }
+
+  /** Whether ClickHouse lists it among the settings of its kind. */
+  public boolean listed() {
+    return !group.equals("own");
+  }
+
+  /**
+   * Whether a server starts with a warning when a profile has it although it is refused. These are
+   * common in profiles copied from ClickHouse, and guard neither data nor results.
+   */
+  public boolean toleratedInProfile() {
+    return switch (group) {
+      case "spill", "bandwidth", "http-server" -> true;
+      default -> false;
+    };
+  }
+
+  /** Whether a value is refused. */
+  public boolean refuses(Literal value) {
+    return status == Status.REFUSED
+        && !isDefault(value)
+        && !(group.equals("disks") && text(value).equals("default"));
+  }
+
+  /** Whether a value is the default, however it is spelled. */
+  public boolean isDefault(Literal value) {
+    return same(value, new Literal.StringLiteral(defaultValue));
+  }
+
+  /** Whether two values mean the same. */
+  public boolean same(Literal a, Literal b) {
+    String left = text(a);
+    String right = text(b);
+    return left.equals(right)
+        || (!type.equals("String")
+            && isNumber(left)
+            && isNumber(right)
+            && new BigDecimal(left).compareTo(new BigDecimal(right)) == 0);
+  }
+
+  private static boolean isNumber(String text) {
+    return text.matches("[+-]?[0-9]{1,30}(\\.[0-9]{0,30})?");
+  }
+
+  /** The text of a value; of a Bool it is 0 or 1. */
+  public String text(Literal value) {
+    String text = new SettingValue(name, value).text();
+    return !type.equals("Bool")
+        ? text
+        : switch (text.toLowerCase(Locale.ROOT)) {
+          case "true", "t", "yes", "y", "on" -> "1";
+          case "false", "f", "no", "n", "off" -> "0";
+          default -> text;
+        };
+  }
+
+  /**
+   * Returns unless the value is refused.
+   *
+   * @throws EngineException NOT_IMPLEMENTED; UNKNOWN_POLICY or UNKNOWN_DISK for those settings
+   */
+  public void check(Literal value) {
+    if (refuses(value)) {
+      throw EngineException.of(
+          switch (name) {
+            case "storage_policy" -> ErrorCode.UNKNOWN_POLICY;
+            case "disk" -> ErrorCode.UNKNOWN_DISK;
+            default -> ErrorCode.NOT_IMPLEMENTED;
+          },
+          "setting %s = %s is not supported. %s Leave it at %s, its default",
+          name,
+          value.text(),
+          reason(),
+          defaultValue.isEmpty() ? "''" : defaultValue);
+    }
+  }
+}

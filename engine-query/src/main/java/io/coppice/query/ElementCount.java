@@ -1,0 +1,61 @@
+package io.coppice.query;
+
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
+import java.util.Map;
+
+/**
+ * Limits the expressions of one SELECT, as written and with its aliases expanded. A name counts as
+ * one element and a call as two. Constants, and tuples and arrays of them, are free.
+ */
+final class ElementCount {
+  private static final String WRITTEN = "max_ast_elements";
+  private static final String EXPANDED = "max_expanded_ast_elements";
+  private static final int ELEMENT_BYTES = 64;
+
+  private final long mostWritten;
+  private final long mostExpanded;
+  private long written;
+  private long expanded;
+
+  ElementCount(Map<String, Literal> settings) {
+    mostWritten = Settings.number(settings, WRITTEN, 50_000);
+    mostExpanded = Settings.number(settings, EXPANDED, 500_000);
+  }
+
+  /**
+   * Counts an expression without its children.
+   *
+   * @param inAlias whether it is part of what an alias stands for
+   * @throws EngineException TOO_BIG_AST
+   */
+  void add(Expression expression, boolean inAlias) {
+    Heap.taking(ELEMENT_BYTES);
+    int elements = elements(expression);
+    written += inAlias ? 0 : elements;
+    expanded += elements;
+    check(written, mostWritten, WRITTEN);
+    check(expanded, mostExpanded, EXPANDED);
+  }
+
+  private static int elements(Expression expression) {
+    if (expression instanceof Expression.FunctionCall call) {
+      return call.name().equals("tuple") || call.name().equals("array") ? 0 : 2;
+    }
+    return expression instanceof Expression.Identifier ? 1 : 0;
+  }
+
+  private static void check(long count, long most, String setting) {
+    if (most > 0 && count > most) {
+      throw EngineException.of(
+          ErrorCode.TOO_BIG_AST,
+          "the expressions of the query have more than %s = %d elements; a long chain of OR can"
+              + " often be written as IN",
+          setting,
+          most);
+    }
+  }
+}

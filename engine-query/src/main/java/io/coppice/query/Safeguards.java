@@ -1,0 +1,112 @@
+package io.coppice.query;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.Table;
+import io.coppice.engine.TableProtection;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.AttachTable;
+import io.coppice.language.statement.CreateDatabase;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.Detach;
+import io.coppice.language.statement.Drop;
+import io.coppice.language.statement.ExchangeTables;
+import io.coppice.language.statement.Insert;
+import io.coppice.language.statement.OptimizeTable;
+import io.coppice.language.statement.Rename;
+import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.TableName;
+import io.coppice.language.statement.TruncateTable;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Refuses a change that a setting forbids, or that asks for what would not be done. */
+final class Safeguards {
+  private static final String ANY_TTL = "allow_suspicious_ttl_expressions";
+
+  private static final Set<Class<? extends Statement>> DDL =
+      Set.of(
+          Alter.class,
+          AttachTable.class,
+          CreateDatabase.class,
+          CreateTable.class,
+          Detach.class,
+          Drop.class,
+          ExchangeTables.class,
+          OptimizeTable.class,
+          Rename.class,
+          TruncateTable.class);
+
+  private final Context context;
+
+  Safeguards(Context context) {
+    this.context = context;
+  }
+
+  /** Checks a statement that gives no rows, before it has done anything. */
+  void check(Statement statement) {
+    if (DDL.contains(statement.getClass()) && !Settings.flag(context.settings(), "allow_ddl")) {
+      throw EngineException.of(
+          ErrorCode.QUERY_IS_PROHIBITED,
+          "statements on definitions are forbidden by allow_ddl = 0");
+    }
+    if (statement instanceof CreateTable create && !create.attach()) {
+      boolean replicated =
+          create.engine().filter(engine -> engine.name().startsWith("Replicated")).isPresent();
+      TableProtection.checkSettings(create.settings(), replicated);
+      checkMoves(create.ttl());
+      if (create.orReplace()) {
+        table(create.name()).ifPresent(this::requireSmall);
+      }
+    } else if (statement instanceof Alter alter) {
+      for (Alter.Command command : alter.commands()) {
+        if (command instanceof Alter.ModifyTtl modify) {
+          checkMoves(modify.elements());
+        }
+      }
+    } else if (statement instanceof TruncateTable truncate) {
+      table(truncate.table()).ifPresent(this::requireSmall);
+    } else if (statement instanceof Drop drop) {
+      drop.names().forEach(name -> dropped(drop, name).forEach(this::requireSmall));
+    } else if (statement instanceof Insert insert) {
+      insert
+          .table()
+          .flatMap(this::table)
+          .ifPresent(table -> TableProtection.requireFreeSpace(table, context.settings()));
+    }
+  }
+
+  private List<Table> dropped(Drop drop, TableName name) {
+    return drop.database()
+        ? context.engine().tables().stream()
+            .filter(table -> table.name().database().equals(Optional.of(name.table())))
+            .toList()
+        : table(name).stream().toList();
+  }
+
+  private Optional<Table> table(TableName name) {
+    return context.engine().findTable(name.in(context.database()));
+  }
+
+  private void requireSmall(Table table) {
+    TableProtection.requireSmall(table, context.settings());
+  }
+
+  /** A replica must have the TTL of its shard, so a setting lets such a rule through. */
+  private void checkMoves(List<CreateTable.TtlElement> rules) {
+    for (CreateTable.TtlElement rule : rules) {
+      if (rule.action() instanceof CreateTable.TtlAction.Move move
+          && !move.target().equals("default")
+          && !Settings.flag(context.settings(), ANY_TTL)) {
+        throw EngineException.of(
+            ErrorCode.BAD_TTL_EXPRESSION,
+            "TTL %s: there is no such %s, only 'default'. To keep the rule for other replicas,"
+                + " though it moves nothing here, set %s = 1",
+            rule.text(),
+            move.volume() ? "volume" : "disk",
+            ANY_TTL);
+      }
+    }
+  }
+}
