@@ -156,7 +156,8 @@ final class Checkers {
 
   private static Optional<String> leftFiles(Copy copy) {
     Set<String> expected =
-        new HashSet<>(List.of("detached", "format_version.txt", SchemaHistory.FILE));
+        new HashSet<>(
+            List.of("detached", "format_version.txt", "detached_history.txt", SchemaHistory.FILE));
     copy.active().forEach(part -> expected.add(part.text()));
     try {
       return copy.table().directory().list("").stream()

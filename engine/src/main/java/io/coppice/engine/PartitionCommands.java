@@ -318,7 +318,7 @@ final class PartitionCommands {
     } else if (command instanceof Alter.AttachPartition attach) {
       attach(table, attach.partition());
     } else if (command instanceof Alter.ReplacePartition replace) {
-      replace(table, replace);
+      replace(table, replace, settings);
     } else if (command instanceof Alter.MovePartitionToTable move) {
       move(table, move);
     } else if (command instanceof Alter.FreezePartition freeze) {
@@ -557,9 +557,15 @@ final class PartitionCommands {
     return source;
   }
 
-  private void replace(Table table, Alter.ReplacePartition replace) throws IOException {
+  private void replace(Table table, Alter.ReplacePartition replace, Map<String, Literal> settings)
+      throws IOException {
 
     Table from = engine.table(replace.from());
+    from.replicated()
+        .ifPresent(
+            source ->
+                source.requireMutated(
+                    replace.partition(), TableReplica.awaited(settings, "alter_sync")));
     alone(
         table,
         from,

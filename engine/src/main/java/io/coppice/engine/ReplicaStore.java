@@ -39,6 +39,7 @@ import io.coppice.replicated.replica.SchemaHistory;
 import java.io.IOException;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -104,14 +105,20 @@ final class ReplicaStore implements LocalTable {
     CreateTable after = change.apply(create());
     // Either refuses what could not be opened again.
     Table.definition(after, Durability.FAST, profile());
+    Map<String, String> files = new LinkedHashMap<>();
+    if (!history.equals(history())) {
+      files.put(SchemaHistory.FILE, history.text());
+      try {
+        files.putAll(DetachedHistory.after(table, after, history.since(history().version())));
+      } catch (IOException e) {
+        throw new EngineException(
+            ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
+            "can't read the detached parts of " + table.name().text() + ": " + e,
+            e);
+      }
+    }
     settings = parsed(after);
-    engine
-        .commits()
-        .apply(table)
-        .run(
-            after,
-            history.equals(history()) ? Map.of() : Map.of(SchemaHistory.FILE, history.text()),
-            altered -> table.become(altered, history));
+    engine.commits().apply(table).run(after, files, altered -> table.become(altered, history));
   }
 
   /** Changes what is this replica's own: settings and the comment. */

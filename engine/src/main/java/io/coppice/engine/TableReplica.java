@@ -51,6 +51,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Statements on a replicated table: checked and prepared here as for any table, and committed
@@ -347,12 +348,45 @@ final class TableReplica {
 
   /** DROP and DETACH of a part, a partition or all. */
   void drop(PartitionId partition, boolean detach, Awaited awaited) {
+    if (detach) {
+      requireMutated(partition, awaited);
+    }
     if (partition instanceof PartitionId.Part named) {
       protocol
           .partitions()
           .dropPart(PartitionCommands.partName(table, named.name()), detach, awaited);
     } else {
       protocol.partitions().drop(ids(partition), detach, awaited);
+    }
+  }
+
+  /**
+   * Waits for the mutations that change rows of parts which are to leave the table: they would not
+   * follow the parts.
+   *
+   * @throws EngineException BAD_ARGUMENTS if one is not done afterwards
+   */
+  void requireMutated(PartitionId partition, Awaited awaited) {
+    Predicate<PartName> meant =
+        PartitionIds.meant(table.definition(), partition, table.allocator());
+    Predicate<MutationEntry> ofRows =
+        entry ->
+            entry
+                .parsedCommands()
+                .map(
+                    all ->
+                        all.stream()
+                            .anyMatch(c -> c instanceof Alter.Delete || c instanceof Alter.Update))
+                .orElse(true);
+    protocol.alters().finish(ofRows, awaited.limit());
+    for (MutationStatus status : protocol.mutations()) {
+      if (ofRows.test(status.entry()) && status.toDo().stream().anyMatch(meant)) {
+        throw replica.error(
+            ErrorCode.BAD_ARGUMENTS,
+            "mutation %s has yet to change rows of %s; wait for it, or end it by KILL MUTATION",
+            status.id(),
+            partition.text());
+      }
     }
   }
 
@@ -434,7 +468,9 @@ final class TableReplica {
               kept ? old.mutation() : 0);
       String directory = replica.registry().temporary("tmp_attach", old);
       try {
-        SecondNames.ofDirectory(table.directory(), "detached/" + detached, directory);
+        if (!new PartAdaptation(table).detached(detached, old, directory)) {
+          SecondNames.ofDirectory(table.directory(), "detached/" + detached, directory);
+        }
         new InsertCommit(protocol.tenures(), ReplicatedInsert.DEFAULT)
             .run(List.of(taken(directory, like, true)));
         table.partSet().dropDetached(detached);
@@ -470,6 +506,7 @@ final class TableReplica {
   /** REPLACE and ATTACH PARTITION FROM. */
   void copy(Disk root, Table from, Alter.ReplacePartition command, Awaited awaited)
       throws IOException {
+    from.replicated().ifPresent(source -> source.requireMutated(command.partition(), awaited));
     for (String partition :
         PartitionCommands.source(from, table, command).stream()
             .map(part -> part.name().partition())
@@ -484,6 +521,7 @@ final class TableReplica {
   /** MOVE PARTITION TO TABLE. */
   void move(Disk root, PartitionId partition, TableReplica to, Awaited awaited) throws IOException {
     String id = id(partition);
+    requireMutated(partition, awaited);
     try (Copies copies = to.new Copies(root, table)) {
       protocol.partitions().move(id, to.protocol.partitions(), copies, awaited);
     }
@@ -511,6 +549,7 @@ final class TableReplica {
             String directory = replica.registry().temporary("tmp_replace_from", part.name());
             directories.add(directory);
             from.copy(part, root, Layout.store(table.uuid()) + "/" + directory);
+            new PartAdaptation(table).copied(from, directory, part.name());
             parts.add(taken(directory, part.name(), false));
           }
         }
