@@ -22,6 +22,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,6 +34,10 @@ class AnswersPeerTest {
   private static final DataFormat FORMAT = DataFormat.TSV_WITH_NAMES_AND_TYPES;
   private static final DateTimeFormatter TEXT = DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss");
   private static final int ZONES = 40;
+
+  /** A statement that differs on purpose, after its reason and the last line of our answer. */
+  private static final Pattern KNOWN =
+      Pattern.compile("-- unlike 26.7: .+\n-- ours: (?<ours>.+)\n(?<sql>(?s:.+))");
 
   @TempDir Path directory;
 
@@ -101,6 +107,15 @@ class AnswersPeerTest {
         Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       Session session = new Session(engine);
       for (String statement : statements) {
+        Matcher known = KNOWN.matcher(statement);
+        if (known.matches()) {
+          // It is not sent to 26.7, whose tables would then hold other rows than ours.
+          String ours = ours(session, engine, known.group("sql"));
+          if (!ours.substring(ours.lastIndexOf('\n') + 1).equals(known.group("ours"))) {
+            unlike.add(statement + "\n  ours:   " + ours);
+          }
+          continue;
+        }
         ChdbPeer.Answer answer = peer.ask(statement, FORMAT.text());
         String theirs =
             answer.ok()

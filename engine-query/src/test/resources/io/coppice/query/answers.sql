@@ -1,23 +1,39 @@
 create table dt (a DateTime('UTC'), b DateTime64(3,'UTC'), c Date, d Date32, i Int32) engine=MergeTree order by tuple()
 ;
+-- unlike 26.7: a value outside its type is refused; 26.7 stores another
+-- ours: error 321
 insert into dt values ('1960-01-01 00:00:00','1800-01-01 00:00:00','1960-01-01','1800-01-01',3000000000)
 ;
+-- unlike 26.7: a value outside its type is refused; 26.7 stores another
+-- ours: error 321
 insert into dt values ('2200-01-01 00:00:00','2400-01-01 00:00:00','2200-01-01','2400-01-01',-3000000000)
 ;
 insert into dt values (4294967296,4294967296,65536,130000,1)
 ;
 insert into dt values (-1,-1,-1,-130000,2)
 ;
+-- unlike 26.7: a value outside its type is refused; 26.7 stores another
+-- ours: error 321
 insert into dt select '1960-01-01 00:00:00','1800-01-01 00:00:00','1960-01-01','1800-01-01',3
 ;
+-- unlike 26.7: a value outside its type is refused; 26.7 stores another
+-- ours: error 321
 insert into dt select '2200-01-01 00:00:00','2400-01-01 00:00:00','2200-01-01','2400-01-01',4
 ;
+-- unlike 26.7: a value outside its type is refused; 26.7 stores another
+-- ours: error 321
 insert into dt format JSONEachRow {"a":"1960-01-01 00:00:00","b":"1800-01-01 00:00:00","c":"1960-01-01","d":"1800-01-01","i":1}
 ;
+-- unlike 26.7: a value outside its type is refused; 26.7 stores another
+-- ours: error 321
 insert into dt format JSONEachRow {"a":"2200-01-01 00:00:00","b":"2400-01-01 00:00:00","c":"2200-01-01","d":"2400-01-01","i":1}
 ;
+-- unlike 26.7: a value outside its type is refused; 26.7 stores another
+-- ours: error 321
 insert into dt format JSONEachRow {"a":4294967296,"b":-1,"c":65536,"d":130000,"i":1}
 ;
+-- unlike 26.7: the first value is outside its type, which is found before the date that is malformed
+-- ours: error 321
 insert into dt format TSV
 9999999999	9999999999	65536	130000	1
 ;
@@ -46,34 +62,56 @@ select toDateTime('-1'), toDateTime('12345678901'), toDateTime('9999999999','UTC
 ;
 select toDate('99999'), toDate('65536')
 ;
+-- unlike 26.7: a day or time that does not exist is no value; 26.7 makes another of it
+-- ours: error 38
 select toDate('20240601'), toDate('20240230'), toDate('2024-02-30')
 ;
+-- unlike 26.7: a day or time that does not exist is no value; 26.7 makes another of it
+-- ours: error 38
 select d = '2024-02-30' from (select toDate('2024-03-01') as d)
 ;
+-- unlike 26.7: a day or time that does not exist is no value; 26.7 makes another of it
+-- ours: error 38
 select toDate('2024-02-30'), toDate('2024-13-01'), toDate('2024-00-10')
 ;
 select toDateTime('2024-02-30 00:00:00','UTC')
 ;
 select toDateTime('2024-13-30 00:00:00','UTC')
 ;
+-- unlike 26.7: a day or time that does not exist is no value; 26.7 makes another of it
+-- ours: error 41
 select toDateTime('2024-01-01 25:00:00','UTC')
 ;
+-- unlike 26.7: a day or time that does not exist is no value; 26.7 makes another of it
+-- ours: error 41
 select toDateTime('2024-01-01 00:61:00','UTC')
 ;
+-- unlike 26.7: a day or time that does not exist is no value; 26.7 makes another of it
+-- ours: \N	\N	2024-02-03	\N	2024-02-03
 select toDateOrNull('20240230'), toDateOrNull('2024-02-30'), toDateOrNull('2024-2-3'), toDateOrNull('2024-02-03x'), toDateOrNull('2024/02/03')
 ;
 select 1 where toDate('2024-06-01') = '20240601'
 ;
+-- unlike 26.7: a day or time that does not exist is no value; 26.7 makes another of it
+-- ours: error 38
 select toDate32('20240601'), toDate32('2024-02-30')
 ;
 create table x (k Int32, a DateTime('UTC'), b DateTime64(3,'UTC'), c Date, d Date32) engine=MergeTree order by k
 ;
+-- unlike 26.7: a value outside its type is refused; 26.7 stores another
+-- ours: error 321
 insert into x format JSONEachRow {"k":1,"a":4294967296,"b":-1,"c":65535,"d":130000}
 ;
+-- unlike 26.7: a value outside its type is refused; 26.7 stores another
+-- ours: error 321
 insert into x format JSONEachRow {"k":2,"a":-5,"b":-1,"c":65536,"d":-130000}
 ;
+-- unlike 26.7: a value outside its type is refused; 26.7 stores another
+-- ours: error 321
 insert into x format JSONEachRow {"k":3,"a":99999999999999999,"b":99999999999999999,"c":3000000000,"d":5}
 ;
+-- unlike 26.7: a value outside its type is refused; 26.7 stores another
+-- ours: error 321
 insert into x (k,a) format TSV 4	9999999999
 ;
 insert into x (k,a) format TSV 5	99999999999
@@ -86,14 +124,24 @@ insert into x (k,a) format TSV 9	2024-02-30 00:00:00
 ;
 insert into x (k,a) format TSV 10	2024-13-30 00:00:00
 ;
+-- unlike 26.7: a day or time that does not exist is no value; 26.7 makes another of it
+-- ours: error 41
 insert into x (k,a) format TSV 11	2024-01-01 25:00:00
 ;
+-- unlike 26.7: a day or time that does not exist is no value; 26.7 makes another of it
+-- ours: error 38
 insert into x (k,c) format TSV 12	2024-02-30
 ;
+-- unlike 26.7: a day or time that does not exist is no value; 26.7 makes another of it
+-- ours: error 38
 insert into x (k,c) format TSV 13	2024-13-01
 ;
+-- unlike 26.7: a day or time that does not exist is no value; 26.7 makes another of it
+-- ours: error 38
 insert into x (k,c) format TSV 14	20240230
 ;
+-- unlike 26.7: a day or time that does not exist is no value; 26.7 makes another of it
+-- ours: error 38
 insert into x (k,d) format TSV 15	2024-02-30
 ;
 insert into x (k,b) format TSV 16	2024-02-30 00:00:00
@@ -102,40 +150,68 @@ insert into x (k,b) format TSV 17	1500-01-01 00:00:00
 ;
 insert into x (k,b) format TSV 18	9999-01-01 00:00:00
 ;
+-- unlike 26.7: a day or time that does not exist is no value; 26.7 makes another of it
+-- ours: error 38
 insert into x (k,c) format CSV 19,2024-00-10
 ;
+-- unlike 26.7: a day or time that does not exist is no value; 26.7 makes another of it
+-- ours: error 38
 insert into x (k,c) format CSV 20,2200-02-31
 ;
+-- unlike 26.7: a day or time that does not exist is no value; 26.7 makes another of it
+-- ours: error 38
 insert into x (k,c) format CSV 21,9999-02-31
 ;
+-- unlike 26.7: a day or time that does not exist is no value; 26.7 makes another of it
+-- ours: error 38
 insert into x (k,c) format CSV 22,0001-02-31
 ;
 insert into x (k,a) format CSV 23,"2024-06-01 10:00:60"
 ;
+-- unlike 26.7: a day or time that does not exist is no value; 26.7 makes another of it
+-- ours: error 41
 insert into x (k,a) format CSV 24,"2024-06-01 10:99:10"
 ;
 insert into x (k,c) format CSV 25,2024x06x01
 ;
 insert into x (k,c) format CSV 26,2024 06 01
 ;
+-- unlike 26.7: a day or time that does not exist is no value; 26.7 makes another of it
+-- ours: error 38
 insert into x (k,d) format CSV 28,2024-13-30
 ;
+-- unlike 26.7: a day or time that does not exist is no value; 26.7 makes another of it
+-- ours: error 38
 insert into x (k,d) format CSV 29,1899-13-30
 ;
+-- unlike 26.7: a day or time that does not exist is no value; 26.7 makes another of it
+-- ours: error 38
 insert into x (k,d) format CSV 30,20240230
 ;
 insert into x (k,b) format CSV 31,"2024-13-30 00:00:00"
 ;
+-- unlike 26.7: a value outside its type is refused; 26.7 stores another
+-- ours: error 321
 insert into x (k,c) format CSV 32,19691231
 ;
+-- unlike 26.7: a day or time that does not exist is no value; 26.7 makes another of it
+-- ours: error 38
 insert into x (k,c) format JSONEachRow {"k":33,"c":"2024-02-30"}
 ;
+-- unlike 26.7: a day or time that does not exist is no value; 26.7 makes another of it
+-- ours: error 38
 insert into x (k,c) format JSONEachRow {"k":34,"c":"2024-02-32"}
 ;
+-- unlike 26.7: a day or time that does not exist is no value; 26.7 makes another of it
+-- ours: error 38
 insert into x (k,c) format CSV 35,2024-02-32
 ;
+-- unlike 26.7: a day or time that does not exist is no value; 26.7 makes another of it
+-- ours: error 38
 insert into x (k,c) format CSV 36,2024-04-31
 ;
+-- unlike 26.7: a day or time that does not exist is no value; 26.7 makes another of it
+-- ours: error 38
 insert into x (k,c) format CSV 37,2024-06/01
 ;
 insert into x (k,a) format CSV 38,2024-06-31 10:00:00

@@ -105,10 +105,10 @@ final class TimeFields {
     return year >= 0 || month >= 0 || !separator(peek(0)) || !digit(peek(1)) || yearLast();
   }
 
-  /** The rest of 2024-03-04, 2024/3/4 or 2024-03. */
+  /** The rest of 2024-03, or of 2024-03-04 with any separator. */
   private boolean afterYear() {
     int separator = peek(0);
-    if ((!separator(separator) && separator != ' ' && separator != '_') || !digit(peek(1))) {
+    if (!digit(peek(1))) {
       return true;
     }
     at++;
@@ -118,7 +118,7 @@ final class TimeFields {
       day = takeOneOrTwo();
       return month >= 0 && day >= 0;
     }
-    return month >= 0 && !separator(peek(0));
+    return month >= 0 && separator(separator) && !separator(peek(0));
   }
 
   /** The rest of 04.03.2024 or 3/4/24, whose first number is in {@code day}. */

@@ -26,10 +26,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
-import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.apache.arrow.memory.BufferAllocator;
@@ -60,8 +58,11 @@ class RandomSchemaPeerTest {
 
   private final List<String> problems = new ArrayList<>();
 
-  /** For each reason to differ, the numbers of the tables that do. */
-  private final Map<String, List<Long>> explained = new TreeMap<>();
+  /**
+   * Seeds of the tables whose bytes differ, because the engine orders rows with equal keys
+   * otherwise.
+   */
+  private final List<Long> reordered = new ArrayList<>();
 
   private int attached;
   private int checked;
@@ -116,13 +117,13 @@ class RandomSchemaPeerTest {
     } finally {
       threads.shutdown();
     }
-    say("26.7", TABLES);
+    say("26.7", TABLES, List.of(20261263L, 20261426L));
   }
 
-  private void say(String engine, int tables) {
+  private void say(String engine, int tables, List<Long> knownReordered) {
     System.out.printf(
         "%s: seed %d, %d tables, %d rows; ours attached and read %d, checked %d, merged %d; theirs"
-            + " read %d; equal bytes in %d of %d, explained %s; 0 skipped%n",
+            + " read %d; equal bytes in %d of %d, other order of equal keys in %s; 0 skipped%n",
         engine,
         SEED,
         tables,
@@ -133,8 +134,11 @@ class RandomSchemaPeerTest {
         theirs,
         equalBytes,
         tables,
-        explained);
+        reordered);
     assertThat(problems).as("%d problems".formatted(problems.size())).isEmpty();
+    assertThat(reordered)
+        .as("seeds whose rows with equal keys the engine orders otherwise; each is named")
+        .isEqualTo(knownReordered.stream().filter(s -> s >= SEED && s < SEED + tables).toList());
     assertThat(attached).isEqualTo(tables);
     assertThat(theirs).isEqualTo(tables);
     assertThat(merged).isEqualTo(tables);
@@ -294,25 +298,11 @@ class RandomSchemaPeerTest {
       equalBytes++;
       return;
     }
-    Optional<String> reason = reason(one, differences, tiesDiffer);
-    if (reason.isPresent()) {
-      long seed = Long.parseLong(label.substring("seed ".length(), label.indexOf(':')));
-      explained.computeIfAbsent(reason.get(), r -> new ArrayList<>()).add(seed - SEED);
+    if (tiesDiffer && differences.stream().noneMatch(d -> d.startsWith("parts "))) {
+      reordered.add(Long.parseLong(label.substring("seed ".length(), label.indexOf(':'))));
     } else {
       problems.add(label + "\n    " + String.join("\n    ", differences));
     }
-  }
-
-  /** Why bytes may differ; empty when they may not. */
-  private static Optional<String> reason(Case one, List<String> differences, boolean tiesDiffer) {
-    boolean codecs = one.random().columns().stream().anyMatch(c -> !c.codec().isEmpty());
-    if (codecs && differences.stream().allMatch(d -> d.contains("/checksums.txt differs"))) {
-      return Optional.of("hash of data.bin with several codecs");
-    }
-    boolean sameParts = differences.stream().noneMatch(d -> d.startsWith("parts "));
-    return tiesDiffer && sameParts
-        ? Optional.of("order of rows with equal keys")
-        : Optional.empty();
   }
 
   private interface Statements {
@@ -375,7 +365,7 @@ class RandomSchemaPeerTest {
         }
       }
     }
-    say("18.16.1", TABLES);
+    say("18.16.1", TABLES, List.of());
   }
 
   private void classic(ClickHousePeer peer, Case one, String label, BufferAllocator allocator)
