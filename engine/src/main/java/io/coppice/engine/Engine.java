@@ -700,7 +700,8 @@ public final class Engine implements AutoCloseable {
     }
     if (!create.attach()) {
       Map<String, Literal> settings = new LinkedHashMap<>(allowing);
-      settings.putAll(complete.settings());
+      settings.putAll(
+          Replication.of(complete) ? Replication.judged(complete.settings()) : complete.settings());
       TableDefinition definition = TableDefinition.of(complete.with(settings), config.profile());
       CreateCheck.check(definition);
       if (definition.kind() == MergingKind.GRAPHITE) {

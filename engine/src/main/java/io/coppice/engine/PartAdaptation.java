@@ -104,7 +104,7 @@ final class PartAdaptation {
             new MutationTask.Source(part, from),
             table.temporary(),
             commands,
-            definition,
+            table.forWriting(definition),
             new MutationOptions(false, false, false, true),
             directory,
             Surroundings.system(),

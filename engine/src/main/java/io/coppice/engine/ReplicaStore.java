@@ -218,7 +218,7 @@ final class ReplicaStore implements LocalTable {
     if (settings.isEmpty() && compact.isEmpty()) {
       return definition;
     }
-    settings.putAll(table.entry().create().settings());
+    settings.putAll(TableSettings.usable(table.entry().create().settings(), own.profile()));
     settings.put("fsync_after_insert", Literal.IntegerLiteral.of(own.fsyncAfterInsert() ? 1 : 0));
     settings.put(
         "fsync_part_directory", Literal.IntegerLiteral.of(own.fsyncPartDirectory() ? 1 : 0));

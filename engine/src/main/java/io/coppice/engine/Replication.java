@@ -93,6 +93,17 @@ public final class Replication {
   }
 
   /**
+   * The settings by which a replicated table is judged. {@code optimize_row_order} only orders the
+   * rows of an insert, which other replicas fetch, so it keeps no replica from joining them. It
+   * stays in the definition, and system.warnings says that it is not honoured.
+   */
+  static Map<String, Literal> judged(Map<String, Literal> settings) {
+    Map<String, Literal> judged = new LinkedHashMap<>(settings);
+    judged.remove("optimize_row_order");
+    return judged;
+  }
+
+  /**
    * A replicated table without adaptive granularity may have servers of 18.16 among its replicas.
    */
   static Profile profile(CreateTable create, Profile otherwise) {

@@ -594,15 +594,21 @@ public final class Table {
     }
   }
 
+  /**
+   * A definition for writing parts: those of a replicated table get forms that all replicas read.
+   */
+  TableDefinition forWriting(TableDefinition now) {
+    return replicated.map(one -> one.store().forWriting(now)).orElse(now);
+  }
+
   PartBuilder builder(
       TableDefinition now,
       String temporary,
       long window,
       InsertSettings settings,
       Surroundings surroundings) {
-    TableDefinition written = replicated.map(one -> one.store().forWriting(now)).orElse(now);
     PartBuilder builder =
-        PartBuilder.open(written, directory.within(temporary), surroundings, allocator)
+        PartBuilder.open(forWriting(now), directory.within(temporary), surroundings, allocator)
             .on(executor, threads)
             .blockLimits(settings.blocks())
             .partitionLimit(settings.partitions());
@@ -789,7 +795,9 @@ public final class Table {
     try {
       SecondNames.ofDirectory(root, from, place + "/" + part.name());
       SecondNames.ofDirectory(
-          root, place + "/" + follow(root.within(place), part.name(), changes, definition()), to);
+          root,
+          place + "/" + follow(root.within(place), part.name(), changes, forWriting(definition())),
+          to);
     } finally {
       root.deleteRecursively(place);
     }

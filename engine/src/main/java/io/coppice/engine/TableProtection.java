@@ -91,7 +91,7 @@ public final class TableProtection {
    * @throws EngineException NOT_IMPLEMENTED, UNKNOWN_POLICY or UNKNOWN_DISK
    */
   public static void checkSettings(Map<String, Literal> settings, boolean replicated) {
-    SettingsRegistry.checkTable(settings);
+    SettingsRegistry.checkTable(replicated ? Replication.judged(settings) : settings);
     if (replicated
         && settings.containsKey(READ_ONLY)
         && new SettingValue(READ_ONLY, settings.get(READ_ONLY)).flag()) {

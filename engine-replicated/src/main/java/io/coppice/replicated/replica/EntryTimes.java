@@ -5,7 +5,6 @@ import io.coppice.coordination.Znode;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Objects;
 
 /**
  * The time zones of log entries. A ClickHouse server writes and reads {@code create_time} in its
@@ -80,17 +79,14 @@ final class EntryTimes {
     if (!shard.hasServers()) {
       return seconds;
     }
-    return seconds
-        + shard.servers().stream()
-            .map(zones::get)
-            .filter(Objects::nonNull)
-            .mapToLong(
-                zone ->
-                    zone.offsetSeconds()
-                        - (expiring && seconds - zone.seenSeconds() > HOUR_SECONDS
-                            ? HOUR_SECONDS
-                            : 0))
-            .min()
-            .orElse(expiring ? WESTERNMOST_SECONDS : 0);
+    long offset = Long.MAX_VALUE;
+    for (String server : shard.servers()) {
+      Zone zone = zones.get(server);
+      if (zone != null) {
+        boolean stale = expiring && seconds - zone.seenSeconds() > HOUR_SECONDS;
+        offset = Math.min(offset, zone.offsetSeconds() - (stale ? HOUR_SECONDS : 0));
+      }
+    }
+    return seconds + (offset < Long.MAX_VALUE ? offset : expiring ? WESTERNMOST_SECONDS : 0);
   }
 }

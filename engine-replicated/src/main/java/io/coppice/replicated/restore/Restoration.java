@@ -156,6 +156,9 @@ public final class Restoration {
     }
     // Again if it is SAVED already: a write that failed may not be durable.
     enter(RestorePhase.SAVED);
+    if (!Znodes.text(session.get(replica.own().host())).isEmpty()) {
+      return; // it has been active since it joined, and may have followed ALTERs
+    }
     Optional<TableSchema> other = otherSchema(session);
     replica
         .local()

@@ -29,7 +29,6 @@ import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -273,9 +272,9 @@ class HttpTransportTest {
     DnsResolver loopback =
         new SystemDefaultDnsResolver() {
           @Override
-          public InetAddress[] resolve(String name) throws UnknownHostException {
+          public InetAddress[] resolve(String name) {
             assertThat(host).contains(name);
-            return new InetAddress[] {InetAddress.getByName("127.0.0.1")};
+            return new InetAddress[] {InetAddress.getLoopbackAddress()};
           }
         };
     try (HttpTransport ours = new HttpTransport(PLAIN, time, loopback)) {

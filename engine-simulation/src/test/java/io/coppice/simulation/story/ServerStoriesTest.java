@@ -208,7 +208,7 @@ class ServerStoriesTest extends TwoReplicas {
     a.start();
     insertNow(a, 3, 0);
     assertThat(LogEntry.parse(lastEntry()).createTimeSeconds() - now())
-        .isBetween(zoneHours * 3600 - 5L, zoneHours * 3600L);
+        .isBetween(zoneHours * 3600L - 5, zoneHours * 3600L);
     world.everywhere("SYSTEM START MERGES");
     endsWith(1, 2, 3);
   }
@@ -439,5 +439,34 @@ class ServerStoriesTest extends TwoReplicas {
               }
             });
     assertThat(first).isPresent();
+  }
+
+  @Test
+  void aTableWhoseServersOrderTheRowsOfInsertsIsJoinedWithAWarning() {
+    beside("24.8", "optimize_row_order = 1");
+    insert(a, 1);
+    a.sql("ALTER TABLE t ADD COLUMN w Int8");
+    a.sql("OPTIMIZE TABLE t FINAL");
+    endsWith(1);
+    assertThat(a.sql("SELECT message FROM system.warnings"))
+        .anyMatch(line -> line.contains("optimize_row_order"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"24.8, 26.3", "26.3, 24.8"})
+  void widePartsKeepTheirStringsWhenTheFormsChange(String before, String after) {
+    a.sql(
+        "CREATE TABLE t (x Int32, s String, l Array(String), u String) ENGINE = ReplicatedMergeTree('/t', 'a') ORDER BY x SETTINGS min_bytes_for_wide_part = 0, compatibility = '"
+            + before
+            + "'");
+    a.sql("INSERT INTO t VALUES (1, 's', ['l'], 'u')");
+    a.sql("ALTER TABLE t MODIFY SETTING compatibility = '" + after + "'");
+    a.sql("ALTER TABLE t UPDATE s = 'new' WHERE 1 SETTINGS mutations_sync = 1");
+    world.check();
+    a.sql("INSERT INTO t VALUES (2, 't', ['m'], 'v')");
+    a.sql("OPTIMIZE TABLE t FINAL");
+    assertThat(a.sql("SELECT s, l[1], u FROM t ORDER BY x"))
+        .containsExactly("new\tl\tu", "t\tm\tv");
+    assertThat(forms(a, a.parts("t").get(0))).isEqualTo(after);
   }
 }
