@@ -170,6 +170,9 @@ ALTER TABLE t DROP PARTITION 1;
 SELECT count() FROM t;
 ALTER TABLE t DROP PARTITION 1 SETTINGS max_partition_size_to_drop = 0;
 SELECT count() FROM t;
+TRUNCATE TABLE t SETTINGS max_table_size_to_drop = 0;
+INSERT INTO t VALUES (1, 1, 1);
+DROP TABLE t SYNC SETTINGS max_table_size_to_drop = 0;
 -- expect:
 -- error 359
 -- error 359
@@ -255,7 +258,9 @@ SYSTEM DROP MARK CACHE;
 SYSTEM DROP QUERY CACHE;
 SELECT 1 SETTINGS max_bytes_before_external_group_by = 30000000;
 SELECT 1 SETTINGS max_network_bandwidth = 1000;
+CREATE TABLE t (k Int8) ENGINE = MergeTree ORDER BY k SETTINGS assign_part_uuids = 1;
 -- expect:
+-- error 48
 -- error 48
 -- error 48
 -- error 48

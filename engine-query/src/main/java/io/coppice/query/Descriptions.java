@@ -48,6 +48,14 @@ final class Descriptions {
       case TABLES -> {
         String database = show.name().map(name -> name.table()).orElse(context.database());
         requireDatabase(database);
+        if (show.full()) {
+          yield system(
+              "SELECT name, engine FROM (SELECT * FROM system.tables WHERE database = "
+                  + Identifiers.quoteString(database)
+                  + ")",
+              "name",
+              show.filter());
+        }
         List<String> names = new ArrayList<>();
         if (database.equals(SystemTables.DATABASE)) {
           SystemTables.all().forEach(table -> names.add(table.name()));
@@ -108,13 +116,11 @@ final class Descriptions {
 
   private Rows columns(Show show) throws IOException {
     TableName table = show.name().orElseThrow().in(context.database());
-    String more = show.full() ? "NULL AS collation, " : "";
     return system(
-        "SELECT field, type, `null`, key, `default`, "
-            + more
-            + "extra"
-            + (show.full() ? ", comment, '' AS privileges" : "")
-            + " FROM (SELECT name AS field, type, if(type LIKE 'Nullable(%', 'YES', 'NO') AS"
+        "SELECT field, type, `null`, key, `default`, extra"
+            + (show.full() ? ", NULL AS collation, comment, '' AS privileges" : "")
+            + " FROM (SELECT name AS field, type, if(type LIKE 'Nullable(%' OR type LIKE"
+            + " 'LowCardinality(Nullable(%', 'YES', 'NO') AS"
             + " `null`, if(is_in_primary_key, 'PRI SOR', if(is_in_sorting_key, 'SOR', '')) AS key,"
             + " if(default_expression = '', NULL, default_expression) AS `default`, '' AS extra,"
             + " comment FROM system.columns WHERE database = "
@@ -229,12 +235,18 @@ final class Descriptions {
   Rows exists(Exists exists) {
     boolean found;
     if (exists.database()) {
-      found = context.engine().databases().contains(exists.name().table());
+      found =
+          exists.name().table().equals(SystemTables.DATABASE)
+              || context.engine().databases().contains(exists.name().table());
     } else {
       String database = exists.name().database().orElse(context.database());
       found =
-          context.engine().databases().contains(database)
-              && context.engine().findTable(exists.name().in(database)).isPresent();
+          database.equals(SystemTables.DATABASE)
+              ? SystemTables.all().stream()
+                      .anyMatch(table -> table.name().equals(exists.name().table()))
+                  || List.of("one", "numbers").contains(exists.name().table())
+              : context.engine().databases().contains(database)
+                  && context.engine().findTable(exists.name().in(database)).isPresent();
     }
     return FixedRows.number("result", found ? 1 : 0, context.allocator());
   }

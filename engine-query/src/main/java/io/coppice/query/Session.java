@@ -10,29 +10,23 @@ import io.coppice.engine.Event;
 import io.coppice.engine.Table;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Script;
-import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.BackupTable;
 import io.coppice.language.statement.CheckTable;
 import io.coppice.language.statement.CreateTable;
-import io.coppice.language.statement.DeleteRows;
 import io.coppice.language.statement.DescribeTable;
 import io.coppice.language.statement.Exists;
 import io.coppice.language.statement.Explain;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.Kill;
-import io.coppice.language.statement.OptimizeTable;
 import io.coppice.language.statement.Query;
-import io.coppice.language.statement.Select;
 import io.coppice.language.statement.SetSettings;
 import io.coppice.language.statement.Show;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.SystemCommand;
-import io.coppice.language.statement.UpdateRows;
 import io.coppice.language.statement.UseDatabase;
 import io.coppice.language.text.ByteText;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.stream.DirectMemory;
-import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.parts.text.FormatSettings;
 import io.coppice.query.system.SystemTables;
 import java.io.ByteArrayInputStream;
@@ -226,7 +220,7 @@ public final class Session {
 
   /** Whether a server is to keep a statement in its query log: {@code log_queries}. */
   public boolean logs(Statement statement) {
-    Map<String, Literal> own = own(statement);
+    Map<String, Literal> own = SettingsClauses.of(statement);
     return Settings.flag(own.containsKey("log_queries") ? own : settings, "log_queries");
   }
 
@@ -235,7 +229,7 @@ public final class Session {
         READING.contains(statement.getClass()) || statement instanceof Kill kill && kill.queries();
     if (!reads
         && (readOnly()
-            || Settings.readOnly(own(statement))
+            || Settings.readOnly(SettingsClauses.of(statement))
             || client.filter(Caller::readOnly).isPresent())) {
       throw EngineException.of(
           ErrorCode.READONLY,
@@ -259,7 +253,7 @@ public final class Session {
       settings.putAll(set.settings());
       return QueryResult.written(0);
     }
-    Map<String, Literal> own = own(statement);
+    Map<String, Literal> own = SettingsClauses.of(statement);
     SettingChanges.check(settings, own);
     Map<String, Literal> all = new LinkedHashMap<>(settings);
     all.putAll(own);
@@ -303,64 +297,6 @@ public final class Session {
         allocator.close();
       }
     }
-  }
-
-  private static Map<String, Literal> own(Statement statement) {
-    if (statement instanceof Insert insert) {
-      Map<String, Literal> both = new LinkedHashMap<>();
-      if (insert.source() instanceof Insert.Source.Rows rows) {
-        both.putAll(own(rows.query()));
-      }
-      both.putAll(insert.settings()); // which win over those of its query
-      return both;
-    }
-    if (statement instanceof Explain explain) {
-      return own(explain.statement());
-    }
-    if (statement instanceof Alter alter) {
-      return alter.settings();
-    }
-    if (statement instanceof DeleteRows delete) {
-      return delete.settings();
-    }
-    if (statement instanceof UpdateRows update) {
-      return update.settings();
-    }
-    if (statement instanceof CheckTable check) {
-      return check.settings();
-    }
-    if (statement instanceof OptimizeTable optimize) {
-      return optimize.settings();
-    }
-    if (statement instanceof DescribeTable describe) {
-      return describe.settings();
-    }
-    Map<String, Literal> own = new LinkedHashMap<>();
-    if (statement instanceof Query query) {
-      own.putAll(trailing(query.body()));
-      own.putAll(query.settings());
-    } else if (statement instanceof CreateTable create && !create.attach()) {
-      if (create.source().orElse(null) instanceof CreateTable.Source.Rows rows) {
-        own.putAll(trailing(rows.body()));
-      }
-      create
-          .settings()
-          .forEach(
-              (name, value) -> {
-                if (!SettingsRegistry.ofTables().containsKey(name)
-                    && SettingsRegistry.ofQueries().containsKey(name)) {
-                  own.put(name, value);
-                }
-              });
-    }
-    return own;
-  }
-
-  /** The SETTINGS clause at the end of a query, which holds for all of it. */
-  private static Map<String, Literal> trailing(Query.Body body) {
-    return body instanceof Query.Union union
-        ? trailing(union.operands().get(union.operands().size() - 1))
-        : ((Select) body).settings();
   }
 
   private Surroundings surroundings(Map<String, Literal> all) {

@@ -9,6 +9,7 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.ForkedJvm;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -87,6 +88,19 @@ class LimitsTest {
               });
       assertThat(engine.allocator().getAllocatedMemory()).isZero();
       assertThat(Texts.tsv(session, engine.allocator(), query + " LIMIT 1")).isEqualTo("2499945");
+    }
+  }
+
+  @Test
+  void findingTheColumnsOfDeeplyNestedJsonFailsWithItsLine() throws IOException {
+    Path file =
+        Files.writeString(
+            directory.resolve("deep.jsonl"),
+            "{\"k\":1}\n{\"v\":" + "[".repeat(30_000) + "]".repeat(30_000) + "}\n");
+    try (Engine engine = Engine.open(directory.resolve("data"))) {
+      assertThatThrownBy(() -> new Session(engine).execute("SELECT * FROM file('" + file + "')"))
+          .isInstanceOf(EngineException.class)
+          .hasMessageContainingAll("deep.jsonl", "line 2 is nested deeper than 1000 levels");
     }
   }
 

@@ -62,7 +62,8 @@ class SystemTablesPeerTest {
               + " total_rows, total_bytes, total_bytes_uncompressed, parts, active_parts,"
               + " total_marks, comment, has_own_data, table FROM system.tables"
               + " WHERE database = 'default' ORDER BY name",
-          "SELECT database, table, name, type, type_full, expr, creation, granularity"
+          "SELECT database, table, name, type, type_full, expr, creation, granularity,"
+              + " data_compressed_bytes, data_uncompressed_bytes, marks_bytes"
               + " FROM system.data_skipping_indices WHERE database = 'default' ORDER BY table, name",
           "SELECT database, table, partition_id, name, disk, reason, min_block_number,"
               + " max_block_number, level FROM system.detached_parts ORDER BY table, name",

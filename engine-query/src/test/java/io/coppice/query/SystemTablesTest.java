@@ -147,7 +147,7 @@ class SystemTablesTest {
     assertThat(text("SHOW COLUMNS FROM t"))
         .isEqualTo("a\tInt8\tNO\tPRI SOR\t\\N\t\nb\tNullable(String)\tYES\t\t\\'x\\'\t");
     assertThat(text("SHOW FULL COLUMNS FROM t LIKE 'a'"))
-        .isEqualTo("a\tInt8\tNO\tPRI SOR\t\\N\t\\N\t\tc\t");
+        .isEqualTo("a\tInt8\tNO\tPRI SOR\t\\N\t\t\\N\tc\t");
     assertThat(text("SHOW CREATE DATABASE default"))
         .isEqualTo("CREATE DATABASE default\\nENGINE = Atomic");
     assertThat(text("SHOW SETTINGS LIKE 'max_block_size'")).startsWith("max_block_size\t");

@@ -66,6 +66,11 @@ public final class EngineStatistics {
   }
 
   synchronized void note(PartEvent event) {
+    if (event.kind() == PartEvent.Kind.MERGE_PARTS && event.merge().isPresent()) {
+      count(Event.MERGE, 1);
+      count(Event.MERGED_ROWS, event.merge().get().rowsRead());
+      count(Event.MERGE_SOURCE_PARTS, event.merge().get().sources().size());
+    }
     if (parts.size() == MOST_PART_EVENTS) {
       parts.removeFirst();
     }

@@ -28,7 +28,13 @@ public enum Event {
       "DelayedInsertsMilliseconds", "Milliseconds that inserts waited for that reason."),
   /** Inserts that were refused, because their table had too many parts. */
   REJECTED_INSERTS(
-      "RejectedInserts", "Inserts that were refused, because their table had too many parts.");
+      "RejectedInserts", "Inserts that were refused, because their table had too many parts."),
+  /** Merges that have ended, also with an error. */
+  MERGE("Merge", "Merges that have ended."),
+  /** The rows that they read. */
+  MERGED_ROWS("MergedRows", "Rows that merges have read."),
+  /** The parts that they read. */
+  MERGE_SOURCE_PARTS("MergeSourceParts", "Source parts of merges.");
 
   private final String text;
   private final String description;

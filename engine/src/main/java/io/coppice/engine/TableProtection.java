@@ -141,7 +141,7 @@ public final class TableProtection {
     if (most > 0 && sizeBytes > most) {
       throw EngineException.of(
           ErrorCode.TABLE_SIZE_EXCEEDS_MAX_DROP_SIZE_LIMIT,
-          "nothing of table %s was dropped: %s %d bytes, more than %s = %d; set that to 0 first",
+          "nothing of table %s was dropped: %s %d bytes, more than %s = %d; 0 lifts the limit",
           table.name().text(),
           subject,
           sizeBytes,

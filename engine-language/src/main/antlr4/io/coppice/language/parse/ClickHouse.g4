@@ -161,16 +161,18 @@ tableName: (identifier '.')? identifier;
 databaseStatement
   : (CREATE | ATTACH) DATABASE (IF NOT EXISTS)? identifier (UUID STRING)? onCluster?
     (ENGINE '='? function)? (COMMENT STRING)?                                  # createDatabase
-  | DROP DATABASE (IF EXISTS)? identifier onCluster? (SYNC | NO DELAY)?        # dropDatabase
+  | DROP DATABASE (IF EXISTS)? identifier onCluster? (SYNC | NO DELAY)?
+    (SETTINGS setting (',' setting)*)?                                         # dropDatabase
   | DETACH DATABASE (IF EXISTS)? identifier onCluster? PERMANENTLY?            # detachDatabase
   ;
 
 tableStatement
   : DROP TABLE (IF EXISTS)? (IF EMPTY)? tableName (',' tableName)* onCluster? (SYNC | NO DELAY)?
-                                                                               # dropTable
+    (SETTINGS setting (',' setting)*)?                                         # dropTable
   | DETACH TABLE (IF EXISTS)? tableName onCluster? PERMANENTLY? (SYNC | NO DELAY)?
                                                                                # detachTable
-  | TRUNCATE TABLE? (IF EXISTS)? tableName onCluster? (SYNC | NO DELAY)?       # truncateTable
+  | TRUNCATE TABLE? (IF EXISTS)? tableName onCluster? (SYNC | NO DELAY)?
+    (SETTINGS setting (',' setting)*)?                                         # truncateTable
   | CHECK TABLE tableName (PARTITION partition | PART STRING)?
     (SETTINGS setting (',' setting)*)? (FORMAT formatName)?                    # checkTable
   | OPTIMIZE TABLE tableName onCluster? (PARTITION partition)? FINAL?

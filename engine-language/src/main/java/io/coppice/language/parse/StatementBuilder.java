@@ -182,7 +182,8 @@ final class StatementBuilder {
               List.of(database(drop.identifier())),
               drop.EXISTS() != null,
               false,
-              drop.SYNC() != null || drop.DELAY() != null));
+              drop.SYNC() != null || drop.DELAY() != null,
+              expressions.settings(drop.setting())));
     }
     ClickHouseParser.DetachDatabaseContext detach = (ClickHouseParser.DetachDatabaseContext) node;
     return on(
@@ -204,7 +205,8 @@ final class StatementBuilder {
               drop.tableName().stream().map(QueryBuilder::tableName).toList(),
               drop.EXISTS() != null,
               drop.EMPTY() != null,
-              drop.SYNC() != null || drop.DELAY() != null));
+              drop.SYNC() != null || drop.DELAY() != null,
+              expressions.settings(drop.setting())));
     }
     if (node instanceof ClickHouseParser.DetachTableContext detach) {
       return on(
@@ -222,7 +224,8 @@ final class StatementBuilder {
           new TruncateTable(
               QueryBuilder.tableName(truncate.tableName()),
               truncate.EXISTS() != null,
-              truncate.SYNC() != null || truncate.DELAY() != null));
+              truncate.SYNC() != null || truncate.DELAY() != null,
+              expressions.settings(truncate.setting())));
     }
     if (node instanceof ClickHouseParser.CheckTableContext check) {
       return new CheckTable(

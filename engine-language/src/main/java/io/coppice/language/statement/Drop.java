@@ -1,6 +1,8 @@
 package io.coppice.language.statement;
 
+import io.coppice.language.expression.Literal;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
@@ -10,10 +12,22 @@ import java.util.stream.Collectors;
  * @param ifEmpty only a table without rows
  */
 public record Drop(
-    boolean database, List<TableName> names, boolean ifExists, boolean ifEmpty, boolean sync)
+    boolean database,
+    List<TableName> names,
+    boolean ifExists,
+    boolean ifEmpty,
+    boolean sync,
+    Map<String, Literal> settings)
     implements Statement {
   public Drop {
     names = List.copyOf(names);
+    settings = StatementText.ordered(settings);
+  }
+
+  /** A statement without settings. */
+  public Drop(
+      boolean database, List<TableName> names, boolean ifExists, boolean ifEmpty, boolean sync) {
+    this(database, names, ifExists, ifEmpty, sync, Map.of());
   }
 
   @Override
@@ -22,6 +36,7 @@ public record Drop(
         + (ifExists ? "IF EXISTS " : "")
         + (ifEmpty ? "IF EMPTY " : "")
         + names.stream().map(TableName::text).collect(Collectors.joining(", "))
-        + (sync ? " SYNC" : "");
+        + (sync ? " SYNC" : "")
+        + StatementText.settings("\nSETTINGS ", settings);
   }
 }

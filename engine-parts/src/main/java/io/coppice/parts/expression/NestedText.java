@@ -276,7 +276,11 @@ final class NestedText {
 
   private byte[] quoted() {
     expect('\'', ErrorCode.CANNOT_PARSE_QUOTED_STRING);
-    byte[] out = new byte[text.length - at];
+    int end = at;
+    while (end < text.length && text[end] != '\'') {
+      end += text[end] == '\\' ? 2 : 1;
+    }
+    byte[] out = new byte[end - at];
     int size = 0;
     while (true) {
       if (at == text.length) {

@@ -156,6 +156,11 @@ public record TableSettings(
             in.codec("default_compression_codec", CodecChain.LZ4),
             profile);
     in.checkTheRest();
+    given.forEach(
+        (name, value) ->
+            SettingsRegistry.inTable(name)
+                .filter(TableSettings::changesParts)
+                .ifPresent(setting -> setting.check(value)));
     if (settings.indexGranularityBytes > 0
         && settings.indexGranularityBytes < settings.minIndexGranularityBytes) {
       throw EngineException.of(
@@ -336,9 +341,6 @@ public record TableSettings(
                                 "unknown setting %s of a MergeTree table",
                                 name));
             checkValue(name, setting.type(), value);
-            if (changesParts(setting)) {
-              setting.check(value);
-            }
           });
     }
 

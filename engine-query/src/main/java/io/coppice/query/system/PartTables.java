@@ -8,16 +8,22 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.DateTime64Type;
 import io.coppice.language.type.DataType.DateTimeType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.column.Encoding.Mode;
+import io.coppice.parts.column.Encoding.Substream;
+import io.coppice.parts.column.Encodings;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.compress.CodecChain;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.format.ChecksumsFile;
+import io.coppice.parts.format.ColumnsSubstreamsFile;
 import io.coppice.parts.format.MinMaxFile;
 import io.coppice.parts.format.PartitionFile;
 import io.coppice.parts.format.SerializationFile;
 import io.coppice.parts.format.TtlFile;
+import io.coppice.parts.format.UuidFile;
 import io.coppice.parts.inspect.PartSizes;
 import io.coppice.parts.name.DetachedName;
 import io.coppice.parts.name.PartName;
@@ -35,6 +41,7 @@ import java.nio.file.Path;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -95,9 +102,12 @@ final class PartTables {
     SystemRow row = common(at, part, sizes);
     row.set("files", part.checksums().map(c -> c.files().size()).orElse(part.files().size()));
     row.set("primary_key_size", sizes.primaryIndex());
-    row.set("secondary_indices_compressed_bytes", sizes.indexes().compressed());
-    row.set("secondary_indices_uncompressed_bytes", sizes.indexes().uncompressed());
-    row.set("secondary_indices_marks_bytes", sizes.indexMarks());
+    IndexSizes indexes =
+        IndexSizes.of(part, indexNames(at.table())).values().stream()
+            .reduce(IndexSizes.NONE, IndexSizes::plus);
+    row.set("secondary_indices_compressed_bytes", indexes.compressed());
+    row.set("secondary_indices_uncompressed_bytes", indexes.uncompressed());
+    row.set("secondary_indices_marks_bytes", indexes.marks());
     row.set("default_compression_codec", codec(part));
     row.set("visible", at.active());
     if (part.checksums().isPresent()) {
@@ -154,6 +164,10 @@ final class PartTables {
     SystemRow row = new SystemRow();
     row.set("partition", partition(at, part));
     row.set("name", name.text());
+    if (part.files().containsKey(UuidFile.NAME)) {
+      byte[] uuid = part.readAll(UuidFile.NAME, UuidFile.LIMIT_BYTES);
+      row.set("uuid", UuidFile.read(uuid, UuidFile.NAME).uuid());
+    }
     row.set("part_type", part.compact() ? "Compact" : "Wide");
     row.set("active", at.active());
     row.set("marks", marks(part));
@@ -263,7 +277,8 @@ final class PartTables {
   private static void extremes(At at, LoadedPart part, SystemRow row) throws IOException {
     for (ColumnDefinition column : at.definition().storedColumns()) {
       boolean date = column.type() == PlainType.DATE;
-      boolean time = column.type() instanceof DateTimeType;
+      boolean fine = column.type() instanceof DateTime64Type;
+      boolean time = fine || column.type() instanceof DateTimeType;
       String file = MinMaxFile.name(column.name());
       if ((!date && !time) || !part.files().containsKey(file)) {
         continue;
@@ -272,6 +287,12 @@ final class PartTables {
       try {
         FieldVector vector = vectors.get(0);
         MinMaxFile.read(part.readAll(file, MinMaxFile.LIMIT_BYTES), file, column.type(), vector);
+        if (fine) {
+          long unit = (long) Math.pow(10, ((DateTime64Type) column.type()).scale());
+          row.time("min_time", seconds(vector, 0, unit) * 1000);
+          row.time("max_time", seconds(vector, 1, unit) * 1000);
+          continue;
+        }
         DataType plain = date ? column.type() : new DateTimeType(Optional.empty());
         String kind = date ? "date" : "time";
         row.set("min_" + kind, text(vector, 0, plain, ValueText.Style.PLAIN));
@@ -282,9 +303,46 @@ final class PartTables {
     }
   }
 
+  /** The seconds of a DateTime64, within what a DateTime can show. */
+  private static long seconds(FieldVector vector, int row, long unit) {
+    long ticks = vector.getDataBuffer().getLong(row * 8L);
+    return Math.max(0, Math.min(0xFFFF_FFFFL, ticks / unit));
+  }
+
+  /** The names of the streams of each column, where a part lists them. */
+  private static Map<String, List<String>> listedStreams(LoadedPart part) throws IOException {
+    Map<String, List<String>> streams = new LinkedHashMap<>();
+    String file = ColumnsSubstreamsFile.NAME;
+    if (part.files().containsKey(file)) {
+      ColumnsSubstreamsFile.read(part.readAll(file, ColumnsSubstreamsFile.LIMIT_BYTES), file)
+          .columns()
+          .forEach(
+              column ->
+                  streams.put(
+                      column.name(),
+                      column.streams().stream()
+                          .filter(name -> !name.endsWith(".dict_prefix"))
+                          .toList()));
+    }
+    return streams;
+  }
+
+  /** The streams of a Wide part's column that have files, by their names before hashing. */
+  private static List<String> wideStreams(LoadedPart part, String column) {
+    return Encodings.streams(column, part.columns().get(column), part.options(column, Mode.WIDE))
+        .stream()
+        .filter(stream -> part.fileOf(stream).isPresent())
+        .map(Substream::name)
+        .toList();
+  }
+
   private static void columns(At at, LoadedPart part, List<SystemRow> rows) throws IOException {
     PartSizes sizes = PartSizes.of(part);
     Map<String, PartSizes.OfColumn> bytes = PartSizes.columns(part, at.engine().allocator());
+    Map<String, List<String>> listed = part.compact() ? listedStreams(part) : Map.of();
+    Map<String, TtlFile.Times> ttls = new LinkedHashMap<>();
+    part.ttl()
+        .ifPresent(ttl -> ttl.columns().forEach(rule -> ttls.put(rule.subject(), rule.times())));
     int position = 0;
     for (Map.Entry<String, DataType> column : part.columns().entrySet()) {
       SystemRow row = common(at, part, sizes);
@@ -306,8 +364,15 @@ final class PartTables {
         row.set("column_data_compressed_bytes", size.data().compressed());
         row.set("column_data_uncompressed_bytes", size.data().uncompressed());
         row.set("column_marks_bytes", size.marks());
-        row.set("substreams", size.streams());
-        row.set("filenames", size.streams());
+        List<String> streams =
+            part.compact() ? listed.getOrDefault(name, List.of()) : wideStreams(part, name);
+        row.set("substreams", streams);
+        row.set(
+            "filenames", part.compact() ? Collections.nCopies(streams.size(), "") : size.streams());
+      }
+      if (ttls.containsKey(name)) {
+        row.time("column_ttl_min", ttls.get(name).minSeconds() * 1000);
+        row.time("column_ttl_max", ttls.get(name).maxSeconds() * 1000);
       }
       boolean sparse =
           part.serialization()
@@ -369,7 +434,27 @@ final class PartTables {
     return ServedTables.rows(engine.tables(), PartTables::indexes);
   }
 
+  private static List<String> indexNames(Table table) {
+    return table.definition().indexes().stream().map(CreateTable.Index::name).toList();
+  }
+
+  private static Map<String, IndexSizes> indexSizes(Table table) throws IOException {
+    Map<String, IndexSizes> sums = new LinkedHashMap<>();
+    for (Part part : table.activeParts()) {
+      try {
+        if (part.loaded().isPresent()) {
+          IndexSizes.of(part.loaded().get(), indexNames(table))
+              .forEach((name, sizes) -> sums.merge(name, sizes, IndexSizes::plus));
+        }
+      } catch (NoSuchFileException e) {
+        // The part was deleted meanwhile, and no longer counts.
+      }
+    }
+    return sums;
+  }
+
   private static void indexes(Table table, List<SystemRow> rows) throws IOException {
+    Map<String, IndexSizes> sums = indexSizes(table);
     List<String> written = table.create().indexes().stream().map(CreateTable.Index::name).toList();
     for (CreateTable.Index index : table.definition().indexes()) {
       SystemRow row = new SystemRow();
@@ -385,6 +470,10 @@ final class PartTables {
       row.set("expr", several ? expression.substring(1, expression.length() - 1) : expression);
       row.set("creation", written.contains(index.name()) ? "Explicit" : "Implicit");
       row.set("granularity", index.granularity());
+      IndexSizes sizes = sums.getOrDefault(index.name(), IndexSizes.NONE);
+      row.set("data_compressed_bytes", sizes.compressed());
+      row.set("data_uncompressed_bytes", sizes.uncompressed());
+      row.set("marks_bytes", sizes.marks());
       rows.add(row);
     }
   }

@@ -259,7 +259,7 @@ final class SchemaTables {
       row.set("numeric_scale", decimal.scale());
     } else if (bare instanceof DateTime64Type time) {
       row.set("datetime_precision", time.scale());
-    } else if (bare instanceof DateTimeType || bare == PlainType.DATE) {
+    } else if (bare instanceof DateTimeType || bare == PlainType.DATE || bare == PlainType.DATE32) {
       row.set("datetime_precision", 0);
     } else if (bare instanceof PlainType plain && (plain.integer() || plain == PlainType.BOOL)) {
       row.set("numeric_precision", bare.widthBytes() * 8);
