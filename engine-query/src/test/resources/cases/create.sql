@@ -1,4 +1,4 @@
--- case ddl_token_index_lc: a token index takes arrays of LowCardinality strings
+-- case ddl_token_index_lc: a token index takes the LowCardinality keys of a map
 CREATE TABLE attrs (id Int8, m Map(LowCardinality(String), String), INDEX ix mapKeys(m) TYPE tokenbf_v1(256, 2, 0) GRANULARITY 1) ENGINE = MergeTree ORDER BY id;
 INSERT INTO attrs VALUES (1, {'zone': 'west'});
 SELECT id FROM attrs WHERE mapContains(m, 'zone');

@@ -114,6 +114,18 @@ class CrashTest {
   }
 
   @Test
+  void partsDetachedAcrossAlters() throws IOException {
+    new CrashStory("detached across alters")
+        .create(create("t") + " SETTINGS min_bytes_for_wide_part = 0")
+        .insert("t", 1, 2)
+        .alter("ALTER TABLE t DETACH PARTITION ALL")
+        .alter("ALTER TABLE t RENAME COLUMN b TO c")
+        .alter("ALTER TABLE t MODIFY COLUMN c Int32, ADD COLUMN b Int64 DEFAULT 7")
+        .alter("ALTER TABLE t ATTACH PARTITION ALL")
+        .cutEverywhere(SHORT_SWEEPS);
+  }
+
+  @Test
   void lightweightUpdates() throws IOException {
     new CrashStory("lightweight updates")
         .create(

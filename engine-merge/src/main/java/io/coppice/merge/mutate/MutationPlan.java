@@ -241,9 +241,12 @@ record MutationPlan(
     private Expression converted(Expression given, DataType type) {
       boolean nothing =
           compiler.compile(given).constantValue().filter(value -> value.isNull(0)).isPresent();
-      return nothing && type.nullable()
-          ? new Literal.NullLiteral()
-          : ExpressionCompiler.stored(given, type);
+      if (nothing && type.nullable()) {
+        return new Literal.NullLiteral();
+      }
+      Expression converted = ExpressionCompiler.stored(given, type);
+      compiler.compile(converted); // a constant that does not fit is refused before it is queued
+      return converted;
     }
 
     private ColumnDefinition updated(String name) {

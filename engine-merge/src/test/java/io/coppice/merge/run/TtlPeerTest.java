@@ -87,7 +87,7 @@ class TtlPeerTest {
       for (String ttl :
           List.of(
               "d + INTERVAL 1 DAY",
-              "d + INTERVAL 200 YEAR",
+              "d + INTERVAL 45 YEAR",
               "d WHERE v % 3 = 0",
               "d GROUP BY k SET v = sum(v)",
               "d + INTERVAL 1 DAY RECOMPRESS CODEC(ZSTD(3))")) {

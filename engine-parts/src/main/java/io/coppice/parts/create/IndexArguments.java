@@ -65,7 +65,8 @@ final class IndexArguments {
             index.type().text(),
             element.text());
       }
-      if (type.isPresent() && !hasTokens(type.get())) {
+      if (type.isPresent()
+          && !hasTokens(type.get(), element.bare() instanceof Expression.Identifier)) {
         throw of.bad(
             "%s has type %s, expected String, FixedString, LowCardinality of these or Array of"
                 + " these",
@@ -95,12 +96,15 @@ final class IndexArguments {
     }
   }
 
-  private static boolean hasTokens(DataType given) {
+  /** Arrays that functions return have no LowCardinality in ClickHouse; those of a column do. */
+  private static boolean hasTokens(DataType given, boolean column) {
     DataType type = given.storage();
     if (type instanceof DataType.ArrayType array) {
       DataType element = array.element().storage();
       return string(
-          element instanceof DataType.LowCardinalityType low ? low.inner().storage() : element);
+          !column && element instanceof DataType.LowCardinalityType low
+              ? low.inner().storage()
+              : element);
     }
     return string(type instanceof DataType.LowCardinalityType low ? low.inner().storage() : type);
   }

@@ -5,6 +5,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
@@ -194,7 +195,7 @@ final class PartPruning implements Pruning {
         asking.certain()
                 && new ConditionText(filter, primarySpace, types).exact()
                 && askedOf(filter).noneMatch(PartPruning::unordered)
-                && !ExpressionCompiler.of(types).typeOf(filter).nullable()
+                && !holdsNull(filter)
             ? Optional.of(
                 new KeyCondition(
                     FilterSimplifier.simplify(
@@ -211,6 +212,29 @@ final class PartPruning implements Pruning {
         .map(compiler::compile)
         .filter(key -> key.columns().stream().anyMatch(names::contains))
         .map(TypedExpression::type);
+  }
+
+  /** Whether a constant in a condition is NULL: rows then pass neither it nor its opposite. */
+  private boolean holdsNull(Expression condition) {
+    Set<String> names = new HashSet<>();
+    condition.collectNames(names);
+    if (names.isEmpty() && condition.children().isEmpty()) {
+      return condition instanceof Literal.NullLiteral;
+    }
+    if (names.isEmpty()) {
+      try {
+        if (compiler
+            .compile(condition)
+            .constantValue()
+            .filter(value -> value.isNull(0))
+            .isPresent()) {
+          return true;
+        }
+      } catch (EngineException e) {
+        return true; // nothing is known of it
+      }
+    }
+    return condition.children().stream().anyMatch(this::holdsNull);
   }
 
   /** Whether a type has values that pass neither a condition nor its opposite. */
