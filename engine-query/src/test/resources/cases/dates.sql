@@ -43,3 +43,14 @@ SELECT at FROM t ORDER BY at;
 -- error 41
 -- 2024-03-04 00:00:00
 -- 2024-04-03 00:00:00
+
+-- case update_with_a_constant_that_does_not_fit: the mutation is refused before it is queued
+CREATE TABLE t (k UInt8, d Date, n Int64) ENGINE = MergeTree ORDER BY k;
+INSERT INTO t VALUES (1, '2024-01-01', 1);
+ALTER TABLE t UPDATE d = '1965-03-04' WHERE 1;
+ALTER TABLE t UPDATE n = 'abc' WHERE 1;
+SELECT count() FROM system.mutations WHERE database = currentDatabase();
+-- expect:
+-- error 321
+-- error 6
+-- 0

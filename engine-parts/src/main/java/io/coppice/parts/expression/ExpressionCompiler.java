@@ -248,10 +248,7 @@ public final class ExpressionCompiler {
     for (Expression argument : call.arguments()) {
       boolean isSet = set.isPresent() && arguments.size() == 1;
       // A branch that a constant condition rules out may have no value, as intDiv(1, 0).
-      boolean ruledOut =
-          ShortCircuit.guardsArguments(name)
-              && !arguments.isEmpty()
-              && arguments.get(0).constantValue().isPresent();
+      boolean ruledOut = ShortCircuit.rulesOutNext(name, arguments);
       arguments.add(
           isSet
               ? set.get().placeholder()
@@ -298,7 +295,8 @@ public final class ExpressionCompiler {
           call.declaredType(),
           call.text());
     } catch (EngineException e) {
-      if (guarded) {
+      // A value that its column cannot store is refused even where no row would get it.
+      if (guarded && !call.function().equals(STORING_CAST)) {
         return call;
       }
       throw e;

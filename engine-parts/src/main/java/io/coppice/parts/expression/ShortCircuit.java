@@ -2,6 +2,7 @@ package io.coppice.parts.expression;
 
 import io.coppice.base.error.EngineException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -16,10 +17,31 @@ final class ShortCircuit {
   private static final byte FALSE = 0;
   private static final byte TRUE = 1;
 
+  /** Constants further back are not looked for, so that a long OR compiles in linear time. */
+  private static final int MOST_LOOKED_AT = 16;
+
   private ShortCircuit() {}
 
   static boolean guardsArguments(String function) {
     return FUNCTIONS.contains(function);
+  }
+
+  /** Whether constants among the arguments so far mean that no row needs the next one. */
+  static boolean rulesOutNext(String function, List<TypedExpression> earlier) {
+    boolean logical = function.equals("and") || function.equals("or");
+    byte decisive = function.equals("and") ? FALSE : TRUE;
+    for (int k = 0; guardsArguments(function) && k < earlier.size(); k += logical ? 1 : 2) {
+      Values constant = earlier.get(k).constantValue().orElse(null);
+      boolean ownCondition = !logical && k == earlier.size() - 1;
+      if ((constant instanceof Values.Longs || constant instanceof Values.Nothings)
+          && (LogicFunctions.truth(constant, 1)[0] == decisive) != ownCondition) {
+        return true;
+      }
+      if (k >= MOST_LOOKED_AT) {
+        break;
+      }
+    }
+    return false;
   }
 
   /** The values of argument {@code index}; unspecified in the rows that do not need them. */
