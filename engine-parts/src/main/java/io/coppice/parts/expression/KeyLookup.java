@@ -16,6 +16,7 @@ import java.util.List;
 final class KeyLookup {
   private static final int FIRST_SLOTS = 16;
   private static final int MOST_SLOTS = 1 << 30;
+  private static final int AHEAD = 32;
 
   /** The longs; 0 marks an empty slot. */
   private long[] numbers = new long[FIRST_SLOTS];
@@ -29,6 +30,35 @@ final class KeyLookup {
   private int[] ends = new int[FIRST_SLOTS];
   private final ByteWriter bytes = new ByteWriter();
   private int stringCount;
+
+  @SuppressWarnings("UnusedVariable") // written so that the reads ahead are not optimized away
+  private long touched;
+
+  /**
+   * Reads the slots of the next rows, once for every {@value #AHEAD}. Their cache misses overlap,
+   * which those of one search after the other do not.
+   */
+  void readAhead(Values values, int row, int rows) {
+    if (row % AHEAD != 0) {
+      return;
+    }
+    int end = Math.min(rows, row + AHEAD);
+    long sum = 0;
+    if (values instanceof Values.Longs longs) {
+      for (int i = row; i < end; i++) {
+        sum += numbers[hash(longs.values[i]) & (numbers.length - 1)];
+      }
+    } else if (values instanceof Values.Strings strings) {
+      int[] hashes = new int[end - row];
+      for (int i = row; i < end; i++) {
+        hashes[i - row] = hash(strings.bytes, strings.from(i), strings.to(i));
+      }
+      for (int hash : hashes) {
+        sum += slots[hash & (slots.length - 1)];
+      }
+    }
+    touched = sum;
+  }
 
   /** Adds a long; false if it was there. */
   boolean add(long key) {

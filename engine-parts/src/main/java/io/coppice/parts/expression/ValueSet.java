@@ -102,6 +102,7 @@ public final class ValueSet implements QueryBody {
     int[] fresh = Heap.ints(rows);
     int count = 0;
     for (int row = 0; row < rows; row++) {
+      own.readAhead(values, row, rows);
       if (!holdsNull(values, row) && add(values, row, scratch)) {
         fresh[count++] = row;
       }
@@ -204,6 +205,7 @@ public final class ValueSet implements QueryBody {
           long[] out = new long[values.constant() ? 1 : rows];
           ByteWriter scratch = new ByteWriter();
           for (int row = 0; row < out.length; row++) {
+            lookup.readAhead(values, row, out.length);
             boolean found;
             if (values.isNull(row)) {
               found = !in;
