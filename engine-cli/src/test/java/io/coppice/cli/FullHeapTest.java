@@ -49,6 +49,7 @@ class FullHeapTest {
           "SELECT arrayUniq(range(8000000))",
           "SELECT arrayMap(x -> toInt256(x), range(8000000))",
           "SELECT arrayMap(x -> range(x), range(20000))",
+          "SELECT splitByChar(',', concat(repeat('a,', 1000000), toString(number))) FROM numbers(20)",
           "SELECT repeat(toString(number), 100000)" + MANY,
           "SELECT arrayConcat(range(100000), [number])" + MANY,
           "SELECT " + list(2000, i -> "number + " + i) + MANY,

@@ -416,7 +416,7 @@ final class ArithmeticFunctions {
     DataType right = operand(operation, b, a);
     return (args, rows) -> {
       int count = Families.rows(args, rows);
-      BigInteger[] out = new BigInteger[count];
+      BigInteger[] out = ValueSizes.bigs(count);
       for (int i = 0; i < count; i++) {
         BigInteger x = Types.wrap(Numbers.big(args[0], a, i), left);
         BigInteger y = Types.wrap(Numbers.big(args[1], b, i), right);
@@ -795,7 +795,7 @@ final class ArithmeticFunctions {
         Types.wrap(out, result);
         return new Values.Longs(out, args[0].constant(), null);
       }
-      BigInteger[] out = new BigInteger[args[0].size()];
+      BigInteger[] out = ValueSizes.bigs(args[0].size());
       for (int i = 0; i < out.length; i++) {
         out[i] = Types.wrap(ofBig.apply(Numbers.big(args[0], type, i)), result);
       }

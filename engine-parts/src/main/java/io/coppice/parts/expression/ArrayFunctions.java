@@ -175,8 +175,7 @@ final class ArrayFunctions {
     return picked(
         type,
         (elements, from, to) ->
-            IntStream.range(from, to)
-                .boxed()
+            ValueSizes.boxed(from, to)
                 .sorted((a, b) -> order(elements, a, b, element, descending))
                 .mapToInt(Integer::intValue)
                 .toArray());

@@ -499,16 +499,11 @@ final class ComparisonFunctions {
     }
     boolean nullable = call.type(0) instanceof NullableType;
     Set<Object> members = members(call, set.get(), call.type(1), type);
-    Set<Long> numbers = new HashSet<>();
     boolean plain =
         (Types.integer(type) || type instanceof EnumType || Types.dateLike(type))
             && !Types.big(type);
-    if (plain) {
-      for (Object member : members) {
-        numbers.add((Long) member);
-      }
-    }
-    long[] sorted = numbers.stream().mapToLong(Long::longValue).sorted().toArray();
+    long[] sorted =
+        plain ? members.stream().mapToLong(Long.class::cast).sorted().toArray() : new long[0];
     Kernel kernel =
         (args, rows) -> {
           int count = args[0].constant() ? 1 : rows;

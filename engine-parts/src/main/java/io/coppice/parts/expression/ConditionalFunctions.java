@@ -96,7 +96,7 @@ final class ConditionalFunctions {
       return new Values.Doubles(out, false, nulls);
     }
     if (sample instanceof Values.Bigs) {
-      java.math.BigInteger[] out = new java.math.BigInteger[rows];
+      java.math.BigInteger[] out = ValueSizes.bigs(rows);
       for (int i = 0; i < rows; i++) {
         out[i] =
             columns[which[i]] instanceof Values.Bigs bigs

@@ -486,7 +486,7 @@ final class ConversionFunctions {
         target,
         (args, rows) -> {
           int size = args[0].size();
-          BigInteger[] out = new BigInteger[size];
+          BigInteger[] out = ValueSizes.bigs(size);
           for (int i = 0; i < size; i++) {
             byte[] bytes = HashFunctions.memory(args[0], i, from);
             byte[] big = new byte[width + 1];

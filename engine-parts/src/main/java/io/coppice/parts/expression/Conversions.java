@@ -267,7 +267,7 @@ final class Conversions {
       Types.wrap(out, to instanceof EnumType e ? Types.integerOf(true, e.widthBytes()) : to);
       return new Values.Longs(out, values.constant(), values.nulls());
     }
-    BigInteger[] out = new BigInteger[size];
+    BigInteger[] out = ValueSizes.bigs(size);
     for (int i = 0; i < size; i++) {
       if (values instanceof Values.Doubles doubles) {
         double value = doubles.values[i];
@@ -318,7 +318,7 @@ final class Conversions {
 
   private static Values decimals(Values values, DataType from, DecimalType to) {
     int size = values.size();
-    BigInteger[] out = new BigInteger[size];
+    BigInteger[] out = ValueSizes.bigs(size);
     BigInteger limit = Numbers.power10(to.precision());
     for (int i = 0; i < size; i++) {
       if (values.isNull(i)) {
@@ -437,7 +437,7 @@ final class Conversions {
       return new Values.Doubles(out, values.constant(), values.nulls());
     }
     if (Types.big(to)) {
-      BigInteger[] out = new BigInteger[size];
+      BigInteger[] out = ValueSizes.bigs(size);
       for (int i = 0; i < size; i++) {
         out[i] =
             values.isNull(i)

@@ -127,7 +127,7 @@ final class DecimalArithmetic {
             : widest;
     Kernel any =
         (args, rows) -> {
-          BigInteger[] out = new BigInteger[Families.rows(args, rows)];
+          BigInteger[] out = ValueSizes.bigs(Families.rows(args, rows));
           for (int i = 0; i < out.length; i++) {
             BigInteger x = operands.left(args, i);
             BigInteger y = operands.right(args, i);
@@ -212,7 +212,7 @@ final class DecimalArithmetic {
     int scale = operands.scaleOfQuotient();
     Kernel kernel =
         (args, rows) -> {
-          BigInteger[] out = new BigInteger[Families.rows(args, rows)];
+          BigInteger[] out = ValueSizes.bigs(Families.rows(args, rows));
           for (int i = 0; i < out.length; i++) {
             BigInteger y = operands.right(args, i);
             if (y.signum() == 0 && operation.zeroAllowed()) {
@@ -229,7 +229,7 @@ final class DecimalArithmetic {
 
   private static Kernel ofFloats(Operation operation, DataType a, DataType b, DataType result) {
     return (args, rows) -> {
-      BigInteger[] out = new BigInteger[Families.rows(args, rows)];
+      BigInteger[] out = ValueSizes.bigs(Families.rows(args, rows));
       for (int i = 0; i < out.length; i++) {
         java.math.BigDecimal x = Numbers.decimal(args[0], a, i);
         java.math.BigDecimal y = Numbers.decimal(args[1], b, i);
@@ -250,7 +250,7 @@ final class DecimalArithmetic {
   static Values aligned(Values values, DataType type, DataType decimal, Call call) {
     DataType integer = Types.integerOf(true, Types.width(decimal));
     BigInteger factor = Numbers.power10(Types.scale(decimal));
-    BigInteger[] out = new BigInteger[values.size()];
+    BigInteger[] out = ValueSizes.bigs(values.size());
     for (int i = 0; i < out.length; i++) {
       BigInteger value = Types.wrap(Numbers.big(values, type, i), integer);
       out[i] = fitting(value.multiply(factor), integer, call);

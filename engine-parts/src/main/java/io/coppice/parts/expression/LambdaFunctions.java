@@ -313,8 +313,7 @@ final class LambdaFunctions {
           for (int i = 0; i < array.size(); i++) {
             int from = array.offsets[i];
             int[] of =
-                IntStream.range(from, array.offsets[i + 1])
-                    .boxed()
+                ValueSizes.boxed(from, array.offsets[i + 1])
                     .sorted(order.of(results))
                     .mapToInt(Integer::intValue)
                     .toArray();
@@ -359,7 +358,7 @@ final class LambdaFunctions {
     return new Ended(
         type,
         (array, results) -> {
-          BigInteger[] out = new BigInteger[array.size()];
+          BigInteger[] out = ValueSizes.bigs(array.size());
           for (int i = 0; i < out.length; i++) {
             out[i] = BigInteger.ZERO;
             for (int j = array.offsets[i]; j < array.offsets[i + 1]; j++) {

@@ -194,7 +194,7 @@ final class LazyBranches {
       return new Values.Doubles(out, values.constant(), nulls);
     }
     if (values instanceof Values.Bigs bigs) {
-      BigInteger[] out = new BigInteger[rows];
+      BigInteger[] out = ValueSizes.bigs(rows);
       for (int i = 0; i < rows; i++) {
         out[i] = nulls[i] ? BigInteger.ZERO : bigs.values[i];
       }

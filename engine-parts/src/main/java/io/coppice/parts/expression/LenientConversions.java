@@ -116,7 +116,7 @@ final class LenientConversions {
     }
     // The plain functions wrap what is too large.
     boolean fixed = from instanceof DataType.FixedStringType;
-    BigInteger[] values = new BigInteger[texts.size()];
+    BigInteger[] values = ValueSizes.bigs(texts.size());
     boolean[] nulls = null;
     for (int i = 0; i < values.length; i++) {
       Optional<BigInteger> whole =
@@ -189,7 +189,7 @@ final class LenientConversions {
 
   /** Whole numbers; NULL for those beyond the range. */
   private static Values fitting(Values values, DataType from, DataType to) {
-    BigInteger[] out = new BigInteger[values.size()];
+    BigInteger[] out = ValueSizes.bigs(values.size());
     boolean[] nulls = new boolean[out.length];
     for (int i = 0; i < out.length; i++) {
       out[i] = Types.bigAt(values, from, i);

@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
@@ -97,6 +98,7 @@ final class NestedText {
         }
         in.blanks();
       }
+      Heap.taking(ValueSizes.OBJECT_BYTES);
       ends.add(size);
     }
 
@@ -194,9 +196,9 @@ final class NestedText {
               in.at - 1,
               in.shown());
         }
-        texts.add(in.token());
+        texts.add(ValueSizes.kept(in.token()));
       } else {
-        texts.add(in.quoted());
+        texts.add(ValueSizes.kept(in.quoted()));
       }
     }
 

@@ -99,9 +99,12 @@ public final class Regex {
     while (found.size() < most && find(matcher) && matcher.end() > matcher.start()) {
       String group = matcher.group(Math.min(1, matcher.groupCount()));
       found.add(
-          group == null
-              ? new byte[0]
-              : bytewise ? group.getBytes(StandardCharsets.ISO_8859_1) : ByteText.bytes(group));
+          ValueSizes.kept(
+              group == null
+                  ? new byte[0]
+                  : bytewise
+                      ? group.getBytes(StandardCharsets.ISO_8859_1)
+                      : ByteText.bytes(group)));
     }
     return found;
   }

@@ -58,7 +58,7 @@ final class RoundingFunctions {
         type,
         (args, rows) -> {
           int size = args[0].size();
-          BigInteger[] out = new BigInteger[size];
+          BigInteger[] out = ValueSizes.bigs(size);
           for (int i = 0; i < size; i++) {
             BigInteger value = Types.bigAt(args[0], type, i);
             BigInteger moved =

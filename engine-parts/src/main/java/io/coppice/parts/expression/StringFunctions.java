@@ -633,11 +633,11 @@ final class StringFunctions {
                   to = j;
                   break;
                 }
-                parts.add(Arrays.copyOfRange(strings.bytes, from, j));
+                parts.add(ValueSizes.kept(Arrays.copyOfRange(strings.bytes, from, j)));
                 from = j + 1;
               }
             }
-            parts.add(Arrays.copyOfRange(strings.bytes, from, to));
+            parts.add(ValueSizes.kept(Arrays.copyOfRange(strings.bytes, from, to)));
             offsets[i + 1] = parts.size();
           }
           Values.StringsBuilder out = new Values.StringsBuilder(parts.size());

@@ -156,10 +156,10 @@ final class TextFunctions {
       boolean last = at < 0 || (step == 1 && at == value.length);
       if (last || (most > 0 && parts + 1 >= most)) {
         int end = most > 0 && !last ? at : value.length;
-        to.add(Arrays.copyOfRange(value, from, end));
+        to.add(ValueSizes.kept(Arrays.copyOfRange(value, from, end)));
         return;
       }
-      to.add(Arrays.copyOfRange(value, from, at));
+      to.add(ValueSizes.kept(Arrays.copyOfRange(value, from, at)));
       parts++;
       from = at + separator.length;
     }

@@ -1,13 +1,20 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
+import java.math.BigInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Estimates of the heap that {@link Values} take. Stateless. */
 final class ValueSizes {
   /** A BigInteger of 256 bits with its array and its reference. */
   private static final int BIG_BYTES = 96;
+
+  /** A small object, and the references to it in a growing list. */
+  static final int OBJECT_BYTES = 32;
 
   private ValueSizes() {}
 
@@ -45,6 +52,24 @@ final class ValueSizes {
           "the arrays of one batch have more than 2^31 elements; lower max_block_size");
     }
     return (int) total;
+  }
+
+  /** An array that is about to be filled with as many numbers. */
+  static BigInteger[] bigs(int count) {
+    Heap.taking((long) count * BIG_BYTES);
+    return new BigInteger[count];
+  }
+
+  /** Announces a string that is about to be kept as an object of its own. */
+  static byte[] kept(byte[] value) {
+    Heap.taking(OBJECT_BYTES + (long) value.length);
+    return value;
+  }
+
+  /** The numbers of a range as objects, to be sorted with a comparator. */
+  static Stream<Integer> boxed(int from, int to) {
+    Heap.taking((long) (to - from) * OBJECT_BYTES);
+    return IntStream.range(from, to).boxed();
   }
 
   /** So many values of a type, without the elements of arrays and the bytes of strings. */

@@ -1,5 +1,6 @@
 package io.coppice.parts.text;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.table.ArrowMapping;
@@ -201,7 +202,9 @@ final class PrettyWriter implements BatchWriter {
     int start = 0;
     for (int i = 0; i <= value.length; i++) {
       if (i == value.length || value[i] == '\n') {
-        lines.add(java.util.Arrays.copyOfRange(value, start, i));
+        byte[] line = Heap.bytes(i - start);
+        System.arraycopy(value, start, line, 0, line.length);
+        lines.add(line);
         start = i + 1;
       }
     }
