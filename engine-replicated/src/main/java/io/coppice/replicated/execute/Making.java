@@ -208,11 +208,17 @@ final class Making {
     return Optional.of(entry.compact()).filter(compact -> compact || !untyped);
   }
 
-  /** Whether replicas may have carried an entry out under different definitions. */
+  /** Whether replicas may have carried an entry out under different definitions or mutations. */
   private boolean changedSince(QueueEntry entry) {
     long plannedMillis = 1000 * entry.entry().createTimeSeconds();
     Znode columns = tenure.require(Read.data(replica.paths().columns()));
-    return columns.version() > 0 && columns.modifiedMillis() >= plannedMillis;
+    if (columns.version() > 0 && columns.modifiedMillis() >= plannedMillis) {
+      return true;
+    }
+    // No znode tells which mutation was deleted, so any deletion may have been a KILL MUTATION.
+    Znode mutations = tenure.require(Read.children(replica.paths().mutations()));
+    return entry.action() instanceof Action.MutatePart
+        && mutations.childrenVersion() != mutations.childCount();
   }
 
   /** False if another replica has committed other bytes. */
@@ -239,7 +245,9 @@ final class Making {
               "part %s differs from that of replica %s, which is fetched instead; %s",
               result,
               first.get().peer().name(),
-              expected ? "an ALTER came in between" : "compare versions and settings");
+              expected
+                  ? "an ALTER or KILL MUTATION may have come in between"
+                  : "compare versions and settings");
           return false;
         }
         if (placed.isEmpty()) {
