@@ -115,6 +115,10 @@ final class Succession implements Tenures {
   private void activate() {
     last.filter(Tenure::ended).ifPresent(tenure -> tenure.end("the session has ended"));
     if (!last.map(Tenure::vacant).orElse(true)) {
+      if (failures > 0 && !closed) {
+        activating.wakeIn(
+            BACKOFF.after(failures)); // a duty of the attempt that failed has yet to leave
+      }
       return; // it goes on, or the last who leaves calls again
     }
     if (!closed && !loggedReadOnly && wired.isPresent()) {

@@ -8,7 +8,9 @@ import io.coppice.coordination.ForwardingCoordinator;
 import io.coppice.coordination.MultiResult;
 import io.coppice.coordination.MultiResult.Committed;
 import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
 import io.coppice.coordination.SequentialName;
+import io.coppice.coordination.Znode;
 import io.coppice.coordination.sim.Fault;
 import io.coppice.coordination.sim.FaultPlan;
 import io.coppice.coordination.sim.SimEnsemble;
@@ -21,6 +23,8 @@ import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -235,5 +239,41 @@ class OperatorStoriesTest extends TwoReplicas {
     endsWith(1);
     assertThat(world.hits(Probe.RESULT_DIFFERED)).isEqualTo(1);
     assertThat(world.logged()).allMatch(line -> line.startsWith("FINE"));
+  }
+
+  @Test
+  void anAttemptThatFailsWhileTheReplicasAreBeingReadIsRepeated() {
+    AtomicBoolean slow = new AtomicBoolean();
+    SimReplica c =
+        world.add(
+            "c",
+            config -> config,
+            plain ->
+                new ForwardingCoordinator(plain) {
+                  @Override
+                  public List<Optional<Znode>> read(List<Read> reads) {
+                    if (reads.stream()
+                            .anyMatch(
+                                read ->
+                                    read.path().equals("/t/replicas") && read.watch().isPresent())
+                        && slow.getAndSet(false)) {
+                      seconds(5);
+                    }
+                    return super.read(reads);
+                  }
+                });
+    c.sql(table("t"));
+    c.ensemble()
+        .beforeNext(
+            SimEnsemble.touching("/replicas/c/columns"),
+            () -> {
+              slow.set(true);
+              a.sql(table("t")); // c begins to read the replicas again
+              c.ensemble().expireSession();
+            });
+    world.begin(() -> c.sql("SYSTEM RESTART REPLICA t"));
+    seconds(60);
+    assertThat(c.ensemble().waitingHooks()).isZero();
+    assertThat(replica(c).readOnly()).isFalse();
   }
 }
