@@ -194,15 +194,15 @@ ALTER TABLE t DELETE WHERE k = 2 SETTINGS mutations_sync = 0;
 -- error 243
 -- error 692
 
--- case readonly_keeps_limits: readonly = 1 can change no limit, wherever the setting stands
-SET max_result_rows = 3, readonly = 1;
+-- case readonly_keeps_limits: readonly = 1 can lift no limit, wherever the setting stands
+SET max_result_rows = 3, max_memory_usage = 100000000, readonly = 1;
 SELECT 1 SETTINGS max_result_rows = 0;
 SET max_memory_usage = 1000000000;
 SELECT * FROM (SELECT 1 SETTINGS max_block_size = 100000000);
 SELECT 1 UNION ALL SELECT 2 SETTINGS result_overflow_mode = 'break';
 SET readonly = 2;
 SELECT 1 SETTINGS readonly = 0;
-SELECT 1 SETTINGS max_result_rows = 3, max_threads = 1, format_csv_delimiter = ';';
+SELECT 1 SETTINGS max_result_rows = 2, max_execution_time = 60, async_insert = 0, max_threads = 1, format_csv_delimiter = ';';
 -- expect:
 -- error 164
 -- error 164

@@ -127,7 +127,9 @@ class FullHeapTest {
 
   /** A server beside a thread that fills the heap and hides the error, as libraries do. */
   static final class Leaking {
-    private static final List<byte[]> LEAKED = new java.util.LinkedList<>();
+    private record Link(Link next, List<Object> load) {}
+
+    private static Link leaked;
 
     private Leaking() {}
 
@@ -144,7 +146,7 @@ class FullHeapTest {
       }
       while (true) {
         try {
-          LEAKED.add(new byte[1000]);
+          leaked = new Link(leaked, new ArrayList<>(250));
         } catch (OutOfMemoryError hidden) {
           Thread.onSpinWait();
         }

@@ -22,6 +22,16 @@ final class SettingChanges {
           "http_wait_end_of_query",
           "send_progress_in_http_headers");
 
+  /** Limits for which 0, the default, means none. */
+  private static final Set<String> LIMITS =
+      Set.of(
+          Settings.MAX_EXECUTION_TIME,
+          Settings.MAX_MEMORY_USAGE,
+          "max_bytes_to_read",
+          "max_result_bytes",
+          "max_result_rows",
+          "max_rows_to_read");
+
   /** They are applied once, before the statement is planned. */
   private static final Set<String> OF_WHOLE_STATEMENT =
       Set.of(Settings.TIMEZONE, Settings.MAX_MEMORY_USAGE, Settings.MAX_EXECUTION_TIME);
@@ -69,7 +79,7 @@ final class SettingChanges {
         throw EngineException.of(
             ErrorCode.READONLY, "can't loosen the setting readonly; use another session or user");
       }
-    } else if (locked(current, name)) {
+    } else if (locked(current, name) && !tightens(current, name, value)) {
       throw EngineException.of(
           ErrorCode.READONLY,
           "can't change the setting %s with readonly = 1; readonly = 2 allows that",
@@ -85,6 +95,24 @@ final class SettingChanges {
     return Settings.number(current, Settings.READONLY) == 1
         && SettingsRegistry.ofQueries().get(name).status() == RegisteredSetting.Status.HONOURED
         && !OF_PRESENTATION.contains(name)
-        && FormatSetting.named(name).isEmpty();
+        && FormatSetting.named(name).isEmpty()
+        // Drivers send settings of inserts with every request; they do nothing for a reader.
+        && InsertSetting.named(name).filter(one -> one != InsertSetting.MAX_BLOCK).isEmpty();
+  }
+
+  /** Whether a value lowers a limit or sets one, as drivers do for timeouts and row counts. */
+  private static boolean tightens(Map<String, Literal> current, String name, Literal value) {
+    if (name.equals("result_overflow_mode")) {
+      return !BoundedRows.isSetBy(current);
+    }
+    if (!LIMITS.contains(name)) {
+      return false;
+    }
+    double wanted = new SettingValue(name, value).decimal();
+    double now =
+        current.containsKey(name) ? new SettingValue(name, current.get(name)).decimal() : 0;
+    // A fraction of a count would be read as 0, which is no limit.
+    boolean limits = name.equals(Settings.MAX_EXECUTION_TIME) ? wanted > 0 : wanted >= 1;
+    return limits && (now <= 0 || wanted <= now);
   }
 }

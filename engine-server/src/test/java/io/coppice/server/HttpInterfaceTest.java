@@ -189,7 +189,7 @@ class HttpInterfaceTest {
     refused(ErrorCode.READONLY, () -> client.sql("SELECT 1", "max_result_rows=0"));
     refused(ErrorCode.READONLY, () -> client.sql("SELECT 1", "readonly=2", "max_result_rows=0"));
     refused(ErrorCode.READONLY, () -> client.sql("SET max_result_rows = 0", "session_id=1"));
-    refused(ErrorCode.READONLY, () -> client.sql("SELECT 1 SETTINGS max_memory_usage = 999999999"));
+    refused(ErrorCode.READONLY, () -> client.sql("SELECT 1 SETTINGS max_result_rows = 0.5"));
     assertThat(client.sql("SELECT 1", "max_result_rows=2", "enable_http_compression=1"))
         .isEqualTo("1\n");
   }

@@ -205,7 +205,7 @@ final class KeyLookup {
   }
 
   private static int hash(byte[] key, int from, int to) {
-    long sum = to - from;
+    long sum = (long) to - from;
     for (int i = from; i < to; i++) {
       sum = (sum + key[i]) * 0x100000001B3L;
     }

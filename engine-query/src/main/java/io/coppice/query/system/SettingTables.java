@@ -28,7 +28,9 @@ final class SettingTables {
       if (!setting.listed()) {
         continue;
       }
-      String value = set.getOrDefault(setting.name(), setting.defaultValue());
+      // Inserts are synchronous here unless asked otherwise; 26.7's default is 1.
+      String unset = setting.name().equals("async_insert") ? "0" : setting.defaultValue();
+      String value = set.getOrDefault(setting.name(), unset);
       rows.add(
           new SystemRow()
               .set("name", setting.name())
