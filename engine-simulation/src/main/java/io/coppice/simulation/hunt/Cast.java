@@ -121,7 +121,16 @@ final class Cast {
       boolean damage =
           plot.theme() == Plot.Theme.DAMAGE && e.code().kind() == ErrorCode.Kind.CORRUPTION;
       boolean full = plot.has(Feature.FULL_DISK) && e.getMessage().contains("No space left");
-      if (damage || full || BEARABLE.contains(e.code()) || List.of(refusals).contains(e.code())) {
+      // Parts do not leave the table while a mutation has yet to change them.
+      boolean unmutated =
+          plot.has(Feature.MUTATIONS)
+              && e.code() == ErrorCode.BAD_ARGUMENTS
+              && e.getMessage().contains("has yet to change rows");
+      if (damage
+          || full
+          || unmutated
+          || BEARABLE.contains(e.code())
+          || List.of(refusals).contains(e.code())) {
         return Optional.empty();
       }
       throw new AssertionError(
