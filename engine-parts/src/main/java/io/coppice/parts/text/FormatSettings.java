@@ -6,17 +6,39 @@ import io.coppice.parts.value.TimeParser;
 import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /** Values of the {@link FormatSetting}s. Immutable; each change gives a copy. */
 public final class FormatSettings {
   /** ClickHouse 26.7's defaults. */
   public static final FormatSettings DEFAULT =
-      new FormatSettings(new EnumMap<>(FormatSetting.class));
+      new FormatSettings(new EnumMap<>(FormatSetting.class), note -> {});
 
   private final Map<FormatSetting, String> values;
 
-  private FormatSettings(Map<FormatSetting, String> values) {
+  private final Consumer<String> notes;
+
+  private FormatSettings(Map<FormatSetting, String> values, Consumer<String> notes) {
     this.values = values;
+    this.notes = notes;
+  }
+
+  /**
+   * These settings with a listener, which readers tell in a sentence what they skipped or
+   * defaulted. It is called on the thread that reads.
+   */
+  public FormatSettings withNotes(Consumer<String> listener) {
+    return new FormatSettings(values, listener);
+  }
+
+  /** Tells the listener something about an input. */
+  void note(String input, String sentence) {
+    notes.accept(input + ": " + sentence);
+  }
+
+  /** Whether a value was set. What a user states wins over what is detected. */
+  boolean stated(FormatSetting setting) {
+    return values.containsKey(setting);
   }
 
   /**
@@ -34,7 +56,7 @@ public final class FormatSettings {
           case NUMBER -> number(setting, value);
           case TEXT -> text(setting, value);
         });
-    return new FormatSettings(changed);
+    return new FormatSettings(changed, notes);
   }
 
   private static String flag(FormatSetting setting, String value) {

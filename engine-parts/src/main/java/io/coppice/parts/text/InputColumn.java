@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.InputNames;
 import io.coppice.parts.table.TableDefinition;
 import java.util.List;
 import java.util.Optional;
@@ -21,6 +22,45 @@ final class InputColumn {
           .toList();
     }
     return table.columns().stream().filter(c -> c.defaultKind() == DefaultKind.DEFAULT).toList();
+  }
+
+  /**
+   * The names of an input as the table spells them. The listener of the settings is told which are
+   * skipped, and which columns are missing.
+   *
+   * @param input its name, for the listener
+   * @param hint what may settle it if no name is a column
+   * @throws EngineException if no name is a column, or a name is ambiguous
+   */
+  static List<String> matched(
+      TableDefinition table,
+      List<String> names,
+      BatchReader.Options options,
+      String input,
+      String hint) {
+    List<String> ordinary = ordinary(table, options).stream().map(ColumnDefinition::name).toList();
+    List<String> all =
+        options.columns().isEmpty()
+            ? table.columns().stream().map(ColumnDefinition::name).toList()
+            : ordinary;
+    List<String> matched = InputNames.matched(names, all);
+    List<String> givable =
+        all.stream()
+            .filter(
+                name ->
+                    table
+                        .column(name)
+                        .filter(
+                            c ->
+                                c.defaultKind() == DefaultKind.DEFAULT
+                                    || c.defaultKind() == DefaultKind.EPHEMERAL)
+                        .isPresent())
+            .toList();
+    if (options.skipUnknown()) {
+      InputNames.requireAny(matched, givable, hint);
+    }
+    InputNames.report(matched, givable).ifPresent(report -> options.settings().note(input, report));
+    return matched;
   }
 
   /**
