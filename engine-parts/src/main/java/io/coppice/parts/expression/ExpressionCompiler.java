@@ -9,12 +9,14 @@ import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Expression.Lambda;
 import io.coppice.language.expression.Expression.Parenthesized;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.PlainType;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -254,6 +256,9 @@ public final class ExpressionCompiler {
               ? set.get().placeholder()
               : ruledOut ? compileGuarded(argument) : compile(argument));
     }
+    if (name.toUpperCase(Locale.ROOT).contains("CAST") && arguments.size() == 2) {
+      arguments.set(1, typeName(arguments.get(1)));
+    }
     List<Function.Argument> types = new ArrayList<>();
     for (TypedExpression argument : arguments) {
       types.add(new Function.Argument(argument.type(), argument.constantValue()));
@@ -276,6 +281,17 @@ public final class ExpressionCompiler {
       return folded(result);
     }
     return result;
+  }
+
+  /** The type argument of a cast. {@code toTypeName(column)} needs no row, so it is a constant. */
+  private static TypedExpression typeName(TypedExpression argument) {
+    if (argument instanceof TypedExpression.FunctionResult call
+        && call.function().equals("toTypeName")) {
+      String type = call.arguments().get(0).declaredType().text();
+      return new TypedExpression.Constant(
+          Values.Strings.constant(ByteText.bytes(type)), call.type(), call.type(), call.text());
+    }
+    return argument;
   }
 
   private TypedExpression compileGuarded(Expression argument) {
