@@ -151,6 +151,8 @@ final class ChunkBuffer implements PageWriter {
     }
     CompressionCodec codec =
         switch (compression) {
+          case LZ4_HADOOP -> CompressionCodec.LZ4;
+          case BROTLI -> CompressionCodec.BROTLI;
           case NONE -> CompressionCodec.UNCOMPRESSED;
           case SNAPPY -> CompressionCodec.SNAPPY;
           case ZSTD -> CompressionCodec.ZSTD;

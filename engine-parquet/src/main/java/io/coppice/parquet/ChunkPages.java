@@ -4,6 +4,7 @@ import io.coppice.parts.compress.PageCompression;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.util.zip.CRC32;
 import org.apache.parquet.bytes.BytesInput;
 import org.apache.parquet.column.Encoding;
 import org.apache.parquet.column.page.DataPage;
@@ -25,6 +26,8 @@ import org.apache.parquet.schema.PrimitiveType;
 final class ChunkPages implements PageReader {
   private static final int MOST_PAGE_BYTES = 512 << 20;
 
+  private static final int DICTIONARY_HEADER_BYTES = 100;
+
   private final InputStream in;
   private final PageCompression compression;
   private final PrimitiveType type;
@@ -36,11 +39,13 @@ final class ChunkPages implements PageReader {
   ChunkPages(ParquetFile file, ColumnMetaData chunk, PrimitiveType type) throws IOException {
     boolean dictionary =
         chunk.isSetDictionary_page_offset() && chunk.getDictionary_page_offset() > 0;
+    long first = chunk.getData_page_offset();
     long from =
-        dictionary
-            ? Math.min(chunk.getDictionary_page_offset(), chunk.getData_page_offset())
-            : chunk.getData_page_offset();
-    this.in = file.range(from, chunk.getTotal_compressed_size());
+        dictionary && (first <= 0 || chunk.getDictionary_page_offset() < first)
+            ? chunk.getDictionary_page_offset()
+            : first;
+    // Early writers left the header of the dictionary page out of the size of a chunk.
+    this.in = file.range(from, chunk.getTotal_compressed_size(), DICTIONARY_HEADER_BYTES);
     this.compression =
         switch (chunk.getCodec()) {
           case UNCOMPRESSED -> PageCompression.NONE;
@@ -48,11 +53,12 @@ final class ChunkPages implements PageReader {
           case GZIP -> PageCompression.GZIP;
           case ZSTD -> PageCompression.ZSTD;
           case LZ4_RAW -> PageCompression.LZ4_RAW;
+          case LZ4 -> PageCompression.LZ4_HADOOP;
+          case BROTLI -> PageCompression.BROTLI;
           default ->
-              throw Damage.broken(
-                  "column %s is compressed with %s; there are UNCOMPRESSED, SNAPPY, GZIP, ZSTD and"
-                      + " LZ4_RAW",
-                  String.join(".", chunk.getPath_in_schema()), chunk.getCodec());
+              throw Damage.unsupported(
+                  "the compression %s of column %s",
+                  chunk.getCodec(), String.join(".", chunk.getPath_in_schema()));
         };
     this.type = type;
     this.values = chunk.getNum_values();
@@ -73,7 +79,8 @@ final class ChunkPages implements PageReader {
     return header != null ? header : Util.readPageHeader(in);
   }
 
-  private byte[] bytes(int size) throws IOException {
+  private byte[] bytes(PageHeader header) throws IOException {
+    int size = header.getCompressed_page_size();
     if (size < 0 || size > in.available()) {
       throw Damage.broken("a page of %d bytes, the chunk has %d more", size, in.available());
     }
@@ -81,12 +88,22 @@ final class ChunkPages implements PageReader {
     if (bytes.length != size) {
       throw Damage.broken("a page of %d bytes breaks off behind %d", size, bytes.length);
     }
+    if (header.isSetCrc()) {
+      CRC32 crc = new CRC32();
+      crc.update(bytes);
+      if ((int) crc.getValue() != header.getCrc()) {
+        throw Damage.broken("a page of column %s has a wrong checksum", type.getName());
+      }
+    }
     return bytes;
   }
 
   private byte[] plain(byte[] compressed, int size) throws IOException {
-    if (size < 0 || size > MOST_PAGE_BYTES) {
-      throw Damage.broken("a page of %d bytes uncompressed, at most %d", size, MOST_PAGE_BYTES);
+    if (size < 0) {
+      throw Damage.broken("a page of %d bytes uncompressed", size);
+    }
+    if (size > MOST_PAGE_BYTES) {
+      throw Damage.unsupported("a page of %d bytes, more than %d,", size, MOST_PAGE_BYTES);
     }
     return size == 0 ? new byte[0] : compression.decompress(compressed, size);
   }
@@ -103,8 +120,7 @@ final class ChunkPages implements PageReader {
         return null;
       }
       DictionaryPageHeader own = header.getDictionary_page_header();
-      byte[] plain =
-          plain(bytes(header.getCompressed_page_size()), header.getUncompressed_page_size());
+      byte[] plain = plain(bytes(header), header.getUncompressed_page_size());
       if (own.getNum_values() < 0 || own.getNum_values() > plain.length * 8L + 1) {
         throw Damage.broken(
             "a dictionary of %d values in %d bytes", own.getNum_values(), plain.length);
@@ -121,11 +137,13 @@ final class ChunkPages implements PageReader {
     try {
       while (read < values) {
         PageHeader header = header();
-        byte[] bytes = bytes(header.getCompressed_page_size());
-        if (header.getType() == PageType.DATA_PAGE) {
+        byte[] bytes = bytes(header);
+        if (header.getType() == PageType.DATA_PAGE
+            && header.getData_page_header().getNum_values() != 0) {
           return first(header, bytes);
         }
-        if (header.getType() == PageType.DATA_PAGE_V2) {
+        if (header.getType() == PageType.DATA_PAGE_V2
+            && header.getData_page_header_v2().getNum_values() != 0) {
           return second(header, bytes);
         }
       }

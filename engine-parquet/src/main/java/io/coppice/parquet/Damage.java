@@ -20,9 +20,15 @@ final class Damage {
   static <T> T named(String what, Work<T> work) throws IOException {
     try {
       return work.run();
-    } catch (EngineException | OutOfMemoryException | OversizedAllocationException e) {
+    } catch (EngineException e) {
+      throw e.within(what);
+    } catch (OutOfMemoryException | OversizedAllocationException e) {
       throw e;
     } catch (RuntimeException e) {
+      // The column reader wraps what the pages throw.
+      if (e.getCause() instanceof EngineException known) {
+        throw known.within(what);
+      }
       throw of(what, e);
     } catch (FileSystemException e) {
       throw e;
@@ -35,6 +41,14 @@ final class Damage {
     String said = e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
     return new EngineException(
         ErrorCode.INCORRECT_DATA, what + " is no Parquet file, or is damaged: " + said, e);
+  }
+
+  /** The error for what a valid file may have and this reader does not support. */
+  static EngineException unsupported(String format, Object... arguments) {
+    return EngineException.of(
+        ErrorCode.NOT_IMPLEMENTED,
+        "%s is not supported",
+        String.format(java.util.Locale.ROOT, format, arguments));
   }
 
   /** The error that something of a file cannot be. */

@@ -70,7 +70,7 @@ final class FileSchema {
   private Node node(int definition, int repetition, int depth) throws IOException {
     SchemaElement element = take();
     if (depth > MOST_DEPTH) {
-      throw Damage.broken("columns nested deeper than %d levels", MOST_DEPTH);
+      throw Damage.unsupported("a column nested deeper than %d levels", MOST_DEPTH);
     }
     path.add(element.getName());
     boolean repeated = element.getRepetition_type() == FieldRepetitionType.REPEATED;
@@ -116,13 +116,17 @@ final class FileSchema {
           Optional.of(new Node.Leaf(leaves++, path, element)));
     }
     int children = element.getNum_children();
-    if (children <= 0) {
+    if (children == 0) {
+      throw Damage.unsupported("the group %s without columns", name);
+    }
+    if (children < 0) {
       throw Damage.broken("group %s has %d elements", name, children);
     }
     if (children == 1 && (list(element) || map(element)) && next < elements.size()) {
       SchemaElement below = elements.get(next);
       if (below.getRepetition_type() == FieldRepetitionType.REPEATED) {
-        return list(element)
+        // A map without values is a list of its keys.
+        return list(element) || (group(below) && below.getNum_children() == 1)
             ? list(element, below, optional, definition, repetition, depth)
             : map(element, optional, definition, repetition, depth);
       }
@@ -156,6 +160,8 @@ final class FileSchema {
     boolean wrapped =
         group(below)
             && below.getNum_children() == 1
+            && (next + 1 >= elements.size()
+                || elements.get(next + 1).getRepetition_type() != FieldRepetitionType.REPEATED)
             && !below.getName().equals("array")
             && !below.getName().equals(element.getName() + "_tuple");
     Node item;

@@ -11,6 +11,7 @@ import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.table.InputNames;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -67,10 +68,25 @@ final class LeafTypes {
     int precision =
         logical ? element.getLogicalType().getDECIMAL().getPrecision() : element.getPrecision();
     int scale = logical ? element.getLogicalType().getDECIMAL().getScale() : element.getScale();
-    if (precision < 1 || precision > 76 || scale < 0 || scale > precision) {
+    if (precision > 76) {
+      throw Damage.unsupported(
+          "the decimal column %s of %d digits, more than 76,", element.getName(), precision);
+    }
+    if (precision < 1 || scale < 0 || scale > precision) {
       throw Damage.broken("column %s is Decimal(%d, %d)", element.getName(), precision, scale);
     }
     return Optional.of(new DecimalType(precision, scale));
+  }
+
+  /** The digits after the second of a time of day, which is otherwise read as its integer. */
+  static Optional<Integer> timeScale(SchemaElement element) {
+    if (element.isSetLogicalType() && element.getLogicalType().isSetTIME()) {
+      return Optional.of(scale(element.getLogicalType().getTIME().getUnit()));
+    }
+    ConvertedType type = element.getConverted_type();
+    return type == ConvertedType.TIME_MILLIS
+        ? Optional.of(3)
+        : type == ConvertedType.TIME_MICROS ? Optional.of(6) : Optional.empty();
   }
 
   private static int scale(TimeUnit unit) {
@@ -126,34 +142,55 @@ final class LeafTypes {
    *
    * @param nullAsDefault whether NULL becomes the default of a type without NULL
    */
-  static DataType given(DataType file, DataType wanted, boolean nullAsDefault) {
+  static DataType given(Node node, DataType wanted, boolean nullAsDefault) {
+    return given(node, node.type(), wanted, nullAsDefault);
+  }
+
+  private static DataType given(Node node, DataType file, DataType wanted, boolean nullAsDefault) {
     DataType want =
         wanted.storage() instanceof LowCardinalityType low ? low.inner() : wanted.storage();
     if (file instanceof NullableType nullable) {
       boolean keeps = want instanceof NullableType || !nullAsDefault;
       DataType inner =
-          given(nullable.inner(), want instanceof NullableType w ? w.inner() : want, nullAsDefault);
+          given(
+              node,
+              nullable.inner(),
+              want instanceof NullableType w ? w.inner() : want,
+              nullAsDefault);
       return keeps ? new NullableType(inner) : inner;
     }
     DataType bare = want instanceof NullableType nullable ? nullable.inner().storage() : want;
     if (file instanceof ArrayType f && bare instanceof ArrayType w) {
-      return new ArrayType(given(f.element(), w.element(), nullAsDefault));
+      return new ArrayType(given(node.children().get(0), f.element(), w.element(), nullAsDefault));
     }
     if (file instanceof MapType f && bare instanceof MapType w) {
       return new MapType(
-          given(f.key(), w.key(), nullAsDefault), given(f.value(), w.value(), nullAsDefault));
+          given(node.children().get(0), f.key(), w.key(), nullAsDefault),
+          given(node.children().get(1), f.value(), w.value(), nullAsDefault));
     }
     if (file instanceof TupleType f
         && bare instanceof TupleType w
         && f.elements().size() == w.elements().size()) {
       List<Element> elements = new ArrayList<>();
       for (int i = 0; i < f.elements().size(); i++) {
+        Element own = f.elements().get(i);
+        Element other =
+            w.elements().stream()
+                .filter(
+                    e ->
+                        e.name().map(InputNames::folded).equals(own.name().map(InputNames::folded)))
+                .findFirst()
+                .orElse(w.elements().get(i));
         elements.add(
             new Element(
-                f.elements().get(i).name(),
-                given(f.elements().get(i).type(), w.elements().get(i).type(), nullAsDefault)));
+                own.name(),
+                given(node.children().get(i), own.type(), other.type(), nullAsDefault)));
       }
       return new TupleType(elements);
+    }
+    Optional<Integer> time = node.leaf().flatMap(leaf -> timeScale(leaf.element()));
+    if (time.isPresent() && (bare == PlainType.TIME || bare instanceof DataType.Time64Type)) {
+      return new DataType.Time64Type(time.get());
     }
     boolean sixteen = bare == PlainType.IPV6 || bare == PlainType.UUID;
     boolean raw = bare instanceof PlainType p && (p.integer() && p.widthBytes() > 8 || sixteen);

@@ -19,6 +19,7 @@ import org.apache.parquet.format.Util;
  */
 final class ParquetFile implements AutoCloseable {
   static final byte[] MAGIC = "PAR1".getBytes(StandardCharsets.US_ASCII);
+  private static final byte[] ENCRYPTED_MAGIC = "PARE".getBytes(StandardCharsets.US_ASCII);
   private static final int TAIL_BYTES = 8;
   private static final int MOST_FOOTER_BYTES = 256 << 20;
 
@@ -48,22 +49,28 @@ final class ParquetFile implements AutoCloseable {
     int length = tail.getInt();
     byte[] magic = new byte[MAGIC.length];
     tail.get(magic);
+    if (Arrays.equals(magic, ENCRYPTED_MAGIC)) {
+      throw Damage.unsupported("an encrypted Parquet file");
+    }
     if (!Arrays.equals(magic, MAGIC)) {
       throw Damage.broken("it does not end with PAR1");
     }
-    if (length <= 0 || length > size - TAIL_BYTES - MAGIC.length || length > MOST_FOOTER_BYTES) {
+    if (length <= 0 || length > size - TAIL_BYTES - MAGIC.length) {
       throw Damage.broken("a footer of %d bytes, the file has %d", length, size);
+    }
+    if (length > MOST_FOOTER_BYTES) {
+      throw Damage.unsupported("a footer of %d bytes, more than %d,", length, MOST_FOOTER_BYTES);
     }
     return Util.readFileMetaData(
         new ByteArrayInputStream(bytes(size - TAIL_BYTES - length, length).array()));
   }
 
-  /** The bytes of a range, read bit by bit. */
-  InputStream range(long from, long count) throws IOException {
+  /** The bytes of a range and up to {@code slack} more, read bit by bit. */
+  InputStream range(long from, long count, int slack) throws IOException {
     if (from < MAGIC.length || count < 0 || count > size - TAIL_BYTES - from) {
       throw Damage.broken("a chunk of %d bytes at %d, the file has %d", count, from, size);
     }
-    return new Range(from, from + count);
+    return new Range(from, Math.min(from + count + slack, size - TAIL_BYTES));
   }
 
   /** Reads the channel from place to place. */

@@ -1,5 +1,7 @@
 package io.coppice.parquet;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.MapType;
@@ -28,6 +30,7 @@ import org.apache.parquet.VersionParser.ParsedVersion;
 import org.apache.parquet.VersionParser.VersionParseException;
 import org.apache.parquet.column.ColumnDescriptor;
 import org.apache.parquet.column.impl.ColumnReaderImpl;
+import org.apache.parquet.format.ColumnChunk;
 import org.apache.parquet.format.FileMetaData;
 import org.apache.parquet.format.RowGroup;
 import org.apache.parquet.format.Type;
@@ -84,7 +87,12 @@ final class ParquetReader implements WholeFileFormat.Opened {
   @Override
   public Map<String, DataType> columns() {
     Map<String, DataType> types = new LinkedHashMap<>();
-    nodes.forEach(node -> types.put(node.name(), node.type()));
+    for (Node node : nodes) {
+      if (types.put(node.name(), node.type()) != null) {
+        throw EngineException.of(
+            ErrorCode.DUPLICATE_COLUMN, "%s: column %s is in the file twice", name, node.name());
+      }
+    }
     return types;
   }
 
@@ -95,7 +103,7 @@ final class ParquetReader implements WholeFileFormat.Opened {
     batchRows = rows;
     for (Node node : nodes) {
       Optional.ofNullable(wanted.get(node.name()))
-          .map(type -> LeafTypes.given(node.type(), type, nullAsDefault))
+          .map(type -> LeafTypes.given(node, type, nullAsDefault))
           .ifPresent(type -> columns.add(new Column(node, type, new IdentityHashMap<>())));
     }
   }
@@ -168,6 +176,16 @@ final class ParquetReader implements WholeFileFormat.Opened {
       return;
     }
     Node.Leaf leaf = node.leaf().get();
+    if (leaf.number() < group.getColumnsSize()) {
+      ColumnChunk chunk = group.getColumns().get(leaf.number());
+      if (chunk.isSetCrypto_metadata()) {
+        throw Damage.unsupported("the encryption of column %s", node.name());
+      }
+      if (chunk.isSetFile_path() && !chunk.getFile_path().isEmpty()) {
+        throw Damage.unsupported(
+            "column %s in another file, %s,", node.name(), chunk.getFile_path());
+      }
+    }
     if (leaf.number() >= group.getColumnsSize()
         || !group.getColumns().get(leaf.number()).isSetMeta_data()) {
       throw Damage.broken("row group %d lacks column %s", nextGroup, leaf.path());

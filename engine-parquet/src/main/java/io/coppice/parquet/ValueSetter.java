@@ -60,7 +60,7 @@ interface ValueSetter {
     if (type instanceof DateTime64Type) {
       TimeStampVector v = (TimeStampVector) vector;
       return element.getType() == Type.INT96
-          ? (row, from) -> v.setSafe(row, nanos(from.getBinary()))
+          ? (row, from) -> v.setSafe(row, nanos(element, from.getBinary()))
           : (row, from) -> v.setSafe(row, from.getLong());
     }
     if (element.getType() == Type.FIXED_LEN_BYTE_ARRAY && vector instanceof Float4Vector v) {
@@ -71,21 +71,27 @@ interface ValueSetter {
 
   private static ValueSetter number(SchemaElement element, FieldVector vector) throws IOException {
     if (vector instanceof UInt1Vector v) {
-      return (row, from) -> v.setSafe(row, from.getInteger());
+      return (row, from) ->
+          v.setSafe(row, within(element, from.getInteger(), Byte.MIN_VALUE, 0xFF));
     } else if (vector instanceof UInt2Vector v) {
-      return (row, from) -> v.setSafe(row, from.getInteger());
+      return (row, from) ->
+          v.setSafe(row, within(element, from.getInteger(), Short.MIN_VALUE, 0xFFFF));
     } else if (vector instanceof UInt4Vector v) {
       return (row, from) -> v.setSafe(row, from.getInteger());
     } else if (vector instanceof UInt8Vector v) {
       return (row, from) -> v.setSafe(row, from.getLong());
     } else if (vector instanceof TinyIntVector v) {
-      return (row, from) -> v.setSafe(row, from.getInteger());
+      return (row, from) ->
+          v.setSafe(row, within(element, from.getInteger(), Byte.MIN_VALUE, Byte.MAX_VALUE));
     } else if (vector instanceof SmallIntVector v) {
-      return (row, from) -> v.setSafe(row, from.getInteger());
+      return (row, from) ->
+          v.setSafe(row, within(element, from.getInteger(), Short.MIN_VALUE, Short.MAX_VALUE));
     } else if (vector instanceof IntVector v) {
       return (row, from) -> v.setSafe(row, from.getInteger());
     } else if (vector instanceof BigIntVector v) {
-      return (row, from) -> v.setSafe(row, from.getLong());
+      return element.getType() == Type.INT32
+          ? (row, from) -> v.setSafe(row, from.getInteger())
+          : (row, from) -> v.setSafe(row, from.getLong());
     } else if (vector instanceof DateDayVector v) {
       return (row, from) -> v.setSafe(row, from.getInteger());
     } else if (vector instanceof BitVector v) {
@@ -96,6 +102,15 @@ interface ValueSetter {
       return (row, from) -> v.setSafe(row, from.getDouble());
     }
     throw Damage.broken("column %s is %s", element.getName(), element.getType());
+  }
+
+  /** Some writers extend the sign of small unsigned integers, so those may be negative. */
+  private static int within(SchemaElement element, int value, int min, int max) {
+    if (value < min || value > max) {
+      throw new IllegalArgumentException(
+          "column " + element.getName() + " holds " + value + ", which is outside its own type");
+    }
+    return value;
   }
 
   private static ValueSetter binary(DataType type, FixedSizeBinaryVector v) {
@@ -142,13 +157,19 @@ interface ValueSetter {
     BigInteger of(ColumnReader from);
   }
 
-  private static long nanos(Binary value) {
+  private static long nanos(SchemaElement element, Binary value) {
     ByteBuffer bytes = value.toByteBuffer().order(ByteOrder.LITTLE_ENDIAN);
     long nanosOfDay = bytes.getLong(bytes.position());
     long julianDay = bytes.getInt(bytes.position() + 8);
     // 2440588 is the Julian day of 1970-01-01.
-    return Math.addExact(
-        Math.multiplyExact(julianDay - 2_440_588, 86_400_000_000_000L), nanosOfDay);
+    try {
+      return Math.addExact(
+          Math.multiplyExact(julianDay - 2_440_588, 86_400_000_000_000L), nanosOfDay);
+    } catch (ArithmeticException e) {
+      throw Damage.unsupported(
+          "in column %s, an INT96 timestamp outside the years 1678 to 2261 of DateTime64(9)",
+          element.getName());
+    }
   }
 
   private static float half(Binary value) {

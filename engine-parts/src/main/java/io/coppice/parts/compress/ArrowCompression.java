@@ -38,6 +38,19 @@ public final class ArrowCompression implements CompressionCodec.Factory {
     return createCodec(type);
   }
 
+  /**
+   * Decompresses a buffer of a message, which starts with its uncompressed size and is borrowed.
+   * The caller closes the result.
+   *
+   * @param type LZ4_FRAME or ZSTD
+   */
+  public static ArrowBuf decompress(
+      CompressionUtil.CodecType type, ArrowBuf compressed, BufferAllocator allocator) {
+    return type == CompressionUtil.CodecType.ZSTD
+        ? new ZstdFrames().doDecompress(allocator, compressed)
+        : new Lz4Codec().doDecompress(allocator, compressed);
+  }
+
   /** The size that stands before the compressed bytes, refused when it cannot be. */
   private static int plainSize(ArrowBuf compressed) {
     long size = compressed.getLong(0);
@@ -125,6 +138,9 @@ public final class ArrowCompression implements CompressionCodec.Factory {
       }
       try {
         byte[] bytes = Zstd.decompress(body, size);
+        if (bytes.length != size) {
+          throw new IllegalArgumentException(bytes.length + " bytes, expected " + size);
+        }
         ArrowBuf plain = allocator.buffer(size);
         plain.setBytes(0, bytes);
         plain.writerIndex(size);

@@ -10,6 +10,7 @@ import java.io.InputStream;
 import java.util.Arrays;
 import java.util.zip.GZIPOutputStream;
 import net.jpountz.lz4.LZ4Factory;
+import org.brotli.dec.BrotliInputStream;
 
 /** The compression of whole pages of columnar files. Stateless; any thread may use it. */
 public enum PageCompression {
@@ -22,7 +23,11 @@ public enum PageCompression {
   /** LZ4 blocks without a frame. */
   LZ4_RAW(256),
   /** Gzip members. */
-  GZIP(1100);
+  GZIP(1100),
+  /** LZ4 blocks in Hadoop's framing, or one bare block as early writers left it. Read only. */
+  LZ4_HADOOP(256),
+  /** A Brotli stream. Read only. */
+  BROTLI(1 << 24);
 
   private static final int ZSTD_LEVEL = 3;
 
@@ -36,6 +41,7 @@ public enum PageCompression {
   public byte[] compress(byte[] plain) throws IOException {
     return switch (this) {
       case NONE -> plain;
+      case LZ4_HADOOP, BROTLI -> throw new IOException(this + " is read, not written");
       case SNAPPY -> {
         SnappyCompressor snappy = new SnappyCompressor();
         byte[] to = new byte[snappy.maxCompressedLength(plain.length)];
@@ -81,15 +87,23 @@ public enum PageCompression {
             }
             case ZSTD -> {
               long said = Zstd.getFrameContentSize(compressed);
-              if (said > 0 && said != size) {
+              if (said > size) {
                 throw new IOException("a frame of " + said + " bytes, expected " + size);
               }
-              yield Zstd.decompress(compressed, size);
+              byte[] to = new byte[size];
+              long made = Zstd.decompressByteArray(to, 0, size, compressed, 0, compressed.length);
+              yield made == size ? to : Arrays.copyOf(to, (int) made);
             }
             case LZ4_RAW ->
                 LZ4Factory.fastestInstance()
                     .safeDecompressor()
                     .decompress(compressed, 0, compressed.length, size);
+            case LZ4_HADOOP -> Lz4Pages.decompress(compressed, size);
+            case BROTLI -> {
+              try (InputStream in = new BrotliInputStream(new ByteArrayInputStream(compressed))) {
+                yield in.readNBytes(size);
+              }
+            }
             case GZIP -> {
               try (InputStream in = ZlibStreams.gzip(new ByteArrayInputStream(compressed))) {
                 yield in.readNBytes(size);

@@ -9,7 +9,9 @@ import io.coppice.parts.column.Vectors;
 import io.coppice.parts.table.ArrowMapping;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.BaseFixedWidthVector;
@@ -89,7 +91,15 @@ final class DictionaryBatches implements BatchStream {
       return Optional.empty();
     }
     // Of the type with its Nullable, so that decoding has a place for NULL; it holds none itself.
-    FieldVector values = ArrowMapping.field(field.getName(), low.inner()).createVector(allocator);
+    Field own = ArrowMapping.field(field.getName(), low.inner());
+    Map<String, String> metadata = new HashMap<>(field.getMetadata());
+    metadata.putAll(own.getMetadata());
+    FieldVector values =
+        new Field(
+                own.getName(),
+                new FieldType(own.isNullable(), own.getType(), null, metadata),
+                own.getChildren())
+            .createVector(allocator);
     boolean bytes =
         values instanceof BaseVariableWidthVector
             || values instanceof BaseFixedWidthVector && !(values instanceof BitVector);

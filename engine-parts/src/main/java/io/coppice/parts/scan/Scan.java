@@ -71,6 +71,7 @@ public final class Scan {
     private int batchRows = DEFAULT_BATCH_ROWS;
     private boolean pruning = true;
     private boolean dictionaries;
+    private boolean canonicalUuids;
     private boolean counting;
     private boolean explaining;
     private boolean deleted;
@@ -108,6 +109,7 @@ public final class Scan {
       copy.batchRows = batchRows;
       copy.pruning = pruning;
       copy.dictionaries = dictionaries;
+      copy.canonicalUuids = canonicalUuids;
       copy.counting = counting;
       copy.explaining = explaining;
       copy.deleted = deleted;
@@ -254,6 +256,15 @@ public final class Scan {
   }
 
   /**
+   * Whether {@link #open} gives UUIDs as Arrow's canonical extension {@code arrow.uuid}: fixed-size
+   * binary with the 16 bytes in the order of the text, also inside arrays, maps and tuples. By
+   * default each half is reversed, as ClickHouse stores it.
+   */
+  public Scan canonicalUuids(boolean on) {
+    return with(w -> w.canonicalUuids = on);
+  }
+
+  /**
    * Whether only the number of rows is wanted: granules of which every row passes, as the primary
    * key tells, are not read then, and {@link ScanReport#rowsCounted} says how many rows they have.
    */
@@ -328,6 +339,9 @@ public final class Scan {
         allocator,
         opening -> {
           BatchStream stream = opening.executor().isPresent() ? parallel(opening) : serial(opening);
+          if (wishes.canonicalUuids) {
+            stream = new UuidBatches(stream, allocator);
+          }
           return wishes.dictionaries
               ? new DictionaryBatches(
                   stream, allocator.newChildAllocator("scan dictionaries", 0, Long.MAX_VALUE))

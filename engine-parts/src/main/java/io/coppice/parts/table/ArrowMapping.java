@@ -42,11 +42,18 @@ import org.apache.arrow.vector.types.pojo.FieldType;
  * as well. A state of an aggregate function is Binary, in ClickHouse's own bytes. A type without
  * NULL maps to a field that is not nullable, with all validity bits set.
  *
+ * <p>A UUID is 16 bytes in ClickHouse's order: the high and the low 64 bits, each little-endian. So
+ * each half is reversed against the text. A field marked as the extension {@value #UUID_EXTENSION}
+ * has the bytes in the order of the text; it is taken on input, and a scan gives it on request.
+ *
  * <p>Stateless; any thread may call it.
  */
 public final class ArrowMapping {
   /** Metadata key of the ClickHouse type's text. */
   public static final String TYPE_KEY = "clickhouse.type";
+
+  /** Name of Arrow's canonical extension type for UUIDs. */
+  public static final String UUID_EXTENSION = "arrow.uuid";
 
   /** Name of the child of a list, as Arrow's other implementations call it. */
   static final String LIST_CHILD = "item";
@@ -282,10 +289,61 @@ public final class ArrowMapping {
     return text != null ? Parser.type(text) : guess(field);
   }
 
+  /** Whether a field holds UUIDs in the order of their text. */
+  public static boolean isCanonicalUuid(Field field) {
+    return UUID_EXTENSION.equals(
+            field.getMetadata().get(ArrowType.ExtensionType.EXTENSION_METADATA_KEY_NAME))
+        && storage(field).equals(new ArrowType.FixedSizeBinary(16));
+  }
+
+  private static ArrowType storage(Field field) {
+    return field.getType() instanceof ArrowType.ExtensionType extension
+        ? extension.storageType()
+        : field.getType();
+  }
+
+  /**
+   * As {@link #typeOf}, for a field of another program. That may have changed the column and kept
+   * the metadata, which therefore counts only if it agrees with the field.
+   *
+   * @throws EngineException UNKNOWN_TYPE naming an Arrow type that is not supported
+   */
+  public static DataType typeOfInput(Field field) {
+    String text = field.getMetadata().get(TYPE_KEY);
+    if (text != null) {
+      DataType type = Parser.type(text);
+      if (readable(type) && agrees(field, field(field.getName(), type))) {
+        boolean widened =
+            field.isNullable()
+                && field.getChildren().isEmpty()
+                && !field(field.getName(), type).isNullable();
+        return widened && !(type.storage() instanceof AggregateType)
+            ? new NullableType(type.bare())
+            : type;
+      }
+    }
+    return guess(field);
+  }
+
+  private static boolean agrees(Field given, Field own) {
+    boolean same =
+        given.getChildren().size() == own.getChildren().size()
+            && switch (given.getType().getTypeID()) {
+              case LargeUtf8, Utf8View -> own.getType() instanceof ArrowType.Utf8;
+              case LargeBinary, BinaryView -> own.getType() instanceof ArrowType.Binary;
+              case LargeList -> own.getType() instanceof ArrowType.List;
+              default -> given.getType().equals(own.getType());
+            };
+    for (int i = 0; same && i < own.getChildren().size(); i++) {
+      same = agrees(given.getChildren().get(i), own.getChildren().get(i));
+    }
+    return same;
+  }
+
   /** The type that an Arrow field without our metadata means, as ClickHouse takes it on import. */
   private static DataType guess(Field field) {
     DataType type;
-    ArrowType arrow = field.getType();
+    ArrowType arrow = storage(field);
     boolean container = false;
     switch (arrow.getTypeID()) {
       case Int -> {
@@ -301,15 +359,14 @@ public final class ArrowMapping {
       case Utf8, Binary, LargeUtf8, LargeBinary, Utf8View, BinaryView -> type = PlainType.STRING;
       case FixedSizeBinary ->
           type =
-              "arrow.uuid"
-                      .equals(
-                          field
-                              .getMetadata()
-                              .get(ArrowType.ExtensionType.EXTENSION_METADATA_KEY_NAME))
+              isCanonicalUuid(field)
                   ? PlainType.UUID
                   : new FixedStringType(((ArrowType.FixedSizeBinary) arrow).getByteWidth());
       case Decimal -> {
         ArrowType.Decimal t = (ArrowType.Decimal) arrow;
+        if (t.getScale() < 0 || t.getScale() > t.getPrecision()) {
+          throw unsupported(field);
+        }
         type = new DecimalType(t.getPrecision(), t.getScale());
       }
       case Date -> type = PlainType.DATE32;
@@ -319,35 +376,53 @@ public final class ArrowMapping {
       }
       case Timestamp -> {
         ArrowType.Timestamp t = (ArrowType.Timestamp) arrow;
-        type = new DateTime64Type(scale(t.getUnit()), Optional.ofNullable(t.getTimezone()));
+        // A zone that is an offset has no name in ClickHouse; the instants are the same in UTC.
+        Optional<String> zone =
+            Optional.ofNullable(t.getTimezone())
+                .filter(name -> !name.isEmpty())
+                .map(name -> name.startsWith("+") || name.startsWith("-") ? "UTC" : name);
+        type = new DateTime64Type(scale(t.getUnit()), zone);
       }
-      case List, LargeList, FixedSizeList -> {
-        type = new ArrayType(typeOf(field.getChildren().get(0)));
+      case Duration ->
+          type =
+              new IntervalType(
+                  IntervalType.Unit.valueOf(((ArrowType.Duration) arrow).getUnit().name()));
+      case RunEndEncoded -> {
+        return typeOfInput(field.getChildren().get(1));
+      }
+      case List, LargeList, FixedSizeList, ListView, LargeListView -> {
+        type = new ArrayType(typeOfInput(field.getChildren().get(0)));
         container = true;
       }
       case Struct -> {
         List<Element> elements = new ArrayList<>();
+        List<String> names = field.getChildren().stream().map(Field::getName).toList();
+        boolean named = !names.contains("") && names.stream().distinct().count() == names.size();
         for (Field child : field.getChildren()) {
-          elements.add(new Element(Optional.of(child.getName()), typeOf(child)));
+          elements.add(
+              new Element(Optional.of(child.getName()).filter(name -> named), typeOfInput(child)));
         }
         type = new TupleType(elements);
         container = true;
       }
       case Map -> {
         List<Field> entry = field.getChildren().get(0).getChildren();
-        type = new MapType(typeOf(entry.get(0)), typeOf(entry.get(1)));
+        type = new MapType(typeOfInput(required(entry.get(0))), typeOfInput(entry.get(1)));
         container = true;
       }
       case Null -> type = PlainType.NOTHING;
-      default ->
-          throw EngineException.of(
-              ErrorCode.UNKNOWN_TYPE,
-              "Arrow column %s has type %s, which no ClickHouse type is taken from",
-              field.getName(),
-              arrow);
+      default -> throw unsupported(field);
     }
     boolean nullable = field.isNullable() && !container;
     return nullable ? new NullableType(type) : type;
+  }
+
+  private static EngineException unsupported(Field field) {
+    return EngineException.of(
+        ErrorCode.UNKNOWN_TYPE,
+        "column %s has the Arrow type %s, which is not supported; leave the column out",
+        field.getName(),
+        storage(field));
   }
 
   private static int scale(TimeUnit unit) {

@@ -2,46 +2,55 @@ package io.coppice.parts.text;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.parts.compress.ArrowCompression;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.arrow.ArrowArray;
+import io.coppice.parts.arrow.ArrowColumns;
+import io.coppice.parts.column.Gather;
+import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.RefusedValue;
+import io.coppice.parts.stream.DirectMemory;
+import io.coppice.parts.table.ArrowMapping;
+import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import org.apache.arrow.flatbuf.DictionaryBatch;
+import org.apache.arrow.flatbuf.Message;
+import org.apache.arrow.flatbuf.MessageHeader;
+import org.apache.arrow.flatbuf.RecordBatch;
 import org.apache.arrow.memory.ArrowBuf;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.BaseFixedWidthVector;
-import org.apache.arrow.vector.BaseVariableWidthVector;
-import org.apache.arrow.vector.BitVector;
+import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
-import org.apache.arrow.vector.complex.ListVector;
-import org.apache.arrow.vector.complex.StructVector;
-import org.apache.arrow.vector.dictionary.Dictionary;
-import org.apache.arrow.vector.dictionary.DictionaryEncoder;
-import org.apache.arrow.vector.ipc.ArrowStreamReader;
+import org.apache.arrow.vector.dictionary.DictionaryProvider;
 import org.apache.arrow.vector.ipc.ReadChannel;
-import org.apache.arrow.vector.ipc.message.MessageChannelReader;
-import org.apache.arrow.vector.ipc.message.MessageResult;
-import org.apache.arrow.vector.types.pojo.DictionaryEncoding;
-import org.apache.arrow.vector.util.TransferPair;
-import org.apache.arrow.vector.util.ValueVectorUtility;
+import org.apache.arrow.vector.ipc.message.MessageMetadataResult;
+import org.apache.arrow.vector.ipc.message.MessageSerializer;
+import org.apache.arrow.vector.types.pojo.Field;
+import org.apache.arrow.vector.types.pojo.FieldType;
+import org.apache.arrow.vector.util.OversizedAllocationException;
 
-/**
- * Record batches of an Arrow stream, those columns that the table has, dictionaries resolved. What
- * offsets and sizes in a batch say is checked before anybody follows them.
- */
+/** Record batches of an Arrow stream or file: the columns that the table has, in its types. */
 final class ArrowStreamInput implements BatchReader {
   private final String name;
   private final TableDefinition table;
   private final Options options;
   private final BufferAllocator allocator;
   private final ArrowInput input;
-  private final Messages messages;
-  private final ArrowStreamReader reader;
-  private boolean closed;
+  private final ReadChannel channel;
+  private final Map<Long, Field> encoded = new HashMap<>();
+  private final Map<Long, FieldVector> dictionaries = new HashMap<>();
+  private List<Field> fields;
+  private List<Optional<ColumnDefinition>> columns;
+  private long rowsRead;
+  private boolean ended;
 
   ArrowStreamInput(
       InputStream in,
@@ -54,175 +63,200 @@ final class ArrowStreamInput implements BatchReader {
     this.options = options;
     this.allocator = allocator;
     this.input = new ArrowInput(in);
-    this.messages =
-        new Messages(new ReadChannel(Channels.newChannel(new ArrowFrames(input))), allocator);
-    this.reader = new ArrowStreamReader(messages, allocator, ArrowCompression.INSTANCE);
+    this.channel = channel(input);
   }
 
-  /** Remembers the body of the last message, which Arrow's reader loses hold of when it fails. */
-  private static final class Messages extends MessageChannelReader {
-    private Optional<ArrowBuf> body = Optional.empty();
-
-    Messages(ReadChannel channel, BufferAllocator allocator) {
-      super(channel, allocator);
-    }
-
-    @Override
-    public MessageResult readNext() throws IOException {
-      MessageResult result = super.readNext();
-      body = result == null ? Optional.empty() : Optional.ofNullable(result.getBodyBuffer());
-      return result;
-    }
-
-    void release() {
-      while (body.isPresent() && body.get().refCnt() > 0) {
-        body.get().getReferenceManager().release();
-      }
-      body = Optional.empty();
-    }
+  private static ReadChannel channel(ArrowInput input) {
+    return new ReadChannel(Channels.newChannel(new ArrowFrames(input)));
   }
 
-  @Override
-  public Optional<VectorSchemaRoot> next() throws IOException {
-    boolean done = false;
+  /** The columns of the stream or file that starts with these bytes. */
+  static List<Field> fields(InputStream start, String name) {
+    return named(name, () -> schema(channel(new ArrowInput(start))));
+  }
+
+  private static List<Field> schema(ReadChannel channel) throws IOException {
+    MessageMetadataResult first = MessageSerializer.readMessage(channel);
+    if (first == null) {
+      throw new IOException("it has no schema");
+    }
+    return ArrowSchemas.fields(first.getMessage());
+  }
+
+  private interface Reading<T> {
+    T run() throws IOException;
+  }
+
+  private static <T> T named(String name, Reading<T> reading) {
     try {
-      Optional<VectorSchemaRoot> batch = load();
-      done = true;
-      return batch;
+      return reading.run();
     } catch (EngineException e) {
-      throw e.getMessage().startsWith("not an Arrow stream") ? e.within(name) : e;
+      throw e.getMessage().startsWith(name) ? e : e.within(name);
+    } catch (OutOfMemoryException | OversizedAllocationException e) {
+      throw DirectMemory.lacking(e, "reading " + name);
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.CANNOT_READ_ALL_DATA,
           name + ": the Arrow stream breaks off: " + e.getMessage(),
           e);
     } catch (RuntimeException e) {
-      // Arrow's reader throws anything for bytes that are no Arrow stream.
+      // Flatbuffers throws anything for bytes that are no message.
+      String reason = e.getMessage() == null ? "a message is malformed" : e.getMessage();
       throw new EngineException(
-          ErrorCode.INCORRECT_DATA, name + ": not an Arrow stream: " + e.getMessage(), e);
+          ErrorCode.INCORRECT_DATA, name + ": not an Arrow stream: " + reason, e);
+    }
+  }
+
+  @Override
+  public Optional<VectorSchemaRoot> next() {
+    Optional<VectorSchemaRoot> batch = Optional.empty();
+    try {
+      batch = ended ? batch : named(name, this::load);
+      return batch;
     } finally {
-      if (!done) {
+      if (batch.isEmpty()) {
         close();
-        messages.release();
       }
     }
   }
 
+  private void start() throws IOException {
+    fields = schema(channel);
+    columns =
+        WholeFileInput.columns(table, fields.stream().map(Field::getName).toList(), options, name);
+    for (int i = 0; i < fields.size(); i++) {
+      if (columns.get(i).isPresent()) {
+        ArrowMapping.typeOfInput(fields.get(i));
+        findDictionaries(fields.get(i));
+      }
+    }
+  }
+
+  private void findDictionaries(Field field) {
+    if (field.getDictionary() != null) {
+      Field other = encoded.putIfAbsent(field.getDictionary().getId(), field);
+      if (other != null && !sameValues(other, field)) {
+        throw new IllegalArgumentException("columns of different types share a dictionary");
+      }
+    }
+    field.getChildren().forEach(this::findDictionaries);
+  }
+
+  private static boolean sameValues(Field a, Field b) {
+    return ArrowMapping.readsAs(
+        ArrowMapping.typeOfInput(values(a)), ArrowMapping.typeOfInput(values(b)));
+  }
+
+  /** The field of the values in the dictionary of a field. */
+  private static Field values(Field field) {
+    return new Field(
+        field.getName(),
+        new FieldType(true, field.getType(), null, field.getMetadata()),
+        field.getChildren());
+  }
+
   private Optional<VectorSchemaRoot> load() throws IOException {
-    while (!closed && reader.loadNextBatch()) {
-      VectorSchemaRoot loaded = reader.getVectorSchemaRoot();
-      if (loaded.getRowCount() > 0) {
-        loaded.getFieldVectors().forEach(ArrowStreamInput::validate);
-        for (Dictionary dictionary : reader.getDictionaryVectors().values()) {
-          validate(dictionary.getVector());
+    if (fields == null) {
+      start();
+    }
+    for (MessageMetadataResult next = MessageSerializer.readMessage(channel);
+        next != null;
+        next = MessageSerializer.readMessage(channel)) {
+      Message message = next.getMessage();
+      try (ArrowBuf body =
+          MessageSerializer.readMessageBody(channel, message.bodyLength(), allocator)) {
+        ArrowBuf bytes = body.slice(0, message.bodyLength());
+        if (message.headerType() == MessageHeader.DictionaryBatch) {
+          dictionary(
+              (DictionaryBatch) message.header(new DictionaryBatch()), bytes, message.version());
+        } else if (message.headerType() == MessageHeader.RecordBatch) {
+          RecordBatch batch = (RecordBatch) message.header(new RecordBatch());
+          if (batch.length() > 0) {
+            return Optional.of(rows(batch, bytes, message.version()));
+          }
+        } else {
+          throw new IllegalArgumentException(
+              "a message of type " + message.headerType() + " among the batches");
         }
-        return Optional.of(taken(loaded));
       }
     }
     input.checkEnd(name);
     return Optional.empty();
   }
 
-  /**
-   * Refuses a vector whose buffers are too small or whose offsets lead out of them. Arrow's own
-   * validation would also refuse maps, and decimals that ClickHouse holds.
-   */
-  private static void validate(FieldVector vector) {
-    int rows = vector.getValueCount();
-    if (vector instanceof BaseFixedWidthVector fixed) {
-      holds(vector, vector.getValidityBuffer(), (rows + 7L) / 8);
-      boolean bits = vector instanceof BitVector;
-      holds(
-          vector,
-          vector.getDataBuffer(),
-          bits ? (rows + 7L) / 8 : (long) rows * fixed.getTypeWidth());
-    } else if (vector instanceof BaseVariableWidthVector strings) {
-      holds(vector, vector.getValidityBuffer(), (rows + 7L) / 8);
-      offsets(strings, strings.getDataBuffer().capacity());
-    } else if (vector instanceof ListVector list) {
-      holds(vector, vector.getValidityBuffer(), (rows + 7L) / 8);
-      offsets(list, list.getDataVector().getValueCount());
-      validate(list.getDataVector());
-    } else if (vector instanceof StructVector struct) {
-      holds(vector, vector.getValidityBuffer(), (rows + 7L) / 8);
-      for (FieldVector child : struct.getChildrenFromFields()) {
-        if (child.getValueCount() < rows) {
-          throw new IllegalArgumentException(
-              String.format(
-                  "column %s: %d values of %s, expected %d",
-                  vector.getName(), child.getValueCount(), child.getName(), rows));
-        }
-        validate(child);
+  private void dictionary(DictionaryBatch batch, ArrowBuf bytes, short version) {
+    Field field = encoded.get(batch.id());
+    if (field == null) {
+      return; // of a column that is skipped
+    }
+    DataType type = ArrowMapping.typeOfInput(values(field));
+    int count = Math.toIntExact(batch.data().length());
+    FieldVector values;
+    try (ArrowBody body =
+        new ArrowBody(batch.data(), bytes, version, this::dictionary, allocator)) {
+      values =
+          ArrowColumns.read(
+              body.next(values(field)), count, field.getName(), type, true, allocator);
+    } catch (RefusedValue e) {
+      throw e.in(field.getName(), 0).within("a dictionary");
+    }
+    FieldVector before = dictionaries.get(batch.id());
+    if (before != null && batch.isDelta()) {
+      try (values) {
+        int known = before.getValueCount();
+        Gather.appendRange(values, 0, count, before, known);
+        Vectors.finish(before, Math.addExact(known, count));
       }
     } else {
-      ValueVectorUtility.validateFull(vector);
-    }
-  }
-
-  private static void holds(FieldVector vector, ArrowBuf buffer, long bytes) {
-    if (buffer.capacity() < bytes) {
-      throw new IllegalArgumentException(
-          String.format(
-              "column %s: a buffer of %d bytes, expected %d",
-              vector.getName(), buffer.capacity(), bytes));
-    }
-  }
-
-  private static void offsets(FieldVector vector, long limit) {
-    int rows = vector.getValueCount();
-    holds(vector, vector.getOffsetBuffer(), rows == 0 ? 0 : 4L * (rows + 1L));
-    int before = 0;
-    for (int i = 0; rows > 0 && i <= rows; i++) {
-      int offset = vector.getOffsetBuffer().getInt(4L * i);
-      if (offset < before || offset > limit) {
-        throw new IllegalArgumentException(
-            String.format(
-                "column %s: offset %d is %d, expected %d to %d",
-                vector.getName(), i, offset, before, limit));
+      dictionaries.put(batch.id(), values);
+      if (before != null) {
+        before.close();
       }
-      before = offset;
     }
   }
 
-  private VectorSchemaRoot taken(VectorSchemaRoot loaded) throws IOException {
+  /** A dictionary may be sent late, or never, while all its indexes are NULL. */
+  private ArrowArray dictionary(Field field) {
+    FieldVector values =
+        dictionaries.computeIfAbsent(
+            field.getDictionary().getId(),
+            id ->
+                ArrowMapping.field(field.getName(), ArrowMapping.typeOfInput(values(field)))
+                    .createVector(allocator));
+    return ArrowArray.of(values, new DictionaryProvider.MapDictionaryProvider());
+  }
+
+  private VectorSchemaRoot rows(RecordBatch batch, ArrowBuf bytes, short version) {
+    int rows = Math.toIntExact(batch.length());
     List<FieldVector> vectors = new ArrayList<>();
-    boolean done = false;
-    try {
-      for (FieldVector vector : loaded.getFieldVectors()) {
-        if (InputColumn.named(table, vector.getName(), options).isEmpty()) {
+    try (ArrowBody body = new ArrowBody(batch, bytes, version, this::dictionary, allocator)) {
+      for (int i = 0; i < fields.size(); i++) {
+        if (columns.get(i).isEmpty()) {
+          body.skip(fields.get(i));
           continue;
         }
-        DictionaryEncoding encoding = vector.getField().getDictionary();
-        if (encoding == null) {
-          // Made of the field: a transfer pair by itself loses the metadata of some types.
-          FieldVector moved = vector.getField().createVector(allocator);
-          vectors.add(moved);
-          vector.makeTransferPair(moved).transfer();
-        } else {
-          Dictionary dictionary = reader.lookup(encoding.getId());
-          FieldVector decoded =
-              (FieldVector) DictionaryEncoder.decode(vector, dictionary, allocator);
-          TransferPair pair = decoded.getTransferPair(vector.getName(), allocator);
-          pair.transfer();
-          decoded.close();
-          vectors.add((FieldVector) pair.getTo());
+        ColumnDefinition column = columns.get(i).get();
+        try {
+          vectors.add(
+              ArrowColumns.read(
+                  body.next(fields.get(i)), rows, column.name(), column.type(), true, allocator));
+        } catch (RefusedValue e) {
+          throw e.in(column.name(), rowsRead);
         }
       }
-      done = true;
-      return new VectorSchemaRoot(
-          vectors.stream().map(FieldVector::getField).toList(), vectors, loaded.getRowCount());
-    } finally {
-      if (!done) {
-        vectors.forEach(FieldVector::close);
-      }
+    } catch (Throwable e) {
+      Vectors.close(vectors);
+      throw e;
     }
+    rowsRead += rows;
+    return new VectorSchemaRoot(
+        vectors.stream().map(FieldVector::getField).toList(), vectors, rows);
   }
 
   @Override
-  public void close() throws IOException {
-    if (!closed) {
-      closed = true;
-      reader.close(false);
-    }
+  public void close() {
+    ended = true;
+    Vectors.close(List.copyOf(dictionaries.values()));
+    dictionaries.clear();
   }
 }

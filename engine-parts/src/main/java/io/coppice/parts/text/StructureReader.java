@@ -3,7 +3,6 @@ package io.coppice.parts.text;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.compress.ArrowCompression;
 import io.coppice.parts.nativeformat.NativeReader;
 import io.coppice.parts.table.ArrowMapping;
 import java.io.BufferedInputStream;
@@ -17,7 +16,6 @@ import java.util.Map;
 import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
-import org.apache.arrow.vector.ipc.ArrowStreamReader;
 import org.apache.arrow.vector.types.pojo.Field;
 import org.apache.arrow.vector.types.pojo.Schema;
 
@@ -60,7 +58,7 @@ public final class StructureReader {
       InputStream start = new ByteArrayInputStream(head);
       return switch (format) {
         case NATIVE -> nativeBlock(start, name, allocator);
-        case ARROW, ARROW_STREAM -> arrow(start, allocator);
+        case ARROW, ARROW_STREAM -> arrow(start, name);
         case ROW_BINARY_WITH_NAMES_AND_TYPES -> {
           List<List<String>> said = RowBinaryInput.head(format, start, name);
           yield columns(said.get(0), said.get(1));
@@ -129,12 +127,11 @@ public final class StructureReader {
     }
   }
 
-  private static String arrow(InputStream start, BufferAllocator allocator) throws IOException {
-    try (ArrowStreamReader reader =
-        new ArrowStreamReader(
-            new ArrowFrames(new ArrowInput(start)), allocator, ArrowCompression.INSTANCE)) {
-      return columns(reader.getVectorSchemaRoot().getSchema());
-    }
+  private static String arrow(InputStream start, String name) {
+    List<Field> fields = ArrowStreamInput.fields(start, name);
+    return columns(
+        fields.stream().map(Field::getName).toList(),
+        fields.stream().map(field -> ArrowMapping.typeOfInput(field).text()).toList());
   }
 
   private static String columns(Schema schema) {

@@ -1,22 +1,24 @@
 package io.coppice.parts.write;
 
-import static org.apache.arrow.vector.types.pojo.ArrowType.ExtensionType.EXTENSION_METADATA_KEY_NAME;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.NullableType;
+import io.coppice.parts.arrow.ArrowArray;
+import io.coppice.parts.arrow.ArrowColumns;
 import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Encodings;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.ColumnExpression;
+import io.coppice.parts.expression.ExactConversion;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.RefusedValue;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.InputNames;
 import io.coppice.parts.table.TableDefinition;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -31,17 +33,14 @@ import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.complex.ListVector;
-import org.apache.arrow.vector.dictionary.Dictionary;
-import org.apache.arrow.vector.dictionary.DictionaryEncoder;
 import org.apache.arrow.vector.dictionary.DictionaryProvider;
-import org.apache.arrow.vector.types.pojo.DictionaryEncoding;
+import org.apache.arrow.vector.types.pojo.ArrowType;
 import org.apache.arrow.vector.types.pojo.Field;
-import org.apache.arrow.vector.types.pojo.FieldType;
 
 /**
- * Makes the stored columns of a table from batches: columns are found by name, converted where
- * their Arrow type is not the table's, and filled from DEFAULT and MATERIALIZED expressions where
- * they are absent.
+ * Makes the stored columns of a table from batches: columns are found by name, converted exactly
+ * where their Arrow type is not the table's, and filled from DEFAULT and MATERIALIZED expressions
+ * where they are absent.
  *
  * <p>Confined to one thread.
  */
@@ -89,18 +88,28 @@ final class InputColumns {
 
   /**
    * The stored columns for the rows of {@code batch}, which is borrowed until the result is closed.
+   *
+   * @param rowsBefore rows of the input before the batch, for messages
    */
-  Rows of(VectorSchemaRoot batch, DictionaryProvider dictionaries) {
+  Rows of(VectorSchemaRoot batch, DictionaryProvider dictionaries, long rowsBefore) {
     Rows rows = new Rows();
     boolean done = false;
     try {
       Map<String, FieldVector> present = new HashMap<>();
-      for (FieldVector vector : batch.getFieldVectors()) {
-        FieldVector plain = decoded(vector, dictionaries, rows);
-        FieldVector converted = converted(vector.getName(), plain, batch.getRowCount(), rows);
-        if (present.put(vector.getName(), converted) != null) {
+      List<String> names =
+          InputNames.matched(
+              batch.getFieldVectors().stream().map(FieldVector::getName).toList(), types.keySet());
+      for (int i = 0; i < names.size(); i++) {
+        String name = names.get(i);
+        if (present.containsKey(name)) {
           throw EngineException.of(
-              ErrorCode.DUPLICATE_COLUMN, "column %s is in the input twice", vector.getName());
+              ErrorCode.DUPLICATE_COLUMN, "column %s is in the input twice", name);
+        }
+        try {
+          present.put(
+              name, converted(name, batch.getVector(i), dictionaries, batch.getRowCount(), rows));
+        } catch (RefusedValue e) {
+          throw e.in(name, rowsBefore);
         }
       }
       rows.given.addAll(present.keySet());
@@ -116,42 +125,8 @@ final class InputColumns {
     }
   }
 
-  private static FieldVector decoded(
-      FieldVector vector, DictionaryProvider dictionaries, Rows rows) {
-    DictionaryEncoding encoding = vector.getField().getDictionary();
-    if (encoding == null) {
-      return vector;
-    }
-    Dictionary dictionary = dictionaries.lookup(encoding.getId());
-    if (dictionary == null) {
-      throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS,
-          "column %s is encoded by dictionary %d, which was not given",
-          vector.getName(),
-          encoding.getId());
-    }
-    FieldVector plain = (FieldVector) DictionaryEncoder.decode(vector, dictionary);
-    rows.made.add(plain);
-    if (plain.getField().isNullable() || vector.getNullCount() == 0) {
-      return plain;
-    }
-    // A dictionary without NULL, indexed by NULL: rows that the values' own field has no place for.
-    Field field = plain.getField();
-    Map<String, String> metadata = new HashMap<>(field.getMetadata());
-    metadata.computeIfPresent(
-        ArrowMapping.TYPE_KEY, (key, type) -> new NullableType(Parser.type(type)).text());
-    FieldVector nullable =
-        new Field(
-                field.getName(),
-                new FieldType(true, field.getType(), null, metadata),
-                field.getChildren())
-            .createVector(plain.getAllocator());
-    rows.made.add(nullable);
-    plain.makeTransferPair(nullable).transfer();
-    return nullable;
-  }
-
-  private FieldVector converted(String name, FieldVector vector, int rowCount, Rows rows) {
+  private FieldVector converted(
+      String name, FieldVector vector, DictionaryProvider dictionaries, int rowCount, Rows rows) {
     ColumnDefinition column =
         table
             .column(name)
@@ -175,49 +150,37 @@ final class InputColumns {
       throw ArrowMapping.unwritable(name, column.type());
     }
     Field wanted = ArrowMapping.field(name, column.type());
-    boolean uuid =
-        "arrow.uuid".equals(vector.getField().getMetadata().get(EXTENSION_METADATA_KEY_NAME));
-    if (!uuid && sameLayout(vector.getField(), wanted)) {
+    if (vector.getName().equals(name) && sameLayout(vector.getField(), wanted, false)) {
       refuseNulls(vector, wanted, rowCount);
       boolean foreign = !vector.getField().getMetadata().containsKey(ArrowMapping.TYPE_KEY);
-      if (!foreign || !NullSlots.any(vector)) {
+      if (!foreign || !hasNull(vector)) {
+        ExactConversion.requireStorable(vector, column.type());
         return vector;
       }
-      FieldVector clean = NullSlots.cleared(vector, rowCount, allocator);
-      rows.made.add(clean);
-      return clean;
-    }
-    boolean labelled = vector.getField().getMetadata().containsKey(ArrowMapping.TYPE_KEY);
-    if (!labelled && RawValues.fits(vector, column.type())) {
-      FieldVector read = RawValues.read(vector, column.type(), wanted, rowCount, allocator);
-      rows.made.add(read);
-      return read;
-    }
-    DataType from = ArrowMapping.typeOf(vector.getField());
-    if (from instanceof NullableType nullable && !wanted.isNullable()) {
-      refuseNulls(vector, wanted, rowCount);
-      from = nullable.inner();
     }
     FieldVector made =
-        ColumnExpression.conversion(name, from, column.type())
-            .evaluate(
-                new VectorSchemaRoot(
-                    List.of(
-                        new Field(
-                            name,
-                            vector.getField().getFieldType(),
-                            vector.getField().getChildren())),
-                    List.of(vector),
-                    rowCount),
-                wanted,
-                allocator);
+        ArrowColumns.read(
+            ArrowArray.of(vector, dictionaries), rowCount, name, column.type(), false, allocator);
     rows.made.add(made);
     return made;
   }
 
-  /** Whether two fields have the same buffers, so that one vector may stand for the other. */
-  private static boolean sameLayout(Field given, Field wanted) {
+  /** What lies under NULL may be anything, and a part would keep it: such vectors are copied. */
+  private static boolean hasNull(FieldVector vector) {
+    boolean counts = vector.getField().isNullable() || vector.getField().getChildren().isEmpty();
+    return (counts && vector.getNullCount() > 0)
+        || vector.getChildrenFromFields().stream().anyMatch(InputColumns::hasNull);
+  }
+
+  /**
+   * Whether two fields have the same buffers, so that one vector may stand for the other.
+   *
+   * @param named whether the name counts, as that of an element of a tuple does
+   */
+  private static boolean sameLayout(Field given, Field wanted, boolean named) {
     if (given.getDictionary() != null
+        || ArrowMapping.isCanonicalUuid(given)
+        || (named && !given.getName().equals(wanted.getName()))
         || !given.getType().equals(wanted.getType())
         || given.getChildren().size() != wanted.getChildren().size()) {
       return false;
@@ -226,8 +189,12 @@ final class InputColumns {
     if (label != null && !label.equals(wanted.getMetadata().get(ArrowMapping.TYPE_KEY))) {
       return false;
     }
+    boolean tuple =
+        label == null
+            && wanted.getType() instanceof ArrowType.Struct
+            && wanted.getMetadata().containsKey(ArrowMapping.TYPE_KEY);
     for (int i = 0; i < given.getChildren().size(); i++) {
-      if (!sameLayout(given.getChildren().get(i), wanted.getChildren().get(i))) {
+      if (!sameLayout(given.getChildren().get(i), wanted.getChildren().get(i), tuple)) {
         return false;
       }
     }

@@ -310,7 +310,7 @@ public final class PartBuilder implements AutoCloseable {
     if (batch.getRowCount() == 0) {
       return;
     }
-    try (InputColumns.Rows rows = input.of(batch, dictionaries)) {
+    try (InputColumns.Rows rows = input.of(batch, dictionaries, rowsAdded)) {
       NestedSizes.check(columns, rows.stored(), batch.getRowCount());
       checks.check(rows.stored(), batch.getRowCount(), rowsAdded);
       rowsAdded += batch.getRowCount();

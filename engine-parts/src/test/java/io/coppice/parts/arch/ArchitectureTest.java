@@ -90,7 +90,11 @@ class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(
-              "net.jpountz..", "com.github.luben..", "io.airlift.compress..", "at.yawk..")
+              "net.jpountz..",
+              "com.github.luben..",
+              "io.airlift.compress..",
+              "at.yawk..",
+              "org.brotli..")
           .because("frames and their checksums are made and opened in one place");
 
   @ArchTest

@@ -1,0 +1,196 @@
+package io.coppice.parquet;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.compress.PageCompression;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.zip.CRC32;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.memory.RootAllocator;
+import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.parquet.format.ColumnChunk;
+import org.apache.parquet.format.ColumnMetaData;
+import org.apache.parquet.format.CompressionCodec;
+import org.apache.parquet.format.ConvertedType;
+import org.apache.parquet.format.DataPageHeader;
+import org.apache.parquet.format.Encoding;
+import org.apache.parquet.format.FieldRepetitionType;
+import org.apache.parquet.format.FileMetaData;
+import org.apache.parquet.format.PageHeader;
+import org.apache.parquet.format.PageType;
+import org.apache.parquet.format.RowGroup;
+import org.apache.parquet.format.SchemaElement;
+import org.apache.parquet.format.Type;
+import org.apache.parquet.format.Util;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Files as other writers make them, put together by hand: one column of two values. */
+class ParquetReaderTest {
+  private static final byte[] VALUES = {1, 0, 0, 0, 44, 1, 0, 0};
+
+  @TempDir Path directory;
+
+  private Path file(CompressionCodec codec, byte[] page, Consumer<FileMetaData> change)
+      throws IOException {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    out.write(ParquetFile.MAGIC);
+    CRC32 crc = new CRC32();
+    crc.update(page);
+    // A page without values is valid.
+    Util.writePageHeader(header(0, 0, 0), out);
+    Util.writePageHeader(header(2, VALUES.length, page.length).setCrc((int) crc.getValue()), out);
+    out.write(page);
+    int start = out.size();
+    ColumnMetaData chunk =
+        new ColumnMetaData(
+            Type.INT32, List.of(Encoding.PLAIN), List.of("x"), codec, 2, start - 4, start - 4, 4);
+    FileMetaData footer =
+        new FileMetaData(
+            1,
+            List.of(
+                new SchemaElement("root").setNum_children(1),
+                new SchemaElement("x")
+                    .setType(Type.INT32)
+                    .setRepetition_type(FieldRepetitionType.REQUIRED)),
+            2,
+            List.of(new RowGroup(List.of(new ColumnChunk(4).setMeta_data(chunk)), start - 4, 2)));
+    change.accept(footer);
+    Util.writeFileMetaData(footer, out);
+    out.write(
+        ByteBuffer.allocate(4).order(ByteOrder.LITTLE_ENDIAN).putInt(out.size() - start).array());
+    out.write(ParquetFile.MAGIC);
+    return Files.write(directory.resolve("x.parquet"), out.toByteArray());
+  }
+
+  private Path file(CompressionCodec codec, byte[] page) throws IOException {
+    return file(codec, page, footer -> {});
+  }
+
+  private Path annotated(ConvertedType type) throws IOException {
+    return file(
+        CompressionCodec.UNCOMPRESSED,
+        VALUES,
+        footer -> footer.getSchema().get(1).setConverted_type(type));
+  }
+
+  private static PageHeader header(int values, int size, int compressedSize) {
+    return new PageHeader(PageType.DATA_PAGE, size, compressedSize)
+        .setData_page_header(
+            new DataPageHeader(values, Encoding.PLAIN, Encoding.RLE, Encoding.RLE));
+  }
+
+  private static String read(Path file) throws IOException {
+    try (BufferAllocator allocator = new RootAllocator();
+        ParquetReader reader = ParquetReader.open(file, "x.parquet")) {
+      reader.read(reader.columns(), false, 1, allocator);
+      List<Object> values = new ArrayList<>();
+      for (var next = reader.next(); next.isPresent(); next = reader.next()) {
+        try (VectorSchemaRoot batch = next.get()) {
+          values.add(batch.getVector(0).getObject(0));
+        }
+      }
+      return values.toString();
+    }
+  }
+
+  private static void refuses(Path file, ErrorCode code, String words) {
+    assertThatThrownBy(() -> read(file))
+        .isInstanceOfSatisfying(
+            EngineException.class, e -> assertThat(e.code()).as(e.getMessage()).isEqualTo(code))
+        .hasMessageContaining("x.parquet")
+        .hasMessageContaining(words);
+  }
+
+  @Test
+  void everyCodecThatIsWrittenIsRead() throws IOException {
+    for (String codec : List.of("SNAPPY", "GZIP", "ZSTD", "LZ4_RAW")) {
+      assertThat(
+              read(
+                  file(
+                      CompressionCodec.valueOf(codec),
+                      PageCompression.valueOf(codec).compress(VALUES))))
+          .as(codec)
+          .isEqualTo("[1, 300]");
+    }
+  }
+
+  @Test
+  void theOldLz4IsReadWithAndWithoutHadoopsFraming() throws IOException {
+    assertThat(read(file(CompressionCodec.LZ4, PageCompression.LZ4_RAW.compress(VALUES))))
+        .isEqualTo("[1, 300]");
+    byte[] first = PageCompression.LZ4_RAW.compress(Arrays.copyOf(VALUES, 3));
+    byte[] second = PageCompression.LZ4_RAW.compress(Arrays.copyOfRange(VALUES, 3, 8));
+    ByteBuffer framed = ByteBuffer.allocate(12 + first.length + second.length);
+    framed.putInt(8).putInt(first.length).put(first).putInt(second.length).put(second);
+    assertThat(read(file(CompressionCodec.LZ4, framed.array()))).isEqualTo("[1, 300]");
+  }
+
+  @Test
+  void brotliIsRead() throws IOException {
+    // An uncompressed meta-block of eight bytes, and the empty last one.
+    byte[] stream =
+        ByteBuffer.allocate(12).put(new byte[] {0x70, 0, 0x10}).put(VALUES).put((byte) 3).array();
+    assertThat(read(file(CompressionCodec.BROTLI, stream))).isEqualTo("[1, 300]");
+    refuses(
+        file(CompressionCodec.BROTLI, Arrays.copyOf(stream, 6)),
+        ErrorCode.INCORRECT_DATA,
+        "damaged");
+  }
+
+  @Test
+  void whatIsNotSupportedIsNamed() throws IOException {
+    refuses(file(CompressionCodec.LZO, VALUES), ErrorCode.NOT_IMPLEMENTED, "LZO");
+    refuses(
+        file(
+            CompressionCodec.UNCOMPRESSED,
+            VALUES,
+            footer -> footer.getRow_groups().get(0).getColumns().get(0).setFile_path("other")),
+        ErrorCode.NOT_IMPLEMENTED,
+        "another file");
+    Path file = file(CompressionCodec.UNCOMPRESSED, VALUES);
+    byte[] bytes = Files.readAllBytes(file);
+    bytes[bytes.length - 1] = 'E';
+    refuses(Files.write(file, bytes), ErrorCode.NOT_IMPLEMENTED, "encrypted");
+  }
+
+  @Test
+  void aChangedValueIsFoundByTheChecksum() throws IOException {
+    Path file = file(CompressionCodec.UNCOMPRESSED, VALUES);
+    byte[] bytes = Files.readAllBytes(file);
+    int footer = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).getInt(bytes.length - 8);
+    bytes[bytes.length - 9 - footer] ^= 1;
+    refuses(Files.write(file, bytes), ErrorCode.INCORRECT_DATA, "checksum");
+  }
+
+  @Test
+  void aValueOutsideItsOwnTypeIsNotCut() throws IOException {
+    refuses(annotated(ConvertedType.INT_8), ErrorCode.INCORRECT_DATA, "300");
+  }
+
+  @Test
+  void aTimeOfDayKeepsItsUnitForATimeColumn() throws IOException {
+    try (BufferAllocator allocator = new RootAllocator();
+        ParquetReader reader = ParquetReader.open(annotated(ConvertedType.TIME_MILLIS), "x")) {
+      reader.read(Map.of("x", new DataType.Time64Type(6)), false, 2, allocator);
+      try (VectorSchemaRoot batch = reader.next().orElseThrow()) {
+        assertThat(batch.getVector(0).getField().getMetadata()).containsValue("Time64(3)");
+        assertThat(batch.getVector(0).getObject(1)).isEqualTo(300L);
+      }
+    }
+  }
+}

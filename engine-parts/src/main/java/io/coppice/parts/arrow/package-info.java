@@ -1,0 +1,5 @@
+/**
+ * Arrow data of other programs: any layout of a column becomes the one layout that the engine has
+ * for its type. Internal.
+ */
+package io.coppice.parts.arrow;

@@ -1,0 +1,326 @@
+package io.coppice.parts.expression;
+
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.DateTime64Type;
+import io.coppice.language.type.DataType.DateTimeType;
+import io.coppice.language.type.DataType.DecimalType;
+import io.coppice.language.type.DataType.EnumType;
+import io.coppice.language.type.DataType.IntervalType;
+import io.coppice.language.type.DataType.Time64Type;
+import io.coppice.language.type.PlainType;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.math.RoundingMode;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+
+/**
+ * Converts between numbers, dates and times, and refuses a value that would change. Only a float
+ * rounds: it takes the nearest value for a fraction. Immutable.
+ */
+final class ExactNumbers {
+  private static final long FIRST_DAY = LocalDate.of(0, 1, 1).toEpochDay();
+  private static final long LAST_DAY = LocalDate.of(9999, 12, 31).toEpochDay();
+  private static final long DAY_SECONDS = 86_400;
+  private static final long MAX_TIME_SECONDS = 3_599_999;
+  private static final int MAX_DIGITS = 400;
+
+  private final DataType from;
+  private final DataType to;
+  private final int fromScale;
+  private final int toScale;
+  private final BigInteger min;
+  private final BigInteger max;
+
+  /** Both types are without Nullable. */
+  ExactNumbers(DataType from, DataType to) {
+    this.from = from;
+    this.to = to;
+    boolean spans = span(from) && span(to);
+    fromScale = scale(from, spans);
+    toScale = scale(to, spans);
+    min = limit(to, false);
+    max = limit(to, true);
+  }
+
+  /** Whether this class converts from one type to the other. */
+  static boolean converts(DataType from, DataType to) {
+    if (Types.string(from)) {
+      return (Types.integer(to) && to != PlainType.BOOL) || to instanceof DecimalType;
+    }
+    if (from instanceof IntervalType a && to instanceof IntervalType b && a.unit() == b.unit()) {
+      return true;
+    }
+    return (number(from)
+            && (number(to) || Types.dateLike(to) || span(to) || to instanceof IntervalType))
+        || (number(to) && (Types.dateLike(from) || span(from) || from instanceof IntervalType))
+        || (Types.dateLike(from) && Types.dateLike(to))
+        || (span(from) && span(to));
+  }
+
+  private static boolean number(DataType type) {
+    return Types.number(type)
+        || type == PlainType.BOOL
+        || type == PlainType.IPV4
+        || type instanceof EnumType;
+  }
+
+  private static boolean day(DataType type) {
+    return type == PlainType.DATE || type == PlainType.DATE32;
+  }
+
+  private static boolean instant(DataType type) {
+    return type instanceof DateTimeType || type instanceof DateTime64Type;
+  }
+
+  /** Whether the type counts seconds, or their parts, from no fixed point. */
+  private static boolean span(DataType type) {
+    return type == PlainType.TIME
+        || type instanceof Time64Type
+        || (type instanceof IntervalType t && t.unit().compareTo(IntervalType.Unit.SECOND) <= 0);
+  }
+
+  private static int scale(DataType type, boolean spans) {
+    if (type instanceof IntervalType t) {
+      return !spans
+          ? 0
+          : switch (t.unit()) {
+            case NANOSECOND -> 9;
+            case MICROSECOND -> 6;
+            case MILLISECOND -> 3;
+            default -> 0;
+          };
+    }
+    return type instanceof Time64Type t ? t.scale() : Types.scale(type);
+  }
+
+  /** The least or greatest stored integer of a type. */
+  private static BigInteger limit(DataType type, boolean upper) {
+    if (type instanceof DecimalType t) {
+      BigInteger most = Numbers.power10(t.precision()).subtract(BigInteger.ONE);
+      return upper ? most : most.negate();
+    }
+    if (type == PlainType.BOOL) {
+      return upper ? BigInteger.ONE : BigInteger.ZERO;
+    }
+    if (type == PlainType.DATE32) {
+      return BigInteger.valueOf(upper ? LAST_DAY : FIRST_DAY);
+    }
+    if (type instanceof DateTime64Type || type instanceof Time64Type || type == PlainType.TIME) {
+      long first = instant(type) ? FIRST_DAY * DAY_SECONDS : -MAX_TIME_SECONDS;
+      long end = instant(type) ? (LAST_DAY + 1) * DAY_SECONDS : MAX_TIME_SECONDS + 1;
+      BigInteger ticks =
+          BigInteger.valueOf(upper ? end : first).multiply(Numbers.power10(scale(type, false)));
+      return BigInteger.valueOf(clamped(upper ? ticks.subtract(BigInteger.ONE) : ticks));
+    }
+    DataType integer =
+        Types.integer(type) ? type : Types.integerOf(ArrowValues.signed(type), type.widthBytes());
+    return upper ? Numbers.max(integer) : Numbers.min(integer);
+  }
+
+  private static long clamped(BigInteger value) {
+    return value.bitLength() < 64
+        ? value.longValue()
+        : value.signum() < 0 ? Long.MIN_VALUE : Long.MAX_VALUE;
+  }
+
+  /**
+   * The converted values.
+   *
+   * @throws RefusedValue for the first that would change
+   */
+  Values convert(Values values) {
+    int size = values.size();
+    if (Types.floating(to)) {
+      return floats(values);
+    }
+    if (Types.big(to)) {
+      BigInteger[] out = ValueSizes.bigs(size);
+      for (int i = 0; i < size; i++) {
+        out[i] = values.isNull(i) ? BigInteger.ZERO : stored(values, i);
+      }
+      return new Values.Bigs(out, false, values.nulls());
+    }
+    long[] out = new long[size];
+    boolean calendar = (day(from) && instant(to)) || (instant(from) && day(to));
+    int shift = toScale - fromScale;
+    long[] longs =
+        values instanceof Values.Longs l && !calendar && Math.abs(shift) <= 18 ? l.values : null;
+    long factor = longs == null ? 1 : Numbers.power10(Math.max(shift, 0)).longValue();
+    long divisor = longs == null ? 1 : Numbers.power10(Math.max(-shift, 0)).longValue();
+    long least = clamped(min) / factor;
+    long most = clamped(max) / factor;
+    for (int i = 0; i < size; i++) {
+      if (values.isNull(i)) {
+        continue;
+      }
+      if (longs != null && (longs[i] >= 0 || from != PlainType.UINT64)) {
+        long whole = divisor == 1 ? longs[i] : longs[i] / divisor;
+        if (whole * divisor == longs[i] && whole >= least && whole <= most) {
+          out[i] = whole * factor;
+          continue;
+        }
+      }
+      out[i] = stored(values, i).longValue();
+    }
+    return new Values.Longs(out, false, values.nulls());
+  }
+
+  private Values floats(Values values) {
+    double[] out = new double[values.size()];
+    for (int i = 0; i < out.length; i++) {
+      if (!values.isNull(i)) {
+        out[i] =
+            values instanceof Values.Doubles d
+                ? d.values[i]
+                : small(values, i)
+                    ? (double) ((Values.Longs) values).values[i]
+                    : number(values, i).doubleValue();
+      }
+    }
+    double[] wide = out.clone();
+    Numbers.round(out, to);
+    for (int i = 0; i < out.length; i++) {
+      if (values.isNull(i) || !Double.isFinite(wide[i])) {
+        continue;
+      }
+      if (Double.isInfinite(out[i]) || (out[i] == 0 && wide[i] != 0)) {
+        throw refused(i, wide[i] + " is outside the range of " + to.text());
+      }
+      boolean whole = !Types.floating(from) && fromScale == 0;
+      if (whole
+          && !(small(values, i) && out[i] == wide[i])
+          && new BigDecimal(out[i]).compareTo(number(values, i)) != 0) {
+        throw refused(i, number(values, i) + " has more digits than " + to.text() + " keeps");
+      }
+    }
+    return new Values.Doubles(out, false, values.nulls());
+  }
+
+  /** Whether a value is an integer that a double holds. */
+  private boolean small(Values values, int row) {
+    return fromScale == 0
+        && values instanceof Values.Longs l
+        && l.values[row] <= 1L << 53
+        && l.values[row] >= (from == PlainType.UINT64 ? 0 : -(1L << 53));
+  }
+
+  private BigDecimal number(Values values, int row) {
+    if (values instanceof Values.Doubles doubles) {
+      double value = doubles.values[row];
+      if (!Double.isFinite(value)) {
+        throw outside(row, String.valueOf(value));
+      }
+      // A fraction means the digits that it prints as: 0.29, not 0.28999999999999998.
+      return value == Math.rint(value)
+          ? new BigDecimal(value)
+          : new BigDecimal(
+              from == PlainType.FLOAT64 ? Double.toString(value) : Float.toString((float) value));
+    }
+    if (values instanceof Values.Strings strings) {
+      String text = Conversions.string(strings, row, from != PlainType.STRING).strip();
+      try {
+        BigDecimal parsed = text.length() > MAX_DIGITS ? null : new BigDecimal(text);
+        if (parsed != null && Math.abs((long) parsed.scale()) <= MAX_DIGITS) {
+          return parsed;
+        }
+      } catch (NumberFormatException e) {
+        throw notNumber(row, text);
+      }
+      throw notNumber(row, text);
+    }
+    return new BigDecimal(Types.bigAt(values, from, row), fromScale);
+  }
+
+  private RefusedValue notNumber(int row, String text) {
+    return new RefusedValue(
+        ErrorCode.CANNOT_PARSE_TEXT,
+        row,
+        "'" + text.substring(0, Math.min(text.length(), 60)) + "' is not a number of " + to.text());
+  }
+
+  /** The integer that the target type stores for a value. */
+  private BigInteger stored(Values values, int row) {
+    BigDecimal given = number(values, row);
+    BigDecimal value = given;
+    if (day(from) && instant(to)) {
+      value =
+          BigDecimal.valueOf(
+              LocalDate.ofEpochDay(given.longValue()).atStartOfDay(zone(to)).toEpochSecond());
+    } else if (instant(from) && day(to)) {
+      if (given.abs().compareTo(BigDecimal.valueOf((LAST_DAY + 2) * DAY_SECONDS)) > 0) {
+        throw outside(row, shown(given, from));
+      }
+      ZonedDateTime time = instantOf(given).atZone(zone(from));
+      if (!time.isEqual(time.toLocalDate().atStartOfDay(zone(from)))) {
+        throw refused(
+            row, shown(given, from) + " has a time of day, which " + to.text() + " does not keep");
+      }
+      value = BigDecimal.valueOf(time.toLocalDate().toEpochDay());
+    }
+    BigDecimal scaled = value.movePointRight(toScale);
+    BigInteger whole = scaled.toBigInteger();
+    if (whole.compareTo(min) < 0 || whole.compareTo(max) > 0) {
+      throw outside(row, shown(given, from));
+    }
+    if (scaled.compareTo(new BigDecimal(whole)) != 0) {
+      throw refused(
+          row,
+          shown(given, from)
+              + " has more digits after the point than the "
+              + toScale
+              + " of "
+              + to.text());
+    }
+    return whole;
+  }
+
+  private static ZoneId zone(DataType type) {
+    return ZoneId.of(Types.zone(type).orElse("UTC"));
+  }
+
+  private static Instant instantOf(BigDecimal seconds) {
+    BigDecimal whole = seconds.setScale(0, RoundingMode.FLOOR);
+    return Instant.ofEpochSecond(
+        whole.longValue(), seconds.subtract(whole).movePointRight(9).longValue());
+  }
+
+  private static String shown(BigDecimal value, DataType type) {
+    if (day(type)) {
+      return LocalDate.ofEpochDay(value.longValue()).toString();
+    }
+    return instant(type) && Math.abs(value.doubleValue()) < 1e15
+        ? instantOf(value).toString()
+        : value.toPlainString();
+  }
+
+  /** The refusal of a stored integer of the target type itself. */
+  RefusedValue outside(int row, BigInteger stored) {
+    return outside(row, shown(new BigDecimal(stored, toScale), to));
+  }
+
+  private RefusedValue outside(int row, String value) {
+    return new RefusedValue(
+        to instanceof DecimalType
+            ? ErrorCode.DECIMAL_OVERFLOW
+            : ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
+        row,
+        value
+            + " is outside the range of "
+            + to.text()
+            + ", "
+            + shown(new BigDecimal(min, toScale), to)
+            + " to "
+            + shown(new BigDecimal(max, toScale), to));
+  }
+
+  private static RefusedValue refused(int row, String reason) {
+    return new RefusedValue(
+        ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
+        row,
+        reason + "; convert it first, for example by CAST in INSERT SELECT");
+  }
+}
