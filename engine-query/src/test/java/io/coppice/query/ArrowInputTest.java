@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
@@ -13,6 +14,7 @@ import io.coppice.engine.Table;
 import io.coppice.engine.TableInsert;
 import io.coppice.parts.compress.ArrowCompression;
 import io.coppice.parts.scan.BatchStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.file.Files;
@@ -20,6 +22,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Random;
 import java.util.UUID;
 import org.apache.arrow.memory.ArrowBuf;
 import org.apache.arrow.memory.BufferAllocator;
@@ -42,6 +45,7 @@ import org.apache.arrow.vector.compression.CompressionUtil.CodecType;
 import org.apache.arrow.vector.dictionary.Dictionary;
 import org.apache.arrow.vector.dictionary.DictionaryProvider.MapDictionaryProvider;
 import org.apache.arrow.vector.ipc.ArrowFileWriter;
+import org.apache.arrow.vector.ipc.ArrowStreamWriter;
 import org.apache.arrow.vector.ipc.WriteChannel;
 import org.apache.arrow.vector.ipc.message.ArrowDictionaryBatch;
 import org.apache.arrow.vector.ipc.message.ArrowFieldNode;
@@ -295,6 +299,11 @@ class ArrowInputTest {
     DateMilliVector date = owned(new DateMilliVector("x", allocator));
     date.set(0, 86_400_000L);
     reads(date, 1, "Date", "1970-01-02");
+    date.set(0, 1500);
+    assertThat(inserted("DateTime64(3, 'UTC')", VectorSchemaRoot.of(date)))
+        .isEqualTo("1970-01-01 00:00:01.500");
+    assertThatThrownBy(() -> inserted("Date", VectorSchemaRoot.of(date)))
+        .hasMessageContaining("Date64 with a time of day");
     TimeMilliVector time = owned(new TimeMilliVector("x", allocator));
     time.set(0, 61_500);
     reads(time, 1, "Time64(6)", "00:01:01.500000");
@@ -409,6 +418,42 @@ class ArrowInputTest {
       assertThat(rows("SELECT x, toTypeName(x) FROM file('" + file + "')"))
           .isEqualTo("-1.25\tDecimal(5, 2)");
     }
+  }
+
+  @Test
+  void aDamagedFileIsReadOrRefusedAndLeavesNoMemory() throws IOException {
+    long seed = Long.getLong("coppice.seed", 7);
+    System.out.println("damaged Arrow files: seed " + seed);
+    Random random = new Random(seed);
+    dictionaries.put(new Dictionary(texts("Oslo", "Lund"), ENCODING));
+    LargeListVector list =
+        (LargeListVector) list(ArrowType.LargeList.INSTANCE, new FieldType(true, INT, ENCODING));
+    list.startNewValue(0);
+    list.endValue(0, 2);
+    fill(list.getDataVector(), 0, 1);
+    list.setValueCount(1);
+    ViewVarCharVector view = owned(new ViewVarCharVector("y", allocator));
+    view.setSafe(0, "longer_than_twelve_bytes".getBytes(UTF_8));
+    view.setValueCount(1);
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    try (ArrowStreamWriter writer =
+        new ArrowStreamWriter(VectorSchemaRoot.of(list, view), dictionaries, out)) {
+      writer.writeBatch();
+    }
+    Path file = path(".arrow");
+    int refused = 0;
+    for (int i = 0; i < out.size(); i++) {
+      byte[] bytes = out.toByteArray();
+      bytes[i] ^= (byte) (1 + random.nextInt(255));
+      Files.write(file, bytes);
+      try {
+        rows("SELECT * FROM file('" + file + "')");
+      } catch (EngineException e) {
+        assertThat(e.code()).as("byte %d: %s", i, e).isNotEqualTo(ErrorCode.LOGICAL_ERROR);
+        refused++;
+      }
+    }
+    assertThat(refused).isBetween(1, out.size() - 1);
   }
 
   @Test

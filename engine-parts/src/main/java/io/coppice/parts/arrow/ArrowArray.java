@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import org.apache.arrow.memory.ArrowBuf;
 import org.apache.arrow.vector.ExtensionTypeVector;
@@ -112,7 +113,10 @@ public record ArrowArray(
 
   /** The error for buffers that contradict each other. */
   EngineException invalid(String format, Object... arguments) {
-    return EngineException.of(ErrorCode.INCORRECT_DATA, format, arguments)
-        .within("Arrow column " + field.getName() + " is damaged");
+    return EngineException.of(
+        ErrorCode.INCORRECT_DATA,
+        "Arrow column %s is damaged: %s",
+        field.getName(),
+        String.format(Locale.ROOT, format, arguments));
   }
 }

@@ -2,14 +2,17 @@ package io.coppice.parts.arrow;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.DateTime64Type;
 import io.coppice.language.type.DataType.FixedStringType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExactConversion;
 import io.coppice.parts.expression.RefusedValue;
 import io.coppice.parts.table.ArrowMapping;
+import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.types.DateUnit;
 import org.apache.arrow.vector.types.pojo.ArrowType;
 import org.apache.arrow.vector.types.pojo.Field;
 
@@ -52,6 +55,12 @@ public final class ArrowColumns {
         && wanted.bare() instanceof PlainType plain
         && ExactConversion.passedAsBytes(plain)) {
       return new NullableType(new FixedStringType(plain.widthBytes()));
+    }
+    // Old writers left a time of day in a Date64; a column of times takes its milliseconds.
+    if (arrow.equals(new ArrowType.Date(DateUnit.MILLISECOND))
+        && field.getDictionary() == null
+        && wanted.bare() instanceof DateTime64Type) {
+      return new NullableType(new DateTime64Type(3, Optional.of("UTC")));
     }
     return ArrowMapping.typeOfInput(field);
   }

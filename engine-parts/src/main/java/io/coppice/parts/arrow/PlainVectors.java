@@ -380,7 +380,9 @@ final class PlainVectors {
       throw new RefusedValue(
           ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
           row,
-          "the Date64 of " + millis + " milliseconds is not the start of a day");
+          "a Date64 with a time of day ("
+              + millis
+              + " milliseconds) is not supported as a date; read the column as DateTime64(3)");
     }
     return (int) days;
   }

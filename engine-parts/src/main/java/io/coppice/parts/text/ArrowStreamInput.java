@@ -17,9 +17,11 @@ import java.io.InputStream;
 import java.nio.channels.Channels;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.arrow.flatbuf.DictionaryBatch;
 import org.apache.arrow.flatbuf.Message;
 import org.apache.arrow.flatbuf.MessageHeader;
@@ -72,7 +74,23 @@ final class ArrowStreamInput implements BatchReader {
 
   /** The columns of the stream or file that starts with these bytes. */
   static List<Field> fields(InputStream start, String name) {
-    return named(name, () -> schema(channel(new ArrowInput(start))));
+    List<Field> fields;
+    try {
+      fields = named(name, () -> schema(channel(new ArrowInput(start))));
+    } catch (EngineException e) {
+      // Giving a structure would not help with these, so the error must not advise it.
+      throw e.code() == ErrorCode.NOT_IMPLEMENTED
+          ? new EngineException(ErrorCode.CANNOT_EXTRACT_TABLE_STRUCTURE, e.getMessage(), e)
+          : e;
+    }
+    Set<String> seen = new HashSet<>();
+    for (Field field : fields) {
+      if (!seen.add(field.getName())) {
+        throw EngineException.of(
+            ErrorCode.DUPLICATE_COLUMN, "two columns named %s are not supported", field.getName());
+      }
+    }
+    return fields;
   }
 
   private static List<Field> schema(ReadChannel channel) throws IOException {
