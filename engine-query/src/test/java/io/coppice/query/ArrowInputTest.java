@@ -186,6 +186,15 @@ class ArrowInputTest {
       'abc'|String|FixedString(2)|!FixedString(2)
       '300'|Nullable(String)|Nullable(UInt8)|!300 is outside
       'x'|Nullable(String)|Nullable(Float64)|!Float64
+      '1e300'|String|Float32|!outside the range of Float32
+      '[300]'|String|Array(UInt8)|!300 is outside
+      '[1.25, NULL]'|String|Array(Nullable(Decimal(9, 2)))|[1.25,NULL]
+      '{1:(2,3.5)}'|String|Map(UInt8, Tuple(Int8, Float32))|{1:(2,3.5)}
+      '2020-01-02 03:04:05'|String|Date|!has a time of day
+      '2020-01-02 00:00:00'|String|Date|2020-01-02
+      '2020-01-02 03:04:05.5'|String|DateTime('UTC')|!has digits of a second
+      '2020-01-02 03:04:05.120'|String|DateTime64(2, 'UTC')|2020-01-02 03:04:05.12
+      NULL|Nullable(String)|Nullable(Float32)|\\N
       NULL|Nullable(Int32)|Nullable(UInt8)|\\N
       [1, 2, 300]|Array(Int32)|Array(UInt8)|!300 is outside
       [[1], [], [2]]|Array(Array(Int32))|Array(Array(UInt8))|[[1],[],[2]]

@@ -201,9 +201,16 @@ public final class ExactConversion {
     if (from instanceof EnumType && to instanceof EnumType) {
       return cast(cast(values, from, PlainType.STRING), PlainType.STRING, to);
     }
-    return ExactNumbers.converts(from, to)
-        ? new ExactNumbers(from, to).convert(values)
-        : cast(values, from, to);
+    if (ExactNumbers.converts(from, to)) {
+      return new ExactNumbers(from, to).convert(values);
+    }
+    if (!Types.string(from)) {
+      return cast(values, from, to);
+    }
+    ExactTexts.requireWholeTimes((Values.Strings) values, to);
+    DataType wide = ExactTexts.widened(to);
+    Values parsed = cast(values, from, wide);
+    return convert(parsed.withNulls(null), wide, to).withNulls(values.nulls());
   }
 
   private static DataType element(DataType type) {

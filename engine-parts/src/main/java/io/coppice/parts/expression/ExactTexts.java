@@ -1,0 +1,93 @@
+package io.coppice.parts.expression;
+
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.ArrayType;
+import io.coppice.language.type.DataType.DecimalType;
+import io.coppice.language.type.DataType.Element;
+import io.coppice.language.type.DataType.MapType;
+import io.coppice.language.type.DataType.NullableType;
+import io.coppice.language.type.DataType.Time64Type;
+import io.coppice.language.type.DataType.TupleType;
+import io.coppice.language.type.PlainType;
+
+/** Keeps CAST from wrapping or cutting the value of a text column of an input. Stateless. */
+final class ExactTexts {
+  private static final DecimalType WIDE_DECIMAL = new DecimalType(76, 38);
+
+  private ExactTexts() {}
+
+  /** The type to parse text as, so that its numbers can be narrowed exactly afterwards. */
+  static DataType widened(DataType declared) {
+    DataType type = Types.bare(declared);
+    if (type instanceof NullableType t) {
+      return new NullableType(widened(t.inner()));
+    }
+    if (type instanceof ArrayType t) {
+      return new ArrayType(widened(t.element()));
+    }
+    if (type instanceof MapType t) {
+      return new MapType(widened(t.key()), widened(t.value()));
+    }
+    if (type instanceof TupleType t) {
+      return new TupleType(
+          t.elements().stream().map(e -> new Element(e.name(), widened(e.type()))).toList());
+    }
+    if (type instanceof DecimalType t && t.precision() <= 38) {
+      return WIDE_DECIMAL;
+    }
+    if (Types.integer(type) && type != PlainType.BOOL && type != PlainType.UINT256) {
+      return PlainType.INT256;
+    }
+    return Types.floating(type) ? PlainType.FLOAT64 : type;
+  }
+
+  /**
+   * Refuses a time of day for a date, and more digits of a second than a time keeps.
+   *
+   * @throws RefusedValue for the first such text
+   */
+  static void requireWholeTimes(Values.Strings texts, DataType to) {
+    if (!Types.dateLike(to) && to != PlainType.TIME && !(to instanceof Time64Type)) {
+      return;
+    }
+    boolean day = to == PlainType.DATE || to == PlainType.DATE32;
+    int scale = to instanceof Time64Type t ? t.scale() : Types.scale(to);
+    for (int row = 0; row < texts.size(); row++) {
+      if (!texts.isNull(row)
+          && losesDigits(texts.bytes, texts.from(row), texts.to(row), day, scale)) {
+        throw new RefusedValue(
+            ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
+            row,
+            "'"
+                + Conversions.string(texts, row, true)
+                + "' has "
+                + (day ? "a time of day" : "digits of a second")
+                + ", which "
+                + to.text()
+                + " does not keep");
+      }
+    }
+  }
+
+  private static boolean losesDigits(byte[] text, int from, int end, boolean day, int scale) {
+    int colon = from;
+    while (colon < end && text[colon] != ':') {
+      colon++;
+    }
+    int point = end;
+    // From the hour to the last digit of the second; an offset may follow.
+    for (int at = Math.max(from, colon - 2); colon < end && at < end; at++) {
+      boolean digit = text[at] >= '0' && text[at] <= '9';
+      if (digit && text[at] != '0' && (day || at - point > scale)) {
+        return true;
+      }
+      if (at > colon && text[at] == '.') {
+        point = at;
+      } else if (at > colon && !digit && text[at] != ':') {
+        break;
+      }
+    }
+    return false;
+  }
+}
