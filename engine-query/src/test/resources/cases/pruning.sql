@@ -66,3 +66,45 @@ INSERT INTO t VALUES ('2024-01-01'), ('2024-01-02'), ('2024-01-03');
 SELECT (SELECT sum(toDayOfMonth(d)) FROM t WHERE d IN (toDateTime('2024-01-01 12:00:00'))) = (SELECT sumIf(toDayOfMonth(d), d IN (toDateTime('2024-01-01 12:00:00'))) FROM t);
 -- expect:
 -- 1
+
+-- case float_and_largest_integer: a UInt64 above the range of Int64 is not negative beside a float
+CREATE TABLE t (x Float32) ENGINE = MergeTree ORDER BY tuple();
+INSERT INTO t VALUES (2.5), (inf);
+SELECT x FROM t WHERE x < 18446744073709551615;
+SELECT x FROM t WHERE x > 9223372036854775808;
+-- expect:
+-- 2.5
+-- inf
+
+-- case division_changes_sign: intDiv takes a UInt8 as Int8 when the divisor is one
+CREATE TABLE t (u UInt8) ENGINE = MergeTree ORDER BY u;
+INSERT INTO t VALUES (1), (127), (255);
+SELECT u FROM t WHERE intDiv(u, -3) = -42;
+-- expect:
+-- 127
+
+-- case sum_wraps_before_null: a range that ends with NULL may hold the value that wraps round
+CREATE TABLE t (n Nullable(UInt64)) ENGINE = MergeTree ORDER BY n SETTINGS allow_nullable_key = 1;
+INSERT INTO t VALUES (5), (18446744073709551615), (NULL);
+SELECT n FROM t WHERE n + 1 = 0;
+-- expect:
+-- 18446744073709551615
+
+-- case zero_bytes: a FixedString equals strings that differ in zero bytes, a pattern does not
+CREATE TABLE t (s String, f FixedString(2), INDEX b s TYPE bloom_filter GRANULARITY 1, INDEX n s TYPE ngrambf_v1(1, 256, 2, 0) GRANULARITY 1) ENGINE = MergeTree PARTITION BY f ORDER BY length(s) SETTINGS index_granularity = 1;
+INSERT INTO t VALUES ('a', ''), ('a\0', ''), ('a\0\0', 'b');
+SELECT count() FROM t WHERE s = toFixedString('a', 2);
+SELECT count() FROM t WHERE s = toFixedString('a', 2) AND length(s) = 3;
+SELECT count() FROM t WHERE f NOT LIKE '';
+-- expect:
+-- 3
+-- 1
+-- 3
+
+-- case deleted_row_is_not_evaluated: a filter does not fail on a row that was deleted
+CREATE TABLE t (n Int32) ENGINE = MergeTree ORDER BY tuple();
+INSERT INTO t VALUES (0), (5);
+DELETE FROM t WHERE n = 0;
+SELECT n, CAST(7, toTypeName(n)) FROM t WHERE intDiv(10, n) = 2;
+-- expect:
+-- 5	7

@@ -589,7 +589,9 @@ final class ArithmeticFunctions {
     }
     if (operation == Operation.INT_DIV && right.isPresent()) {
       int sign = Numbers.big(right.get(), b, 0).signum();
-      boolean unsignedTwin = a == PlainType.UINT64 && Types.signed(b);
+      // The dividend is taken as the signed type of its width, unless the divisor is wider.
+      boolean unsignedTwin =
+          !Types.signed(a) && Types.signed(b) && Types.width(a) >= Types.width(b);
       // A divisor beyond the signed type of the quotient is taken with another sign.
       boolean turns =
           !Types.signed(b)

@@ -169,7 +169,7 @@ final class ComparisonFunctions {
         value = doubles.values[0];
       } else if (Types.integer(constantType) && constant instanceof Values.Longs longs) {
         value = longs.values[0];
-        if (Math.abs(longs.values[0]) > 1L << 53) {
+        if (Math.abs(value) >= 1L << 53 || value < 0 && constantType == PlainType.UINT64) {
           return Optional.empty();
         }
       } else {

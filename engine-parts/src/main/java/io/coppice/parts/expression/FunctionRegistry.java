@@ -255,7 +255,7 @@ final class FunctionRegistry {
     }
     if (values instanceof Values.Longs longs) {
       long[] filled = longs.values.clone();
-      for (int i = 0; i < filled.length; i++) {
+      for (int i = 0; i < nulls.length; i++) {
         if (nulls[i]) {
           filled[i] = 1;
         }
@@ -264,7 +264,7 @@ final class FunctionRegistry {
     }
     if (values instanceof Values.Bigs bigs) {
       java.math.BigInteger[] filled = bigs.values.clone();
-      for (int i = 0; i < filled.length; i++) {
+      for (int i = 0; i < nulls.length; i++) {
         if (nulls[i]) {
           filled[i] = java.math.BigInteger.ONE;
         }

@@ -930,6 +930,9 @@ final class FilterSimplifier {
   private record Converted(Optional<Expression> value, boolean never) {}
 
   private Converted converted(Expression constant, DataType type) {
+    if (IndexFilter.equalsManyStrings(type(constant).orElse(type), type)) {
+      return new Converted(Optional.empty(), false);
+    }
     Expression cast = FunctionCall.of("CAST", constant, new Literal.StringLiteral(type.text()));
     Optional<Boolean> same = truth(FunctionCall.of("equals", cast, constant));
     if (same.orElse(false)) {

@@ -171,14 +171,7 @@ final class GranuleReader implements AutoCloseable {
     for (int i = 0; i < count; i++) {
       selected[i] = i;
     }
-    if (filter.isPresent()) {
-      for (Selector selector : filter.get().selectors()) {
-        if (count == 0) {
-          return 0;
-        }
-        count = select(selector, batch, selected, count);
-      }
-    }
+    // Deleted rows go first, so that the filter cannot fail on one of their values.
     if (masked) {
       UInt1Vector exists =
           (UInt1Vector) batch.vector(ColumnPlan.stored(ROW_EXISTS, PlainType.UINT8));
@@ -189,6 +182,14 @@ final class GranuleReader implements AutoCloseable {
         }
       }
       count = kept;
+    }
+    if (filter.isPresent()) {
+      for (Selector selector : filter.get().selectors()) {
+        if (count == 0) {
+          return 0;
+        }
+        count = select(selector, batch, selected, count);
+      }
     }
     return count;
   }

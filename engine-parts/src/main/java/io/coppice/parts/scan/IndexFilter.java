@@ -197,10 +197,15 @@ final class IndexFilter {
     static final Converted NEVER = new Converted(Optional.empty(), true);
   }
 
+  /** Whether a FixedString meets a String: it equals all that differ in zero bytes at the end. */
+  static boolean equalsManyStrings(DataType constant, DataType column) {
+    return constant.bare() instanceof DataType.FixedStringType && column.bare() == PlainType.STRING;
+  }
+
   private Converted converted(DataType type, Expression constant) {
     try {
       TypedExpression plain = compiler.compile(constant);
-      if (!plain.columns().isEmpty()) {
+      if (!plain.columns().isEmpty() || equalsManyStrings(plain.type(), type)) {
         return Converted.UNKNOWN;
       }
       VectorSchemaRoot one = new VectorSchemaRoot(List.of(), List.of(), 1);

@@ -355,6 +355,9 @@ final class KeyCondition {
       }
       return new And(parts);
     }
+    if (fixedString(constant) && !fixedString(bareSide)) {
+      return UNKNOWN; // many strings equal it: those that differ in zero bytes at the end
+    }
     Expression rewritten = rewrite(bareSide);
     Optional<TypedExpression> compiled = compiles(rewritten);
     if (compiled.isEmpty() || textBesideNumber(compiled.get().type(), constant)) {
@@ -733,9 +736,18 @@ final class KeyCondition {
     }
     boolean exact = i == bytes.length - 1 && bytes[i] == '%';
     Optional<byte[]> start = Optional.of(prefix.toByteArray());
+    if (fixedString(call.arguments().get(0))) {
+      return UNKNOWN; // a pattern sees the zero bytes at the end, an equality does not
+    }
     return i == bytes.length
         ? compare(Op.EQUAL, call.arguments().get(0), text(start.get()))
         : startsWith(call.arguments().get(0), start, !exact);
+  }
+
+  private boolean fixedString(Expression expression) {
+    return compiles(expression)
+        .filter(e -> e.type().bare() instanceof DataType.FixedStringType)
+        .isPresent();
   }
 
   static Expression text(byte[] bytes) {
@@ -1047,8 +1059,12 @@ final class KeyCondition {
             inward
                 .get(i)
                 .monotonicity(
-                    from < 0 ? Optional.empty() : Optional.of(argument.constantAt(from)),
-                    to < 0 ? Optional.empty() : Optional.of(argument.constantAt(to)));
+                    from < 0 || argument.isNull(from)
+                        ? Optional.empty()
+                        : Optional.of(argument.constantAt(from)),
+                    to < 0 || argument.isNull(to)
+                        ? Optional.empty()
+                        : Optional.of(argument.constantAt(to)));
         if (!m.monotonic()
             || floating(inward.get(i).variableArgument().orElseThrow().type())
                 && !floating(inward.get(i).type())) {
