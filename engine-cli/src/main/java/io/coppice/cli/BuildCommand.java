@@ -2,6 +2,7 @@ package io.coppice.cli;
 
 import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings.Profile;
@@ -9,6 +10,8 @@ import io.coppice.parts.text.BatchReader;
 import io.coppice.parts.text.BlockReader;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.text.FileCompression;
+import io.coppice.parts.text.FormatSetting;
+import io.coppice.parts.text.FormatSettings;
 import io.coppice.parts.write.BlockLimits;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.WrittenPart;
@@ -22,8 +25,10 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -66,6 +71,12 @@ final class BuildCommand implements Callable<Integer> {
       paramLabel = "FILE|-",
       description = "Files with rows, also with .gz behind their names; - is the standard input.")
   private List<String> inputs;
+
+  @Option(
+      names = "--setting",
+      paramLabel = "NAME=VALUE",
+      description = "Of formats, as input_format_allow_errors_num=10; also several.")
+  private Map<String, String> settings = new LinkedHashMap<>();
 
   @Option(
       names = "--input-format",
@@ -341,7 +352,12 @@ final class BuildCommand implements Callable<Integer> {
     long rows = 0;
     BatchReader.Options reading =
         new BatchReader.Options(
-                zone, BatchReader.Options.DEFAULT.batchRows(), skipUnknown, surroundings())
+                zone,
+                BatchReader.Options.DEFAULT.batchRows(),
+                skipUnknown,
+                surroundings(),
+                formats(),
+                List.of())
             .within(BatchReader.Options.DEFAULT.batchRows(), SEGMENT);
     InputStream in;
     try {
@@ -363,6 +379,26 @@ final class BuildCommand implements Callable<Integer> {
       }
     }
     return rows;
+  }
+
+  private FormatSettings formats() {
+    FormatSettings formats = FormatSettings.DEFAULT.withNotes(shell::note);
+    for (Map.Entry<String, String> given : settings.entrySet()) {
+      FormatSetting setting =
+          FormatSetting.named(given.getKey())
+              .orElseThrow(
+                  () ->
+                      EngineException.of(
+                          ErrorCode.UNKNOWN_SETTING,
+                          "--setting %s is no setting of formats; docs/formats.md lists them",
+                          given.getKey()));
+      if (setting == FormatSetting.SKIP_UNKNOWN_FIELDS) {
+        throw EngineException.of(
+            ErrorCode.BAD_ARGUMENTS, "use --skip-unknown instead of --setting %s", given.getKey());
+      }
+      formats = formats.with(setting, given.getValue());
+    }
+    return formats;
   }
 
   /** Blocks as those of an INSERT, unless it is said how large they are. */

@@ -7,6 +7,7 @@ import io.coppice.engine.InsertResult;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.parts.text.DataFormat;
+import io.coppice.parts.text.DecodedText;
 import io.coppice.server.BulkLoad;
 import io.coppice.server.ReplicaLinks;
 import java.io.IOException;
@@ -96,7 +97,7 @@ final class LoadCommand implements Callable<Integer> {
     Optional<CreateTable> definition =
         schema == null
             ? Optional.empty()
-            : Optional.of(Parser.createTable(Files.readString(schema)));
+            : Optional.of(Parser.createTable(DecodedText.read(schema)));
     for (Path file : files) {
       if (!Files.isReadable(file) || Files.isDirectory(file)) {
         throw EngineException.of(
@@ -142,6 +143,7 @@ final class LoadCommand implements Callable<Integer> {
       throws IOException {
     try (ReplicaLinks open = new ReplicaLinks(links.read(), 0);
         BulkLoad load = new BulkLoad(open.replication(), target, scratch)) {
+      load.onNote(shell::note);
       for (Path file : files) {
         InsertResult result = load.add(file, named, reload);
         shell.line(

@@ -4,12 +4,13 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
-import io.coppice.language.text.ByteText;
 import io.coppice.parts.text.DataFormat;
+import io.coppice.parts.text.DecodedText;
 import io.coppice.parts.text.FileCompression;
 import io.coppice.query.InputTable;
 import io.coppice.query.Session;
 import io.coppice.server.ReplicaLinks;
+import io.coppice.server.ServerConfig;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -45,12 +46,13 @@ final class LocalRun {
         ReplicaLinks links =
             options.replica.zookeeper == null && options.replica.config == null
                 ? null
-                : new ReplicaLinks(options.replica.read(), 0)) {
+                : new ReplicaLinks(replicaConfig(), 0)) {
       Path directory = options.path == null ? temporary.directory() : options.path;
       EngineConfig config = EngineConfig.at(directory).withReadOnly(options.readOnly);
       try (Engine engine =
           Engine.open(links == null ? config : config.withReplication(links.replication()))) {
         Session session = new Session(engine);
+        session.onNote(shell::note);
         Statements statements =
             new Statements(
                 shell,
@@ -72,6 +74,17 @@ final class LocalRun {
     }
   }
 
+  private ServerConfig replicaConfig() throws IOException {
+    ServerConfig config = options.replica.read();
+    if (config.values().keySet().stream().noneMatch(key -> key.startsWith("zookeeper/"))) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "local takes --config only for replicated tables, and %s has no zookeeper; add it or leave the option out",
+          options.replica.config);
+    }
+    return config;
+  }
+
   private int run(Engine engine, Session session, Statements statements) throws IOException {
     boolean asked = !options.queries.isEmpty() || !options.files.isEmpty();
     boolean described =
@@ -84,7 +97,7 @@ final class LocalRun {
     if (!asked && !stdinIsTable) {
       return shell.inTerminal()
           ? new Interactive(engine, statements.watched()).run()
-          : statements.run(ByteText.of(shell.in().readAllBytes()), InputStream.nullInputStream());
+          : statements.run(DecodedText.read(shell.in(), "stdin"), InputStream.nullInputStream());
     }
     for (String query : options.queries) {
       int status = statements.run(query, data);
@@ -93,7 +106,7 @@ final class LocalRun {
       }
     }
     for (Path script : options.files) {
-      int status = statements.run(ByteText.of(Files.readAllBytes(script)), data);
+      int status = statements.run(DecodedText.read(script), data);
       if (status != 0) {
         return status;
       }

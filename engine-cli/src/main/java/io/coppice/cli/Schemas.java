@@ -9,6 +9,8 @@ import io.coppice.language.text.ByteText;
 import io.coppice.parts.format.SerializationFile;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings.Profile;
+import io.coppice.parts.text.DecodedText;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -84,7 +86,7 @@ final class Schemas {
           file,
           LIMIT_BYTES);
     }
-    return ByteText.of(bytes);
+    return DecodedText.read(new ByteArrayInputStream(bytes), file.toString());
   }
 
   /**

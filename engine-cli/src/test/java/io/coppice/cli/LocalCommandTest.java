@@ -86,6 +86,36 @@ class LocalCommandTest {
   }
 
   @Test
+  void scriptsSavedOnWindowsRunAndNotesAreSaidOnce() throws Exception {
+    Path script = directory.resolve("script.sql");
+    String insert = "INSERT INTO t FORMAT CSVWithNames\r\nID,x\r\n1,a\r\n\r\n";
+    Files.writeString(
+        script,
+        "\uFEFFCREATE TABLE t (id UInt8, s String) ENGINE = MergeTree ORDER BY id;\r\n"
+            + insert
+            + insert
+            + "SELECT sum(id) FROM t;\r\n",
+        StandardCharsets.UTF_16LE);
+
+    var run = local("", "--queries-file", script);
+
+    assertThat(run.text()).isEqualTo("2\n");
+    assertThat(run.err())
+        .containsOnlyOnce("skipped input columns 'x'; filled columns s with their defaults");
+  }
+
+  @Test
+  void configurationFilesAreNamedInTheirErrors() throws Exception {
+    Path config = directory.resolve("config.yaml");
+    Files.writeString(config, "# Zoë\nmacros:\n  shard: a\n", StandardCharsets.ISO_8859_1);
+    assertThat(local("", "--config", config, "-q", "SELECT 1").err())
+        .contains("config.yaml has no zookeeper");
+    Files.writeString(config, "macros:\n  shard: Zoë\n", StandardCharsets.ISO_8859_1);
+    assertThat(local("", "--config", config, "-q", "SELECT 1").err())
+        .contains("config.yaml is not in UTF-8");
+  }
+
+  @Test
   void stdinAndFilesAreTables() throws Exception {
     Path file = directory.resolve("rows.csv");
     Files.writeString(file, "a,s\n5,five\n6,six\n");

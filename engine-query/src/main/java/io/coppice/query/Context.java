@@ -63,7 +63,7 @@ record Context(
         all,
         inputs,
         surroundings,
-        Settings.formats(all),
+        Settings.formats(all).withNotesOf(formats),
         read.limitedBy(own),
         allocator,
         client);

@@ -109,7 +109,8 @@ final class InputFiles {
   /** Opens a file, decompressed. */
   static InputStream open(Path file, String compression) throws IOException {
     if (FileCompression.of(compression, file.toString()) == FileCompression.NONE) {
-      return FileStream.open(file);
+      FileStream plain = FileStream.open(file);
+      return compression.equalsIgnoreCase("none") ? plain.statedUncompressed() : plain;
     }
     InputStream raw = FileStream.open(file);
     boolean done = false;
@@ -140,7 +141,7 @@ final class InputFiles {
       for (Path file : files) {
         Rows rows =
             new InputTable(file.toString(), format(file), columns, () -> open(file, compression))
-                .open(context);
+                .open(context, structure.isEmpty());
         opened.add(rows);
         columns = Optional.of(columns.orElseGet(() -> structure(rows)));
       }

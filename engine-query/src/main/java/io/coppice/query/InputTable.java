@@ -6,6 +6,7 @@ import io.coppice.parts.table.TableSettings.Profile;
 import io.coppice.parts.text.BatchReader;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.text.FileStream;
+import io.coppice.parts.text.FormatSettings;
 import io.coppice.parts.text.StructureReader;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -62,6 +63,13 @@ public final class InputTable {
 
   /** Reads all rows. */
   Rows open(Context context) throws IOException {
+    return open(context, structure.isEmpty());
+  }
+
+  /**
+   * @param inferred whether the columns were inferred, from this input or from one before it
+   */
+  Rows open(Context context, boolean inferred) throws IOException {
     InputStream in = opening.open();
     BufferedInputStream buffered = buffered(in);
     boolean done = false;
@@ -78,7 +86,10 @@ public final class InputTable {
               buffered,
               name,
               table,
-              options(context, List.of())
+              options(
+                      context,
+                      inferred ? context.formats().withInferredColumns() : context.formats(),
+                      List.of())
                   .within(
                       context.blockRows(),
                       InsertSetting.segment(
@@ -109,12 +120,17 @@ public final class InputTable {
 
   /** How a statement reads. */
   static BatchReader.Options options(Context context, List<String> columns) {
+    return options(context, context.formats(), columns);
+  }
+
+  private static BatchReader.Options options(
+      Context context, FormatSettings formats, List<String> columns) {
     return new BatchReader.Options(
         context.surroundings().zone(),
         BatchReader.Options.DEFAULT.batchRows(),
         context.formats().is(io.coppice.parts.text.FormatSetting.SKIP_UNKNOWN_FIELDS),
         context.surroundings(),
-        context.formats(),
+        formats,
         columns);
   }
 }

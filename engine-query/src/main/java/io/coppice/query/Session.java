@@ -42,6 +42,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.util.OversizedAllocationException;
@@ -79,6 +80,7 @@ public final class Session {
   private final SecureRandom random;
   private final Optional<Caller> client;
   private String database = "default";
+  private Optional<Consumer<String>> notes = Optional.empty();
 
   /** A session in the database {@code default} of an engine, which is borrowed. */
   public Session(Engine engine) {
@@ -160,6 +162,14 @@ public final class Session {
   /** What the last statement begun has read; any thread may ask while it runs. */
   public ReadCounter read() {
     return read;
+  }
+
+  /**
+   * Tells a listener in sentences what reading an input detected, skipped or filled with defaults.
+   * It is called on the thread that reads.
+   */
+  public void onNote(Consumer<String> listener) {
+    notes = Optional.of(listener);
   }
 
   /** Lets statements of this session read an input as a table of that name. */
@@ -265,7 +275,8 @@ public final class Session {
         engine.allocator().newChildAllocator("statement", 0, Settings.memoryBytes(all));
     boolean handedOver = false;
     try {
-      FormatSettings formats = Settings.formats(all);
+      FormatSettings formats =
+          notes.map(Settings.formats(all)::withNotes).orElseGet(() -> Settings.formats(all));
       Context context =
           new Context(
               engine,

@@ -51,6 +51,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
@@ -368,5 +369,10 @@ public final class BulkLoad implements AutoCloseable {
     try (engine) {
       engine.dropTable(TableName.of("default", TABLE), true);
     }
+  }
+
+  /** Tells a listener what reading a file detected, skipped or filled with defaults. */
+  public void onNote(Consumer<String> listener) {
+    session.onNote(listener);
   }
 }

@@ -2,8 +2,8 @@ package io.coppice.server;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.parts.text.DecodedText;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -88,8 +88,15 @@ public record ServerConfig(SortedMap<String, String> values) {
    */
   public static ServerConfig read(Path file) throws IOException {
     SortedMap<String, String> values = new TreeMap<>();
-    String text = Files.readString(file);
-    if (text.replace("\uFEFF", "").stripLeading().startsWith("<")) {
+    // A comment may be in any encoding.
+    String text = DecodedText.read(file).replaceAll("(?m)^([ \t]*#).*\\p{Cs}.*$", "$1");
+    if (text.codePoints().anyMatch(c -> Character.getType(c) == Character.SURROGATE)) {
+      throw EngineException.of(
+          ErrorCode.INVALID_CONFIG_PARAMETER,
+          "%s is not in UTF-8 or UTF-16; save it as UTF-8",
+          file);
+    }
+    if (text.stripLeading().startsWith("<")) {
       throw EngineException.of(
           ErrorCode.INVALID_CONFIG_PARAMETER,
           "%s is XML, which is not supported; write the same keys as YAML, as in docs/operations.md",

@@ -446,7 +446,10 @@ public final class Engine implements AutoCloseable {
   }
 
   private static TableName named(String name) {
-    return inDefault(Parser.tableName(name));
+    // Unlike a statement, a name alone needs no quotes around letters of other alphabets.
+    boolean words =
+        name.matches("[\\p{L}_][\\p{L}\\p{M}\\p{N}_]*(\\.[\\p{L}_][\\p{L}\\p{M}\\p{N}_]*)?");
+    return inDefault(Parser.tableName(words ? "`" + name.replace(".", "`.`") + "`" : name));
   }
 
   private static TableName inDefault(TableName name) {

@@ -190,7 +190,10 @@ public final class Script {
     for (int i = start; i < chars.size(); i++) {
       boolean newline = codePoint(i) == '\n';
       boolean ends =
-          !ownLine || (i + 1 < chars.size() && codePoint(i + 1) == '\n') || i == chars.size() - 1;
+          !ownLine
+              || i == chars.size() - 1
+              || codePoint(i + 1) == '\n'
+              || (codePoint(i + 1) == '\r' && i + 2 < chars.size() && codePoint(i + 2) == '\n');
       if (newline && ends) {
         return i + 1;
       }

@@ -2,10 +2,12 @@ package io.coppice.parts.text;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.parts.compress.FileCodecs;
 import io.coppice.parts.compress.ZlibStreams;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.Arrays;
 import java.util.Locale;
 import java.util.zip.Deflater;
 import java.util.zip.DeflaterOutputStream;
@@ -16,7 +18,10 @@ public enum FileCompression {
   NONE("none", ""),
   GZIP("gzip", ".gz"),
   DEFLATE("deflate", ".deflate"),
-  ZSTD("zstd", ".zst");
+  ZSTD("zstd", ".zst"),
+  XZ("xz", ".xz"),
+  BZIP2("bz2", ".bz2"),
+  LZ4("lz4", ".lz4");
 
   private static final int BUFFER_BYTES = 1 << 16;
 
@@ -55,12 +60,37 @@ public enum FileCompression {
       case "gz", "gzip" -> GZIP;
       case "deflate" -> DEFLATE;
       case "zst", "zstd" -> ZSTD;
+      case "xz", "lzma" -> XZ;
+      case "bz2", "bzip2" -> BZIP2;
+      case "lz4" -> LZ4;
       default ->
           throw EngineException.of(
               ErrorCode.NOT_IMPLEMENTED,
-              "compression %s is not served; there are none, gzip, deflate and zstd",
+              "compression %s is not served; there are none, gzip, deflate, zstd, xz, bz2 and lz4",
               name);
     };
+  }
+
+  /** The compression that the first bytes of a file show. */
+  static FileCompression ofMagic(byte[] head) {
+    if (DecodedText.starts(head, 0x1F, 0x8B, 8) && head.length > 3 && (head[3] & 0xE0) == 0) {
+      return GZIP;
+    }
+    if (DecodedText.starts(head, 0x28, 0xB5, 0x2F, 0xFD)
+        || DecodedText.starts(head, 0x50, 0x2A, 0x4D, 0x18)) {
+      return ZSTD; // pzstd begins with a skippable frame
+    }
+    if (DecodedText.starts(head, 0xFD, '7', 'z', 'X', 'Z', 0)) {
+      return XZ;
+    }
+    if (DecodedText.starts(head, 'B', 'Z', 'h') && head.length > 9) {
+      byte[] block = Arrays.copyOfRange(head, 4, 10);
+      boolean known =
+          DecodedText.starts(block, 0x31, 0x41, 0x59, 0x26, 0x53, 0x59)
+              || DecodedText.starts(block, 0x17, 0x72, 0x45, 0x38, 0x50, 0x90);
+      return known ? BZIP2 : NONE;
+    }
+    return DecodedText.starts(head, 0x04, 0x22, 0x4D, 0x18) ? LZ4 : NONE;
   }
 
   /** A file's name without the ending that tells a compression. */
@@ -79,6 +109,9 @@ public enum FileCompression {
       case GZIP -> ZlibStreams.gzip(in);
       case DEFLATE -> ZlibStreams.deflate(in);
       case ZSTD -> io.coppice.parts.compress.ZstdStreams.input(in);
+      case XZ -> FileCodecs.xz(in);
+      case BZIP2 -> FileCodecs.bzip2(in);
+      case LZ4 -> FileCodecs.lz4(in);
     };
   }
 
@@ -95,6 +128,9 @@ public enum FileCompression {
           new DeflaterOutputStream(
               out, new Deflater(level == 0 ? Deflater.DEFAULT_COMPRESSION : level), BUFFER_BYTES);
       case ZSTD -> io.coppice.parts.compress.ZstdStreams.output(out, level);
+      case XZ -> FileCodecs.xz(out, level);
+      case BZIP2 -> FileCodecs.bzip2(out, level);
+      case LZ4 -> FileCodecs.lz4(out);
     };
   }
 

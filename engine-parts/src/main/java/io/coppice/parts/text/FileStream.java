@@ -19,6 +19,8 @@ public final class FileStream extends BufferedInputStream {
   private final Path path;
   private final boolean temporary;
 
+  private boolean uncompressed;
+
   private FileStream(Path path, boolean temporary) throws IOException {
     super(Files.newInputStream(path), BUFFER_BYTES);
     this.path = path;
@@ -52,6 +54,16 @@ public final class FileStream extends BufferedInputStream {
         Files.deleteIfExists(path);
       }
     }
+  }
+
+  /** States that the file is not compressed, whatever its first bytes look like. */
+  public FileStream statedUncompressed() {
+    uncompressed = true;
+    return this;
+  }
+
+  boolean uncompressed() {
+    return uncompressed;
   }
 
   /** Where the file is, as long as the stream is open. */

@@ -60,8 +60,90 @@ public enum FormatSetting {
       Kind.FLAG,
       "1",
       "A first line of TSV that has the names of columns is read as such."),
+  ALLOW_ERRORS_NUM(
+      "input_format_allow_errors_num",
+      Kind.NUMBER,
+      "0",
+      "So many bad rows of CSV, TSV and JSON lines are skipped; their count is reported."),
+  ALLOW_ERRORS_RATIO(
+      "input_format_allow_errors_ratio",
+      Kind.TEXT,
+      "0",
+      "More bad rows are skipped while they are at most this share of the rows so far."),
+  CSV_SKIP_TRAILING_EMPTY_LINES(
+      "input_format_csv_skip_trailing_empty_lines",
+      Kind.FLAG,
+      "0",
+      "Empty lines at the end of CSV with one column are no rows. With more columns they never are."),
+  TSV_SKIP_TRAILING_EMPTY_LINES(
+      "input_format_tsv_skip_trailing_empty_lines", Kind.FLAG, "0", "The same for TSV."),
+  CSV_VARIABLE_COLUMNS(
+      "input_format_csv_allow_variable_number_of_columns",
+      Kind.FLAG,
+      "0",
+      "Extra fields of a line of CSV are skipped, and missing ones are defaults."),
+  TSV_VARIABLE_COLUMNS(
+      "input_format_tsv_allow_variable_number_of_columns", Kind.FLAG, "0", "The same for TSV."),
+  TSV_INPUT_CRLF(
+      "input_format_tsv_crlf_end_of_line",
+      Kind.FLAG,
+      "0",
+      "Lines of TSV may end with carriage return and line feed. Unless set, the first lines tell."),
+  TSV_EMPTY_AS_DEFAULT(
+      "input_format_tsv_empty_as_default",
+      Kind.FLAG,
+      "0",
+      "An empty field of TSV stands for the column's default."),
+  INFERENCE_HINTS(
+      "schema_inference_hints",
+      Kind.TEXT,
+      "",
+      "Columns whose types are not inferred, as in a CREATE TABLE: zip String, n UInt8."),
+  INFER_INTEGERS(
+      "input_format_try_infer_integers",
+      Kind.FLAG,
+      "1",
+      "Whole numbers are inferred as integers; else as Float64."),
+  INFER_DATES(
+      "input_format_try_infer_dates",
+      Kind.FLAG,
+      "1",
+      "Dates are inferred as Date or Date32; else as String."),
+  INFER_DATETIMES(
+      "input_format_try_infer_datetimes",
+      Kind.FLAG,
+      "1",
+      "Times are inferred as DateTime or DateTime64; else as String."),
+  INFER_ONLY_DATETIME64(
+      "input_format_try_infer_datetimes_only_datetime64",
+      Kind.FLAG,
+      "0",
+      "Times are never inferred as DateTime."),
+  INFER_EXPONENTS(
+      "input_format_try_infer_exponent_floats",
+      Kind.FLAG,
+      "0",
+      "12E3 in CSV and TSV is inferred as a number. Unless it is set to 0, 1.2e3 and 1e-3 are."),
+  CSV_INFER_QUOTED_NUMBERS(
+      "input_format_csv_try_infer_numbers_from_strings",
+      Kind.FLAG,
+      "0",
+      "Numbers in quotes in CSV are inferred as numbers."),
+  JSON_INFER_QUOTED_NUMBERS(
+      "input_format_json_try_infer_numbers_from_strings",
+      Kind.FLAG,
+      "0",
+      "Numbers in quotes in JSON are inferred as numbers."),
+  JSON_INFER_TUPLES(
+      "input_format_json_try_infer_named_tuples_from_objects",
+      Kind.FLAG,
+      "1",
+      "Objects in rows of JSON are inferred as named tuples; else as String."),
   CSV_DELIMITER(
-      "format_csv_delimiter", Kind.TEXT, ",", "The one character between the fields of CSV."),
+      "format_csv_delimiter",
+      Kind.TEXT,
+      ",",
+      "The one character between the fields of CSV. Unless set, a semicolon, tab or bar is detected."),
   CSV_NULL("format_csv_null_representation", Kind.TEXT, "\\N", "What stands for NULL in CSV."),
   TSV_NULL("format_tsv_null_representation", Kind.TEXT, "\\N", "What stands for NULL in TSV."),
   CSV_CRLF(

@@ -10,15 +10,21 @@ import java.util.function.Consumer;
 
 /** Values of the {@link FormatSetting}s. Immutable; each change gives a copy. */
 public final class FormatSettings {
+  private static final Consumer<String> NOBODY = note -> {};
+
   /** ClickHouse 26.7's defaults. */
   public static final FormatSettings DEFAULT =
-      new FormatSettings(new EnumMap<>(FormatSetting.class), note -> {});
+      new FormatSettings(new EnumMap<>(FormatSetting.class), NOBODY, false);
 
   private final Map<FormatSetting, String> values;
 
   private final Consumer<String> notes;
 
-  private FormatSettings(Map<FormatSetting, String> values, Consumer<String> notes) {
+  private final boolean inferred;
+
+  private FormatSettings(
+      Map<FormatSetting, String> values, Consumer<String> notes, boolean inferred) {
+    this.inferred = inferred;
     this.values = values;
     this.notes = notes;
   }
@@ -28,7 +34,29 @@ public final class FormatSettings {
    * defaulted. It is called on the thread that reads.
    */
   public FormatSettings withNotes(Consumer<String> listener) {
-    return new FormatSettings(values, listener);
+    return new FormatSettings(values, listener, inferred);
+  }
+
+  /**
+   * These settings for columns that {@link StructureReader} inferred. A reader then refuses a value
+   * that contradicts the sample, where it would convert one for a column that the user stated.
+   */
+  public FormatSettings withInferredColumns() {
+    return new FormatSettings(values, notes, true);
+  }
+
+  boolean inferred() {
+    return inferred;
+  }
+
+  /** These settings with the listener of others. */
+  public FormatSettings withNotesOf(FormatSettings other) {
+    return withNotes(other.notes);
+  }
+
+  /** Whether there is a listener. */
+  boolean heard() {
+    return notes != NOBODY;
   }
 
   /** Tells the listener something about an input. */
@@ -56,7 +84,7 @@ public final class FormatSettings {
           case NUMBER -> number(setting, value);
           case TEXT -> text(setting, value);
         });
-    return new FormatSettings(changed, notes);
+    return new FormatSettings(changed, notes, inferred);
   }
 
   private static String flag(FormatSetting setting, String value) {
@@ -84,6 +112,14 @@ public final class FormatSettings {
   }
 
   private static String text(FormatSetting setting, String value) {
+    if (setting == FormatSetting.ALLOW_ERRORS_RATIO
+        && !value.matches("([0-9]+\\.?[0-9]*|\\.[0-9]+)([eE]-?[0-9]+)?")) {
+      throw EngineException.of(
+          ErrorCode.CANNOT_PARSE_NUMBER,
+          "setting %s = '%s', expected a share from 0 to 1",
+          setting.text(),
+          value);
+    }
     String allowed =
         switch (setting) {
           case DATE_TIME_INPUT -> "best_effort, best_effort_us";

@@ -26,6 +26,7 @@ final class JsonCompactReader extends RowReader {
   private final List<ColumnDefinition> columns = new ArrayList<>();
   private final List<Optional<Integer>> places = new ArrayList<>();
   private final List<ValueParser> parsers = new ArrayList<>();
+  private final List<Optional<InferenceGuard>> guards = new ArrayList<>();
 
   /** Whether columns and rows are parts of one object. */
   private final boolean whole;
@@ -61,8 +62,13 @@ final class JsonCompactReader extends RowReader {
     if (format.names() && find()) {
       names = texts();
     }
+    List<String> written = names;
+    if (whole || format.names()) {
+      names = InputColumn.matched(table, names, options, name, "");
+    }
     Set<String> seen = new HashSet<>();
     for (String column : names) {
+      String type = described.get(written.get(places.size()));
       if (!seen.add(column)) {
         throw EngineException.of(
             ErrorCode.DUPLICATE_COLUMN, "%s: column %s is there twice", name, column);
@@ -72,9 +78,13 @@ final class JsonCompactReader extends RowReader {
       known.ifPresent(
           c -> {
             if (whole) {
-              JsonWhole.check(this, c, described.get(column));
+              JsonWhole.check(this, c, type);
             }
             columns.add(c);
+            guards.add(
+                whole || format.types()
+                    ? Optional.empty()
+                    : InferenceGuard.of(c, options.settings()));
             parsers.add(ValueParser.of(c.type(), options.zone(), options.settings().dayOrder()));
           });
     }
@@ -145,7 +155,13 @@ final class JsonCompactReader extends RowReader {
         return false;
       }
       if (b != ' ' && b != '\t' && b != '\n' && b != '\r' && b != ',') {
-        throw at(i, "expected an array in brackets, one a row");
+        EngineException noRow = at(i, "expected an array in brackets, one a row");
+        if (!skipsBadRows()) {
+          throw noRow;
+        }
+        badRows.skipLine(noRow);
+        input.consumeLine(i);
+        i = -1;
       }
       i++;
     }
@@ -176,7 +192,7 @@ final class JsonCompactReader extends RowReader {
   }
 
   @Override
-  void row(RowBatch batch) throws IOException {
+  int row(RowBatch batch) throws IOException {
     int size = rowSize("array");
     int row = batch.row();
     cursor.on(input.bytes(), input.start(), input.start() + size);
@@ -198,10 +214,11 @@ final class JsonCompactReader extends RowReader {
           i < places.size() && places.get(i).isPresent()
               ? ", " + columns.get(places.get(i).get()).name()
               : "";
-      throw e.within(name + ", " + input.where(cursor.position - input.start()) + label);
+      throw (whole || format.types() ? e : InferenceGuard.explained(e, options.settings()))
+          .within(name + ", " + input.where(cursor.position - input.start()) + label);
     }
     batch.endRow();
-    input.consume(size);
+    return size;
   }
 
   private void value(RowBatch batch, Optional<Integer> place, int row) {
@@ -218,7 +235,12 @@ final class JsonCompactReader extends RowReader {
       cursor.position += "null".length();
       batch.missing(column);
     } else {
+      int from = cursor.position;
       parsers.get(column).json(cursor, batch.vector(column), row);
+      if (guards.get(column).isPresent()) {
+        cursor.position = from;
+        guards.get(column).get().checkJson(cursor);
+      }
     }
   }
 }

@@ -6,15 +6,19 @@ import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.InputNames;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.arrow.memory.BufferAllocator;
 
 /**
@@ -25,10 +29,21 @@ import org.apache.arrow.memory.BufferAllocator;
  * refuse or replace.
  */
 final class JsonReader extends RowReader {
+  private static final int MOST_UNKNOWN = 10_000;
+
   private final List<ColumnDefinition> columns = new ArrayList<>();
   private final List<ValueParser> parsers = new ArrayList<>();
   private final List<Boolean> nullable = new ArrayList<>();
   private final Map<String, Integer> byName = new HashMap<>();
+  private final List<Optional<InferenceGuard>> guards = new ArrayList<>();
+
+  /** The columns that some row had. */
+  private final BitSet given = new BitSet();
+
+  /** The first names that are no columns, as the bytes of the input. */
+  private final Set<String> unknown = new LinkedHashSet<>();
+
+  private boolean reported;
   private boolean started;
   private boolean array;
   private boolean ended;
@@ -58,6 +73,7 @@ final class JsonReader extends RowReader {
         columns.add(column);
         parsers.add(ValueParser.of(column.type(), options.zone(), options.settings().dayOrder()));
         nullable.add(holdsNull(column.type()));
+        guards.add(InferenceGuard.of(column, options.settings()));
       }
     }
   }
@@ -123,8 +139,12 @@ final class JsonReader extends RowReader {
         started = true;
         input.consume(i);
         return true;
-      } else if (b == 0xEF && !started && input.at(i + 1) == 0xBB && input.at(i + 2) == 0xBF) {
-        i += 3; // a byte order mark
+      } else if (b == 0xEF && input.at(i + 1) == 0xBB && input.at(i + 2) == 0xBF) {
+        i += 3; // the byte order mark of a file that was appended
+      } else if (skipsBadRows()) {
+        badRows.skipLine(at(i, "expected an object in braces, one a row"));
+        input.consumeLine(i);
+        i = 0;
       } else {
         throw at(i, "expected an object in braces, one a row");
       }
@@ -142,7 +162,7 @@ final class JsonReader extends RowReader {
   }
 
   @Override
-  void row(RowBatch batch) throws IOException {
+  int row(RowBatch batch) throws IOException {
     int size = rowSize("object");
     int row = batch.row();
     boolean[] seen = new boolean[columns.size()];
@@ -166,7 +186,8 @@ final class JsonReader extends RowReader {
         cursor.skipSpace();
       }
     } catch (EngineException e) {
-      throw e.within(name + ", " + input.where(cursor.position - input.start()) + label);
+      throw (within ? e : InferenceGuard.explained(e, options.settings()))
+          .within(name + ", " + input.where(cursor.position - input.start()) + label);
     }
     for (int i = 0; i < seen.length; i++) {
       if (!seen[i]) {
@@ -174,20 +195,30 @@ final class JsonReader extends RowReader {
       }
     }
     batch.endRow();
-    input.consume(size);
+    return size;
   }
 
   private void value(RowBatch batch, String key, boolean[] seen, int row) {
     Integer index = byName.get(key);
+    if (index == null && !unknown.contains(key)) {
+      index = looseMatch(key);
+    }
     if (index == null) {
-      String column = ByteText.of(key.getBytes(StandardCharsets.ISO_8859_1));
+      String column = text(key);
+      if (options.settings().inferred() && !within) {
+        throw InferenceGuard.newName(column);
+      }
       if (!options.skipUnknown()) {
         InputColumn.named(table, column, options); // throws: what is not in byName cannot be given
         throw InputColumn.unknown(table, column);
       }
+      if (unknown.size() < MOST_UNKNOWN) {
+        unknown.add(key);
+      }
       cursor.skipJson();
       return;
     }
+    given.set(index);
     if (seen[index]) {
       throw new EngineException(ErrorCode.INCORRECT_DATA, "the name is there twice");
     }
@@ -199,6 +230,59 @@ final class JsonReader extends RowReader {
       return; // stands for the default
     }
     seen[index] = true;
+    int from = cursor.position;
     parsers.get(index).json(cursor, batch.vector(index), row);
+    if (guards.get(index).isPresent() && !within) {
+      cursor.position = from;
+      guards.get(index).get().checkJson(cursor);
+    }
+  }
+
+  private static String text(String key) {
+    return ByteText.of(key.getBytes(StandardCharsets.ISO_8859_1));
+  }
+
+  private List<String> names() {
+    return columns.stream().map(ColumnDefinition::name).toList();
+  }
+
+  /** The column that a name means but for case and spaces; null if there is none. */
+  private Integer looseMatch(String key) {
+    String folded = InputNames.folded(text(key));
+    List<String> names = names();
+    if (options.settings().inferred()
+        || table.column(text(key)).isPresent()
+        || names.stream().noneMatch(column -> InputNames.folded(column).equals(folded))) {
+      return null;
+    }
+    List<String> keys = new ArrayList<>();
+    TextCursor row = new TextCursor().on(input.bytes(), input.start() + 1, cursor.end);
+    while (InferredType.more(row, '}')) {
+      keys.add(InferredType.key(row));
+      row.skipJson();
+    }
+    int index = names.indexOf(InputNames.matched(keys, names).get(keys.indexOf(text(key))));
+    if (index < 0) {
+      return null;
+    }
+    byName.put(key, index);
+    return index;
+  }
+
+  @Override
+  void checkBatch() {
+    if (given.isEmpty()) {
+      InputNames.requireAny(unknown.stream().map(JsonReader::text).toList(), names(), "");
+    }
+  }
+
+  @Override
+  void ended() {
+    if (!reported && !given.isEmpty()) {
+      reported = true;
+      List<String> found = new ArrayList<>(unknown.stream().map(JsonReader::text).toList());
+      given.stream().forEach(index -> found.add(columns.get(index).name()));
+      InputNames.report(found, names()).ifPresent(report -> options.settings().note(name, report));
+    }
   }
 }

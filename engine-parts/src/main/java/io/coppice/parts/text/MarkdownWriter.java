@@ -15,6 +15,7 @@ import org.apache.arrow.vector.types.pojo.Schema;
 /** A table of Markdown, numbers to the right. */
 final class MarkdownWriter extends RowTextWriter {
   private final List<ValueText> texts = new ArrayList<>();
+  private final TextBuffer cell = new TextBuffer();
 
   MarkdownWriter(OutputStream out, Schema schema, Options options) throws IOException {
     super(out);
@@ -22,7 +23,10 @@ final class MarkdownWriter extends RowTextWriter {
     StringBuilder rule = new StringBuilder("|");
     for (Field field : schema.getFields()) {
       DataType type = ArrowMapping.typeOf(field);
-      names.append(' ').append(field.getName()).append(" |");
+      names
+          .append(' ')
+          .append(field.getName().replace("|", "\\|").replace("\n", "\\n"))
+          .append(" |");
       rule.append(Numbers.toTheRight(type) ? "-:|" : ":-|");
       texts.add(ValueText.of(type, Style.TSV, options.zone(), options.settings()));
     }
@@ -38,7 +42,14 @@ final class MarkdownWriter extends RowTextWriter {
       if (i > 0) {
         buffer.put(" | ");
       }
-      texts.get(i).append(vectors.get(i), row, buffer);
+      cell.clear();
+      texts.get(i).append(vectors.get(i), row, cell);
+      for (int at = 0; at < cell.size(); at++) {
+        if (cell.array()[at] == '|') {
+          buffer.put('\\');
+        }
+        buffer.put(cell.array()[at]);
+      }
     }
     buffer.put(" |\n");
   }

@@ -8,15 +8,18 @@ import java.nio.channels.Channels;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.Field;
 
 /** Blocks of the Native format, those columns that the table has. */
 final class NativeInput implements BatchReader {
   private final TableDefinition table;
   private final Options options;
   private final NativeReader reader;
+  private final String name;
 
   NativeInput(
       InputStream in,
@@ -25,6 +28,7 @@ final class NativeInput implements BatchReader {
       Options options,
       BufferAllocator allocator) {
     this.table = table;
+    this.name = name;
     this.options = options;
     this.reader = new NativeReader(Channels.newChannel(in), name, allocator);
   }
@@ -40,32 +44,38 @@ final class NativeInput implements BatchReader {
         block.get().close();
         continue;
       }
-      return Optional.of(known(block.get(), table, options));
+      return Optional.of(known(block.get()));
     }
   }
 
-  /** Closes the vectors that the table does not have; all when one of them is refused. */
-  static VectorSchemaRoot known(VectorSchemaRoot batch, TableDefinition table, Options options) {
-    List<FieldVector> kept = new ArrayList<>();
-    List<FieldVector> left = new ArrayList<>();
-    boolean done = false;
-    try {
-      for (FieldVector vector : batch.getFieldVectors()) {
-        boolean known = InputColumn.named(table, vector.getName(), options).isPresent();
-        (known ? kept : left).add(vector);
+  /** The vectors that the table has, by its names. Closes the batch. */
+  private VectorSchemaRoot known(VectorSchemaRoot batch) {
+    try (batch) {
+      List<String> names =
+          InputColumn.matched(
+              table,
+              batch.getSchema().getFields().stream().map(Field::getName).toList(),
+              options,
+              name,
+              "");
+      List<Integer> known =
+          IntStream.range(0, names.size())
+              .filter(i -> InputColumn.named(table, names.get(i), options).isPresent())
+              .boxed()
+              .toList();
+      List<FieldVector> kept = new ArrayList<>();
+      for (int i : known) {
+        FieldVector vector = batch.getVector(i);
+        Field field = vector.getField();
+        FieldVector renamed =
+            new Field(names.get(i), field.getFieldType(), field.getChildren())
+                .createVector(vector.getAllocator());
+        vector.makeTransferPair(renamed).transfer();
+        kept.add(renamed);
       }
-      done = true;
-    } finally {
-      if (!done) {
-        batch.close();
-      }
+      return new VectorSchemaRoot(
+          kept.stream().map(FieldVector::getField).toList(), kept, batch.getRowCount());
     }
-    if (left.isEmpty()) {
-      return batch;
-    }
-    left.forEach(FieldVector::close);
-    return new VectorSchemaRoot(
-        kept.stream().map(FieldVector::getField).toList(), kept, batch.getRowCount());
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.coppice.parts.value.EightBytes;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.Arrays;
 
 /**
  * Bytes of an input with the record that is being read whole in memory. Places are counted from the
@@ -27,16 +28,17 @@ final class RecordInput {
   private int end;
   private boolean ended;
   private long line = 1;
+  private char newline = '\n';
   private long consumed;
 
   RecordInput(InputStream in, int bufferBytes) {
     this.in = in;
     // The few rows of a statement's own text need no megabyte.
-    this.buffer =
-        new byte
-            [in instanceof ByteArrayInputStream known
-                ? Math.min(bufferBytes - ROOM_BYTES, known.available()) + ROOM_BYTES
-                : bufferBytes];
+    int known =
+        in instanceof DecodedText text
+            ? text.sizeHint()
+            : in instanceof ByteArrayInputStream bytes ? bytes.available() : bufferBytes;
+    this.buffer = new byte[Math.min(bufferBytes - ROOM_BYTES, known) + ROOM_BYTES];
   }
 
   /** Bytes with the record in them; valid until the next call of {@link #available}. */
@@ -52,6 +54,26 @@ final class RecordInput {
   /** How many bytes of the record, and of what follows it, are in memory. */
   int size() {
     return end - start;
+  }
+
+  /** Sets the byte by which lines are counted. */
+  void linesEndWith(char end) {
+    newline = end;
+  }
+
+  /** The next bytes, which stay to be read; fewer only at the end of the input. */
+  byte[] peek(int count) throws IOException {
+    available(count - 1);
+    return Arrays.copyOfRange(buffer, start, start + Math.min(count, size()));
+  }
+
+  /** Ends the record behind the first line end at or after {@code place}. */
+  void consumeLine(int place) throws IOException {
+    int i = place;
+    while (available(i) && at(i) != newline) {
+      i++;
+    }
+    consume(Math.min(i + 1, size()));
   }
 
   /** Bytes of all records before this one. */
@@ -120,11 +142,16 @@ final class RecordInput {
    * @param sql whether round brackets, and quotes of other kinds, are what they are in SQL
    */
   int behindBrackets(int place, boolean sql, String name) throws IOException {
+    return behindBrackets(place, sql, name, Integer.MAX_VALUE);
+  }
+
+  /** The same among the places before {@code limit}. */
+  int behindBrackets(int place, boolean sql, String name, int limit) throws IOException {
     int depth = 0;
     int quote = 0;
     int i = place;
-    while (available(i)) {
-      int size = end - start;
+    while (i < limit && available(i)) {
+      int size = Math.min(limit, end - start);
       for (; i < size; i++) {
         byte b = buffer[start + i];
         if (quote != 0) {
@@ -156,10 +183,10 @@ final class RecordInput {
   void consume(int size) {
     int i = start;
     for (; i <= start + size - Long.BYTES; i += Long.BYTES) {
-      line += Long.bitCount(EightBytes.equal(Memory.getLong(buffer, i), '\n'));
+      line += Long.bitCount(EightBytes.equal(Memory.getLong(buffer, i), newline));
     }
     for (; i < start + size; i++) {
-      if (buffer[i] == '\n') {
+      if (buffer[i] == newline) {
         line++;
       }
     }
@@ -180,7 +207,7 @@ final class RecordInput {
     int column = 1;
     int stop = Math.min(start + Math.max(place, 0), end);
     for (int i = start; i < stop; i++) {
-      if (buffer[i] == '\n') {
+      if (buffer[i] == newline) {
         atLine++;
         column = 1;
       } else {

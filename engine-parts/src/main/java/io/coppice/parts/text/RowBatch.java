@@ -40,6 +40,7 @@ final class RowBatch {
   private final BitSet[] missing;
   private int rows;
   private int reserved;
+  private RowBatch scratch;
 
   RowBatch(
       TableDefinition table,
@@ -107,6 +108,24 @@ final class RowBatch {
     defaults[column].appendMissing(vectors[column], rows, 1);
   }
 
+  /** A batch of the same columns to try a row on, which this one owns. */
+  RowBatch scratch() {
+    if (scratch != null && scratch.rows >= 1024) {
+      dropScratch();
+    }
+    if (scratch == null) {
+      scratch = new RowBatch(table, columns, options, 16, allocator);
+    }
+    return scratch;
+  }
+
+  void dropScratch() {
+    if (scratch != null) {
+      scratch.close();
+      scratch = null;
+    }
+  }
+
   /** Ends the row being filled. */
   void endRow() {
     rows++;
@@ -114,6 +133,7 @@ final class RowBatch {
 
   /** The batch, with missing values filled; the caller closes it. */
   VectorSchemaRoot finish() {
+    dropScratch();
     for (FieldVector vector : vectors) {
       Vectors.finish(vector, rows);
     }
@@ -254,6 +274,7 @@ final class RowBatch {
 
   /** Gives back the vectors of a batch that is not finished. */
   void close() {
+    dropScratch();
     for (int i = 0; i < vectors.length; i++) {
       if (vectors[i] != null) {
         vectors[i].close();

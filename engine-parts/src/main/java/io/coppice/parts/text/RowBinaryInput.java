@@ -91,8 +91,9 @@ final class RowBinaryInput implements BatchReader {
     }
     List<List<String>> head = head();
     Set<String> seen = new HashSet<>();
-    for (int i = 0; i < head.get(0).size(); i++) {
-      String column = head.get(0).get(i);
+    List<String> names = InputColumn.matched(table, head.get(0), options, name, "");
+    for (int i = 0; i < names.size(); i++) {
+      String column = names.get(i);
       if (!seen.add(column)) {
         throw EngineException.of(
             ErrorCode.DUPLICATE_COLUMN, "%s: column %s is there twice", name, column);

@@ -25,6 +25,8 @@ abstract class RowReader implements BatchReader {
   final Options options;
   final BufferAllocator allocator;
   final RecordInput input;
+  final BadRows badRows;
+  private final DecodedText text;
   final TextCursor cursor = new TextCursor();
 
   /** Where blocks end, of formats that 26.7 reads in segments. */
@@ -40,7 +42,9 @@ abstract class RowReader implements BatchReader {
       TableDefinition table,
       Options options,
       BufferAllocator allocator) {
-    this.input = new RecordInput(in, BUFFER_BYTES);
+    this.text = new DecodedText(in, name);
+    this.input = new RecordInput(text, BUFFER_BYTES);
+    this.badRows = new BadRows(options.settings(), name);
     this.segments = segmented ? Optional.of(new Segments(options.segment())) : Optional.empty();
     this.name = name;
     this.table = table;
@@ -54,8 +58,29 @@ abstract class RowReader implements BatchReader {
   /** The columns of the rows, known once a row was looked for. */
   abstract List<ColumnDefinition> columns();
 
-  /** Reads the row that stands next. */
-  abstract void row(RowBatch batch) throws IOException;
+  /** Reads the row that stands next, and gives the size of what the caller has to consume. */
+  abstract int row(RowBatch batch) throws IOException;
+
+  /** Whether bad rows may be skipped: rows then begin at the start of a line. */
+  final boolean skipsBadRows() {
+    return segments.isPresent() && badRows.allowed();
+  }
+
+  /** Called before a batch is given out. */
+  void checkBatch() {}
+
+  /** Called at the end of the input. */
+  void ended() {}
+
+  /** The place of the next line that is not indented and closes nothing, or the input's size. */
+  static int nextRowStart(RecordInput input) throws IOException {
+    int i = 1;
+    while (input.available(i)
+        && (input.at(i - 1) != '\n' || " \t\r\n}]".indexOf(input.at(i)) >= 0)) {
+      i++;
+    }
+    return i;
+  }
 
   @Override
   public final boolean blockEnds() {
@@ -64,9 +89,19 @@ abstract class RowReader implements BatchReader {
 
   @Override
   public final Optional<VectorSchemaRoot> next() throws IOException {
-    if (!findRow()) {
-      return Optional.empty();
+    while (findRow()) {
+      Optional<VectorSchemaRoot> batch = batch();
+      if (batch.isPresent()) {
+        return batch;
+      }
     }
+    badRows.report();
+    ended();
+    return Optional.empty();
+  }
+
+  /** The next rows; empty if all of them were bad. */
+  private Optional<VectorSchemaRoot> batch() throws IOException {
     String start = input.where(0);
     RowBatch batch =
         new RowBatch(
@@ -76,10 +111,21 @@ abstract class RowReader implements BatchReader {
       long from = input.consumed();
       boolean more = true;
       while (more && batch.rows() < options.batchRows()) {
-        row(batch);
+        if (skipsBadRows() && !badRows.good(batch, this::row)) {
+          int limit = nextRowStart(input);
+          int size = input.behindBrackets(0, false, name, limit);
+          input.consume(size < 0 ? limit : size);
+          more = findRow();
+          continue;
+        }
+        input.consume(row(batch));
         boolean ends = segments.isPresent() && segments.get().row(input.consumed());
         more = !ends && input.consumed() - from < MOST_BATCH_BYTES && findRow();
       }
+      if (batch.rows() == 0) {
+        return Optional.empty();
+      }
+      checkBatch();
       VectorSchemaRoot root = batch.finish();
       done = true;
       return Optional.of(root);
@@ -99,7 +145,9 @@ abstract class RowReader implements BatchReader {
 
   /** The size of the row at the start of the record. */
   final int rowSize(String what) throws IOException {
-    int size = input.behindBrackets(0, false, name);
+    int size =
+        input.behindBrackets(
+            0, false, name, skipsBadRows() ? nextRowStart(input) : Integer.MAX_VALUE);
     if (size < 0) {
       throw at(0, "expected the end of the " + what + " that starts here");
     }
@@ -107,5 +155,7 @@ abstract class RowReader implements BatchReader {
   }
 
   @Override
-  public void close() {}
+  public void close() throws IOException {
+    text.close();
+  }
 }

@@ -1,6 +1,5 @@
 package io.coppice.parts.text;
 
-import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.parse.Parser;
@@ -10,10 +9,12 @@ import io.coppice.language.type.DataType.TupleType;
 import io.coppice.parts.column.Defaults;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.InputNames;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.value.EightBytes;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -22,6 +23,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -32,6 +35,8 @@ final class SeparatedReader implements BatchReader {
   private static final long MOST_BATCH_BYTES = 64L << 20;
 
   private static final int BUFFER_BYTES = 1 << 17;
+  private static final Pattern LOCAL_NUMBER = Pattern.compile("\"?[+-]?[0-9. ]+,[0-9.,]+\"?");
+  private static final Pattern NUMBER_TYPE = Pattern.compile("Int|Float|Decimal");
 
   /**
    * One field of a line and where its value goes.
@@ -59,12 +64,14 @@ final class SeparatedReader implements BatchReader {
   private final TextCursor cursor = new TextCursor();
   private final DataFormat format;
   private final boolean raw;
-  private final int comma;
+  private final boolean variable;
+  private final boolean skipsTrailingLines;
+  private final BadRows badRows;
+  private final DecodedText text;
   private final byte[] nullText;
   private final boolean nullAsDefault;
   private final boolean emptyAsDefault;
   private final boolean header;
-  private final long skippedLines;
 
   /**
    * Places in the input's bytes: before the first of some plain lines, and behind each of their
@@ -72,7 +79,9 @@ final class SeparatedReader implements BatchReader {
    */
   private final int[] ends = new int[2048];
 
-  private boolean started;
+  private SeparatedFields fields;
+  private boolean plainEnds;
+  private InferenceGuard[] guards;
   private List<ColumnDefinition> columns = List.of();
   private Slot[] slots = new Slot[0];
   private Slot[] absent = new Slot[0];
@@ -88,17 +97,23 @@ final class SeparatedReader implements BatchReader {
     this.tabs = format.tabs();
     this.raw = format.family() == DataFormat.Family.RAW;
     FormatSettings settings = options.settings();
-    this.comma = settings.text(FormatSetting.CSV_DELIMITER).charAt(0);
+    this.variable =
+        settings.is(tabs ? FormatSetting.TSV_VARIABLE_COLUMNS : FormatSetting.CSV_VARIABLE_COLUMNS);
+    this.skipsTrailingLines =
+        settings.is(
+            tabs
+                ? FormatSetting.TSV_SKIP_TRAILING_EMPTY_LINES
+                : FormatSetting.CSV_SKIP_TRAILING_EMPTY_LINES);
+    this.badRows = new BadRows(settings, name);
     this.nullText =
         ByteText.bytes(settings.text(tabs ? FormatSetting.TSV_NULL : FormatSetting.CSV_NULL));
     this.nullAsDefault = settings.is(FormatSetting.NULL_AS_DEFAULT);
-    this.emptyAsDefault = settings.is(FormatSetting.CSV_EMPTY_AS_DEFAULT);
+    this.emptyAsDefault =
+        settings.is(tabs ? FormatSetting.TSV_EMPTY_AS_DEFAULT : FormatSetting.CSV_EMPTY_AS_DEFAULT);
     this.header =
         settings.is(tabs ? FormatSetting.TSV_DETECT_HEADER : FormatSetting.CSV_DETECT_HEADER);
-    this.skippedLines =
-        settings.number(
-            tabs ? FormatSetting.TSV_SKIP_FIRST_LINES : FormatSetting.CSV_SKIP_FIRST_LINES);
-    this.input = new RecordInput(in, BUFFER_BYTES);
+    this.text = new DecodedText(in, name);
+    this.input = new RecordInput(text, BUFFER_BYTES);
     this.segments = new Segments(options.segment());
     this.name = name;
     this.table = table;
@@ -106,230 +121,138 @@ final class SeparatedReader implements BatchReader {
     this.allocator = allocator;
   }
 
-  // ---- fields
-
-  private int fieldFrom;
-  private int fieldTo;
-  private int next;
-  private boolean fieldQuoted;
-  private boolean lineEnded;
-
-  /**
-   * Finds the field that starts at {@code place}; sets where its text is, where the next one starts
-   * and whether the line ends here.
-   */
-  private void field(int place) throws IOException {
-    if (tabs) {
-      tabField(place);
-    } else {
-      commaField(place);
-    }
-  }
-
-  private void tabField(int place) throws IOException {
-    int i = place;
-    while (true) {
-      byte[] bytes = input.bytes();
-      int start = input.start();
-      int size = input.size();
-      while (i < size) {
-        byte b = bytes[start + i];
-        if (b == '\t' || b == '\n') {
-          fieldFrom = place;
-          fieldTo = i;
-          next = i + 1;
-          fieldQuoted = false;
-          lineEnded = b == '\n';
-          return;
-        }
-        i += b == '\\' && !raw ? 2 : 1;
-      }
-      if (!input.available(i)) {
-        fieldFrom = place;
-        fieldTo = input.size();
-        next = fieldTo;
-        fieldQuoted = false;
-        lineEnded = true;
-        return;
-      }
-    }
-  }
-
-  private void commaField(int place) throws IOException {
-    int i = place;
-    int b = input.at(i);
-    while (b == ' ' || b == '\t') {
-      b = input.at(++i);
-    }
-    if (b == '"') {
-      quotedField(i);
-      return;
-    }
-    fieldFrom = i;
-    fieldQuoted = false;
-    while (b >= 0 && b != comma && b != '\n' && !(b == '\r' && input.at(i + 1) == '\n')) {
-      b = input.at(++i);
-    }
-    int to = i;
-    byte[] bytes = input.bytes();
-    int start = input.start();
-    while (to > fieldFrom && (bytes[start + to - 1] == ' ' || bytes[start + to - 1] == '\t')) {
-      to--;
-    }
-    fieldTo = to;
-    separator(i, b);
-  }
-
-  private byte[] unquoted = new byte[256];
-  private int unquotedSize;
-
-  private void quotedField(int place) throws IOException {
-    int i = place + 1;
-    unquotedSize = 0;
-    while (true) {
-      int b = input.at(i);
-      if (b < 0) {
-        throw at(place, "expected a closing double quote, found the end");
-      }
-      if (b == '"') {
-        if (input.at(i + 1) != '"') {
-          break;
-        }
-        i++;
-      }
-      if (unquotedSize == unquoted.length) {
-        unquoted = Heap.copyOf(unquoted, unquoted.length * 2);
-      }
-      unquoted[unquotedSize++] = (byte) b;
-      i++;
-    }
-    fieldFrom = place;
-    fieldTo = i + 1;
-    fieldQuoted = true;
-    int b = input.at(++i);
-    while (b == ' ' || b == '\t') {
-      b = input.at(++i);
-    }
-    if (b >= 0 && b != comma && b != '\n' && !(b == '\r' && input.at(i + 1) == '\n')) {
-      throw at(i, "expected a comma or the end of the line behind a quoted field");
-    }
-    separator(i, b);
-  }
-
-  private void separator(int place, int b) {
-    lineEnded = b != comma;
-    next = b < 0 ? place : b == '\r' ? place + 2 : place + 1;
-  }
-
   private EngineException at(int place, String message) {
-    return EngineException.of(
-        ErrorCode.INCORRECT_DATA, "%s, %s: %s", name, input.where(place), message);
+    return fields.at(place, message);
+  }
+
+  /** What settles lines with different numbers of fields, as the end of a message. */
+  static String raggedHint(DataFormat format) {
+    return format.tabs()
+        ? "; see input_format_tsv_allow_variable_number_of_columns and input_format_tsv_skip_first_lines"
+        : "; see format_csv_delimiter, input_format_csv_allow_variable_number_of_columns and input_format_csv_skip_first_lines";
   }
 
   // ---- header
 
-  /** The texts of the line at the start of the record, and its length in {@link #next}. */
   private List<String> line() throws IOException {
-    List<String> fields = new ArrayList<>();
-    next = 0;
-    do {
-      field(next);
-      byte[] text;
-      if (fieldQuoted) {
-        text = Arrays.copyOf(unquoted, unquotedSize);
-      } else {
-        byte[] bytes = input.bytes();
-        cursor.on(bytes, input.start() + fieldFrom, input.start() + fieldTo);
-        if (tabs && !raw) {
-          cursor.unescapeAll();
-          text = Arrays.copyOf(cursor.scratch(), cursor.scratchSize());
-        } else {
-          text = Arrays.copyOfRange(bytes, cursor.position, cursor.end);
-        }
-      }
-      fields.add(ByteText.of(text));
-    } while (!lineEnded);
-    return fields;
+    return fields.line().stream().map(SeparatedFields.Text::text).toList();
   }
 
   private void start() throws IOException {
-    started = true;
-    if (input.available(2) && input.at(0) == 0xEF && input.at(1) == 0xBB && input.at(2) == 0xBF) {
-      input.consume(3); // a byte order mark
-    }
-    for (long i = 0; i < skippedLines && input.available(0); i++) {
-      skipLine();
-    }
-    if (!input.available(0)) {
-      bind(InputColumn.ordinary(table, options).stream().map(ColumnDefinition::name).toList());
-      return;
-    }
-    if (format.names()) {
-      List<String> names = line();
-      refuseCarriageReturn();
-      bindAt(names);
-      int size = next;
-      if (format.types()) {
-        input.consume(size);
-        segments.head(1);
-        checkTypes(names, line());
-        size = next;
-      }
-      input.consume(size);
-      segments.head(1);
-      return;
-    }
     List<String> ordinary =
         InputColumn.ordinary(table, options).stream().map(ColumnDefinition::name).toList();
-    List<String> first = line();
-    refuseCarriageReturn();
-    int size = next;
-    if (header && isHeader(first)) {
-      bindAt(first);
+    List<String> spread = new ArrayList<>();
+    for (ColumnDefinition column : InputColumn.ordinary(table, options)) {
+      if (tabs) {
+        spread.add(column.name());
+      } else {
+        SeparatedWriter.spread(column.name(), column.type(), spread);
+      }
+    }
+    Set<String> known = new HashSet<>(ordinary);
+    known.addAll(spread);
+    SeparatedLayout.Wanted wanted =
+        new SeparatedLayout.Wanted(
+            known.stream().map(InputNames::folded).collect(Collectors.toSet()), spread.size());
+    SeparatedLayout.Opened opened =
+        SeparatedLayout.open(input, name, format, options.settings(), Optional.of(wanted));
+    fields = opened.fields();
+    plainEnds = opened.plain();
+    segments.head(opened.skipped());
+    if (spread.size() > 1 || format.names()) {
+      skipBlankLines();
+    }
+    List<String> first = input.available(0) && format.names() ? line() : firstLine();
+    if (first.isEmpty() || !format.names() && !(header && isHeader(first, known, wanted))) {
+      bind(ordinary);
+      return;
+    }
+    int size = fields.next;
+    List<String> names = bindAt(first, spread);
+    if (format.types()) {
       input.consume(size);
       segments.head(1);
-    } else {
-      bind(ordinary);
+      checkTypes(names, line());
+      size = fields.next;
     }
-  }
-
-  private void skipLine() throws IOException {
-    int i = 0;
-    while (input.available(i) && input.at(i) != '\n') {
-      i++;
-    }
-    input.consume(Math.min(i + 1, input.size()));
+    input.consume(size);
     segments.head(1);
   }
 
-  private void bindAt(List<String> names) {
+  /** The first line, or nothing if it is broken: it then is a row, and reading reports it. */
+  private List<String> firstLine() throws IOException {
     try {
+      return input.available(0) ? line() : List.of();
+    } catch (EngineException e) {
+      return List.of();
+    }
+  }
+
+  private void skipBlankLines() throws IOException {
+    for (int size = fields.behindBlankLine(0); size >= 0; size = fields.behindBlankLine(0)) {
+      input.consume(size);
+    }
+  }
+
+  /** Binds the fields to the names of a header, and gives those as the table spells them. */
+  private List<String> bindAt(List<String> header, List<String> spread) {
+    try {
+      List<String> names = new ArrayList<>(header);
+      for (int i = 0; i < names.size(); i++) {
+        String unnamed = "c" + (i + 1);
+        if (names.get(i).isBlank() && table.column(names.get(i)).isEmpty()) {
+          boolean inferred =
+              options.settings().inferred()
+                  && table.column(unnamed).isPresent()
+                  && !header.contains(unnamed);
+          names.set(i, inferred ? unnamed : "");
+        }
+      }
+      boolean elements =
+          names.stream()
+              .anyMatch(
+                  field ->
+                      table.column(field).isEmpty()
+                          && (spread.contains(field) || elementSlots().containsKey(field)));
+      if (!elements) {
+        String hint =
+            tabs
+                ? "if the names are in a later line, set input_format_tsv_skip_first_lines; if they are not between tabs, read it as CSV"
+                : "if the names are in a later line, set input_format_csv_skip_first_lines; for another separator, set format_csv_delimiter";
+        names = InputColumn.matched(table, names, options, name, hint);
+      }
       bind(names);
+      return names;
     } catch (EngineException e) {
       throw e.within(name + ", " + input.where(0));
     }
   }
 
-  private void refuseCarriageReturn() throws IOException {
-    if (tabs && fieldTo > 0 && input.at(fieldTo - 1) == '\r') {
-      throw at(
-          fieldTo - 1,
-          "a carriage return at the end of the first line; take them out, as with tr -d '\\r'");
+  /** Whether the first line of a format without names has the names all the same. */
+  private boolean isHeader(List<String> line, Set<String> known, SeparatedLayout.Wanted wanted) {
+    List<String> named = line.stream().filter(field -> !field.isBlank()).toList();
+    if (new HashSet<>(named).size() != named.size() || named.isEmpty()) {
+      return false;
     }
-  }
-
-  /** Whether a line of an input without names is one of names: all its fields are columns. */
-  private boolean isHeader(List<String> fields) {
-    Set<String> known = new HashSet<>();
-    for (ColumnDefinition column : InputColumn.ordinary(table, options)) {
-      known.add(column.name());
-      if (!tabs) {
-        List<String> spread = new ArrayList<>();
-        SeparatedWriter.spread(column.name(), column.type(), spread);
-        known.addAll(spread);
-      }
+    boolean texts =
+        InputColumn.ordinary(table, options).stream()
+            .allMatch(column -> column.type().text().contains("String"));
+    boolean mayBeRow = texts && line.size() == wanted.fields();
+    if (known.containsAll(named)
+        && (named.size() == line.size() || !mayBeRow || options.settings().inferred())) {
+      return true;
     }
-    return known.containsAll(fields) && new HashSet<>(fields).size() == fields.size();
+    long matches = named.stream().map(InputNames::folded).filter(wanted.names()::contains).count();
+    if (line.size() != wanted.fields() && matches >= 2) {
+      return true;
+    }
+    // A row of texts may have its column's name in another case, as 'A' in column a.
+    return matches == named.size()
+        && (named.size() == line.size() || named.size() > 1)
+        && (!mayBeRow
+            || named.size() > 1
+                && named.size() == line.size()
+                && named.stream().allMatch(field -> field.length() > 1));
   }
 
   private void checkTypes(List<String> names, List<String> types) {
@@ -364,6 +287,10 @@ final class SeparatedReader implements BatchReader {
     Map<Integer, Set<String>> givenElements = new HashMap<>();
     Set<String> seen = new HashSet<>();
     for (String field : names) {
+      if (field.isEmpty() && table.column(field).isEmpty()) {
+        bound.add(new Slot(-1, new int[0], field, true, false, null, null));
+        continue;
+      }
       if (!seen.add(field)) {
         throw EngineException.of(
             ErrorCode.DUPLICATE_COLUMN, "column %s is in the input twice", field);
@@ -404,6 +331,12 @@ final class SeparatedReader implements BatchReader {
     this.columns = used;
     this.slots = bound.toArray(new Slot[0]);
     this.absent = lacking.toArray(new Slot[0]);
+    this.guards = new InferenceGuard[slots.length];
+    for (int i = 0; i < slots.length && !format.types(); i++) {
+      if (slots[i].column() >= 0) {
+        guards[i] = InferenceGuard.of(used.get(slots[i].column()), options.settings()).orElse(null);
+      }
+    }
   }
 
   private static Slot in(Slot slot, int column) {
@@ -464,12 +397,39 @@ final class SeparatedReader implements BatchReader {
 
   @Override
   public Optional<VectorSchemaRoot> next() throws IOException {
-    if (!started) {
+    if (fields == null) {
       start();
     }
-    if (!input.available(0)) {
-      return Optional.empty();
+    while (atRow()) {
+      Optional<VectorSchemaRoot> batch = batch();
+      if (batch.isPresent()) {
+        return batch;
+      }
     }
+    badRows.report();
+    return Optional.empty();
+  }
+
+  /** Passes over blank lines that are no rows; false at the end of the input. */
+  private boolean atRow() throws IOException {
+    int first = input.at(0);
+    if (first > ' ') {
+      return true;
+    }
+    if (slots.length > 1) {
+      skipBlankLines();
+    } else if (skipsTrailingLines) {
+      int size = 0;
+      for (int end = fields.behindBlankLine(0); end >= 0; end = fields.behindBlankLine(end)) {
+        size = end;
+      }
+      input.consume(input.available(size) ? 0 : size);
+    }
+    return input.available(0);
+  }
+
+  /** The next rows; empty if all of them were bad. */
+  private Optional<VectorSchemaRoot> batch() throws IOException {
     int first = Math.min(options.batchRows(), 1024);
     RowBatch batch = new RowBatch(table, columns, options, first, allocator);
     boolean done = false;
@@ -482,15 +442,24 @@ final class SeparatedReader implements BatchReader {
       while (more
           && batch.rows() < options.batchRows()
           && input.consumed() - from < MOST_BATCH_BYTES
-          && input.available(0)) {
+          && atRow()) {
         int lines = plainLines(options.batchRows() - batch.rows());
         if (lines > 0) {
           columns(batch, targets, lines);
+        } else if (badRows.allowed()
+            && !badRows.good(
+                batch, trial -> row(trial, targets(slots, trial), targets(absent, trial)))) {
+          skipRow();
+          continue;
         } else {
           row(batch, targets, lacking);
+          input.consume(fields.next);
           segments.row(input.consumed());
         }
         more = !segments.ended();
+      }
+      if (batch.rows() == 0) {
+        return Optional.empty();
       }
       VectorSchemaRoot root = batch.finish();
       done = true;
@@ -506,6 +475,15 @@ final class SeparatedReader implements BatchReader {
     }
   }
 
+  /** Passes over a bad row; over its first line only, if its quotes are broken. */
+  private void skipRow() throws IOException {
+    if (firstLine().isEmpty()) {
+      input.consumeLine(0);
+    } else {
+      input.consume(fields.next);
+    }
+  }
+
   /**
    * Finds the fields of the next lines of TSV, as long as they are in memory, whole, and without
    * escapes; counts them for the segment.
@@ -513,6 +491,10 @@ final class SeparatedReader implements BatchReader {
   private int plainLines(int most) {
     if (!tabs
         || raw
+        || !plainEnds
+        || emptyAsDefault
+        || skipsTrailingLines
+        || badRows.allowed()
         || nullText.length == 0
         || nullText[0] != '\\'
         || slots.length >= ends.length) {
@@ -558,6 +540,7 @@ final class SeparatedReader implements BatchReader {
     } catch (EngineException e) {
       for (int line = 0; line < lines; line++) {
         row(batch, targets, new FieldVector[0]); // tells of the first fault, and where it is
+        input.consume(fields.next);
       }
       throw e;
     }
@@ -578,6 +561,10 @@ final class SeparatedReader implements BatchReader {
         parser.escaped(cursor.on(bytes, ends[i] + 1, ends[i + 1]), vector, row);
       }
     }
+    InferenceGuard guard = guards[field];
+    for (int i = field; guard != null && i < lines * slots.length; i += slots.length) {
+      guard.check(bytes, ends[i] + 1, ends[i + 1]);
+    }
   }
 
   private static FieldVector[] targets(Slot[] slots, RowBatch batch) {
@@ -594,55 +581,92 @@ final class SeparatedReader implements BatchReader {
     return targets;
   }
 
+  /**
+   * Reads the row at the start of the record, whose length is the next place of the fields then.
+   */
   private void row(RowBatch batch, FieldVector[] targets, FieldVector[] lacking)
       throws IOException {
     int row = batch.row();
-    next = 0;
+    fields.next = 0;
+    fields.lineEnded = false;
     for (int i = 0; i < slots.length; i++) {
       Slot slot = slots[i];
-      field(next);
+      if (fields.lineEnded) {
+        lacking(batch, i, targets[i], row);
+        continue;
+      }
+      fields.field();
       if (slot.column() >= 0) {
         try {
-          value(batch, slot, targets[i], row);
+          value(batch, i, targets[i], row);
         } catch (EngineException e) {
-          throw e.within(
-              name
-                  + ", "
-                  + input.where(fieldFrom)
-                  + ", "
-                  + slot.label()
-                  + " "
-                  + columns.get(slot.column()).type().text());
+          throw explained(e, slot);
         }
       }
-      if (lineEnded != (i == slots.length - 1)) {
+    }
+    while (!fields.lineEnded) {
+      int end = fields.to;
+      fields.field();
+      if (!variable && (tabs || fields.to > fields.from)) {
         throw at(
-            fieldTo,
-            lineEnded
-                ? "the line has " + (i + 1) + " fields, expected " + slots.length
-                : "the line has more than the " + slots.length + " fields expected");
+            end,
+            "the line has more than the " + slots.length + " fields expected" + raggedHint(format));
       }
     }
     for (int i = 0; i < absent.length; i++) {
       absent[i].defaults().appendMissing(lacking[i], row, 1);
     }
     batch.endRow();
-    input.consume(next);
   }
 
-  private void value(RowBatch batch, Slot slot, FieldVector vector, int row) {
-    int size = fieldTo - fieldFrom;
-    byte[] bytes = input.bytes();
-    int from = input.start() + fieldFrom;
-    if (fieldQuoted) {
-      slot.parser().plain(cursor.on(unquoted, 0, unquotedSize), vector, row);
-      return;
+  /** A field behind the end of its line. */
+  private void lacking(RowBatch batch, int field, FieldVector vector, int row) {
+    Slot slot = slots[field];
+    if (!variable && !slot.label().isEmpty()) {
+      throw at(
+          fields.to,
+          "the line has " + field + " fields, expected " + slots.length + raggedHint(format));
     }
+    if (slot.column() >= 0 && slot.path().length == 0) {
+      batch.missing(slot.column());
+    } else if (slot.column() >= 0) {
+      slot.defaults().appendMissing(vector, row, 1);
+    }
+  }
+
+  private EngineException explained(EngineException e, Slot slot) {
+    String type = columns.get(slot.column()).type().text();
+    String value =
+        new String(
+            input.bytes(),
+            input.start() + fields.from,
+            Math.min(fields.to - fields.from, 60),
+            StandardCharsets.UTF_8);
+    EngineException told = format.types() ? e : InferenceGuard.explained(e, options.settings());
+    if (LOCAL_NUMBER.matcher(value).matches() && NUMBER_TYPE.matcher(type).find()) {
+      told =
+          new EngineException(
+              e.code(),
+              e.getMessage()
+                  + "; a comma may be a decimal or a thousands separator, so read the column as String and convert it with replaceAll",
+              e);
+    }
+    return told.within(name + ", " + input.where(fields.from) + ", " + slot.label() + " " + type);
+  }
+
+  private void value(RowBatch batch, int field, FieldVector vector, int row) {
+    Slot slot = slots[field];
+    byte[] bytes = fields.quoted ? fields.unquoted : input.bytes();
+    int from = fields.quoted ? 0 : input.start() + fields.from;
+    int size = fields.quoted ? fields.unquotedSize : fields.to - fields.from;
     boolean isNull =
-        Arrays.equals(bytes, from, from + size, nullText, 0, nullText.length)
+        !fields.quoted
+            && size == nullText.length
+            && Arrays.equals(bytes, from, from + size, nullText, 0, nullText.length)
             && (slot.nullable() || nullAsDefault);
-    boolean lacks = isNull && !slot.nullable() || !tabs && size == 0 && emptyAsDefault;
-    if (lacks || isNull || slot.emptyTuple() && size == 0) {
+    boolean empty = size == 0 && !fields.quoted;
+    boolean lacks = isNull && !slot.nullable() || empty && emptyAsDefault;
+    if (lacks || isNull || slot.emptyTuple() && empty) {
       if (lacks && slot.path().length == 0) {
         batch.missing(slot.column());
       } else {
@@ -656,8 +680,13 @@ final class SeparatedReader implements BatchReader {
     } else {
       slot.parser().plain(cursor, vector, row);
     }
+    if (guards[field] != null) {
+      guards[field].check(bytes, from, from + size);
+    }
   }
 
   @Override
-  public void close() {}
+  public void close() throws IOException {
+    text.close();
+  }
 }

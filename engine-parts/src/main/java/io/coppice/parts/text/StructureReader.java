@@ -47,10 +47,7 @@ public final class StructureReader {
     if (format.wholeFile()) {
       return wholeFile(format, in, name);
     }
-    int most = format == DataFormat.NATIVE ? BLOCK_BYTES : HEAD_BYTES;
-    in.mark(most + 1);
-    byte[] head = in.readNBytes(most);
-    in.reset();
+    byte[] head = head(format, in, name);
     try {
       if (head.length == 0) {
         throw unknown(format, name, "it is empty");
@@ -80,6 +77,20 @@ public final class StructureReader {
           ? e
           : unknown(format, name, e.getMessage());
     }
+  }
+
+  private static byte[] head(DataFormat format, BufferedInputStream in, String name)
+      throws IOException {
+    int most = format == DataFormat.NATIVE ? BLOCK_BYTES : HEAD_BYTES;
+    // Wide encodings and the blocks of a compression take more of the input than they give.
+    in.mark(format.readable() ? BLOCK_BYTES : most + 1);
+    byte[] head;
+    try (DecodedText text = new DecodedText(in, name)) {
+      head = (format.readable() ? text : in).readNBytes(most);
+    }
+    in.reset();
+    in.mark(0);
+    return head;
   }
 
   private static String wholeFile(DataFormat format, BufferedInputStream in, String name)

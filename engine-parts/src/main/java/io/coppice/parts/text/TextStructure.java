@@ -1,39 +1,38 @@
 package io.coppice.parts.text;
 
-import io.coppice.language.text.ByteText;
+import io.coppice.base.error.EngineException;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableSettings.Profile;
+import io.coppice.parts.text.SeparatedFields.Text;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
-import java.util.stream.IntStream;
+import java.util.Optional;
 
 /**
- * The columns of an input of text, from its lines of names and types or from what its first rows
- * look like: numbers, dates, times, texts, in JSON truth values and arrays as well.
+ * The columns of an input of text, from its lines of names and types or from the values of its
+ * first rows. No inferred type changes a value of those rows. Confined to one thread.
  */
 final class TextStructure {
-  private static final Pattern INTEGER = Pattern.compile("[+-]?[0-9]{1,18}");
-  private static final Pattern FLOAT =
-      Pattern.compile("[+-]?([0-9]+\\.?[0-9]*|\\.[0-9]+)([eE][+-]?[0-9]+)?|[+-]?(inf|nan)");
-  private static final Pattern DATE = Pattern.compile("[0-9]{4}-[01][0-9]-[0-3][0-9]");
-  private static final Pattern TIME =
-      Pattern.compile("[0-9]{4}-[01][0-9]-[0-3][0-9][ T][0-2][0-9]:[0-5][0-9]:[0-5][0-9]");
-  private static final Pattern FINE_TIME =
-      Pattern.compile(
-          "[0-9]{4}-[01][0-9]-[0-3][0-9][ T][0-2][0-9]:[0-5][0-9]:[0-5][0-9]\\.[0-9]{1,9}");
-
   private final DataFormat format;
   private final String name;
   private final FormatSettings settings;
 
-  private TextStructure(DataFormat format, String name, FormatSettings settings) {
+  /** Whether the head is all of the input; else its last row may be cut. */
+  private final boolean whole;
+
+  private final boolean skipsBadRows;
+  private final Map<String, InferredType> found = new LinkedHashMap<>();
+
+  private TextStructure(DataFormat format, boolean whole, String name, FormatSettings settings) {
     this.format = format;
+    this.whole = whole;
     this.name = name;
     this.settings = settings;
+    this.skipsBadRows = new BadRows(settings, name).allowed();
   }
 
   /**
@@ -44,255 +43,230 @@ final class TextStructure {
   static String of(
       DataFormat format, byte[] head, boolean whole, String name, FormatSettings settings)
       throws IOException {
-    int end = head.length;
-    while (!whole && end > 0 && head[end - 1] != '\n') {
-      end--; // the last line may be cut
-    }
-    byte[] lines = Arrays.copyOf(head, end);
-    TextStructure structure = new TextStructure(format, name, settings);
-    if (format.separated()) {
-      return structure.separated(lines);
-    }
-    return structure.json(lines);
+    TextStructure structure = new TextStructure(format, whole, name, settings);
+    RecordInput input = new RecordInput(new ByteArrayInputStream(head), head.length + 1024);
+    return format.separated() ? structure.separated(input) : structure.json(input);
   }
 
-  /** What values of a column may be, from the narrowest on. */
-  private static String guess(String text, boolean quoted) {
-    if (!quoted && INTEGER.matcher(text).matches()) {
-      return "Int64";
-    }
-    if (!quoted && FLOAT.matcher(text).matches()) {
-      return "Float64";
-    }
-    if (!quoted && (text.equals("true") || text.equals("false"))) {
-      return "Bool";
-    }
-    if (DATE.matcher(text).matches()) {
-      return "Date";
-    }
-    if (TIME.matcher(text).matches()) {
-      return "DateTime";
-    }
-    return FINE_TIME.matcher(text).matches() ? "DateTime64(9)" : "String";
-  }
-
-  private static String common(String a, String b) {
-    if (a == null || a.equals(b)) {
-      return b;
-    }
-    if (b == null) {
-      return a;
-    }
-    List<String> numbers = List.of("Int64", "Float64");
-    List<String> times = List.of("Date", "DateTime", "DateTime64(9)");
-    for (List<String> family : List.of(numbers, times)) {
-      if (family.contains(a) && family.contains(b)) {
-        return family.get(Math.max(family.indexOf(a), family.indexOf(b)));
+  /** The types that {@code schema_inference_hints} states, by column. */
+  static Map<String, String> hints(FormatSettings settings) {
+    String hints = settings.text(FormatSetting.INFERENCE_HINTS);
+    Map<String, String> types = new LinkedHashMap<>();
+    if (!hints.isBlank()) {
+      try {
+        TableDefinition.parse(
+                "ATTACH TABLE hints (" + hints + ") ENGINE = MergeTree ORDER BY tuple()",
+                Profile.MODERN)
+            .columns()
+            .forEach(column -> types.put(column.name(), column.type().text()));
+      } catch (EngineException e) {
+        throw e.within("setting schema_inference_hints");
       }
     }
-    return "String";
+    return types;
   }
 
-  private static String type(String guess) {
-    if (guess == null) {
-      return "Nullable(String)";
+  private String columns() {
+    Map<String, String> types = new LinkedHashMap<>();
+    found.forEach((column, type) -> types.put(column, type.text()));
+    Map<String, String> hints = hints(settings);
+    for (String hinted : hints.keySet()) {
+      // A name of JSON may first come behind the sample; a field of CSV cannot.
+      if (format.separated() && !types.containsKey(hinted)) {
+        settings.note(
+            name, "schema_inference_hints names " + hinted + ", which the input does not have");
+      } else if (types.containsKey(hinted) || hasObjects()) {
+        types.put(hinted, hints.get(hinted));
+      }
     }
-    return guess.startsWith("Array") ? guess : "Nullable(" + guess + ")";
+    return StructureReader.columns(List.copyOf(types.keySet()), List.copyOf(types.values()));
   }
 
-  private String separated(byte[] lines) throws IOException {
-    SeparatedLines all = new SeparatedLines(format, new ByteArrayInputStream(lines), settings);
-    List<SeparatedLines.FieldText> first = all.next();
-    if (first.isEmpty()) {
+  private boolean hasObjects() {
+    return format == DataFormat.JSON_EACH_ROW || format == DataFormat.JSON;
+  }
+
+  private InferredType column(String column) {
+    return found.computeIfAbsent(column, key -> new InferredType(settings));
+  }
+
+  // ---- TSV and CSV
+
+  private String separated(RecordInput input) throws IOException {
+    SeparatedFields fields =
+        SeparatedLayout.open(input, name, format, settings, Optional.empty()).fields();
+    List<List<Text>> rows = lines(input, fields);
+    if (rows.isEmpty()) {
       throw StructureReader.unknown(format, name, "it has no line");
     }
-    List<String> names = first.stream().map(SeparatedLines.FieldText::text).toList();
+    List<Text> first = rows.get(0);
     if (format.types()) {
-      List<String> types = all.next().stream().map(SeparatedLines.FieldText::text).toList();
-      if (types.size() != names.size()) {
+      if (rows.size() < 2 || rows.get(1).size() != first.size()) {
         throw StructureReader.unknown(format, name, "it has not as many types as names");
       }
-      return StructureReader.columns(names, types);
+      return StructureReader.columns(
+          first.stream().map(Text::text).toList(), rows.get(1).stream().map(Text::text).toList());
     }
-    List<List<SeparatedLines.FieldText>> rows = new ArrayList<>();
-    if (!format.names()) {
-      rows.add(first);
-    }
-    for (List<SeparatedLines.FieldText> row = all.next(); !row.isEmpty(); row = all.next()) {
-      rows.add(row);
-    }
-    String[] found = guesses(rows, names.size());
-    boolean header = !format.names() && header(rows, names, found);
-    if (header) {
-      found = guesses(rows.subList(1, rows.size()), names.size());
-    }
-    List<String> columns = new ArrayList<>();
-    List<String> types = new ArrayList<>();
-    for (int i = 0; i < names.size(); i++) {
-      columns.add(format.names() || header ? names.get(i) : "c" + (i + 1));
-      types.add(type(found[i]));
-    }
-    return StructureReader.columns(columns, types);
-  }
-
-  /** Whether the first of several lines has texts where the others have something else. */
-  private boolean header(
-      List<List<SeparatedLines.FieldText>> rows, List<String> names, String[] all) {
-    boolean may =
+    boolean detects =
         settings.is(
             format.tabs() ? FormatSetting.TSV_DETECT_HEADER : FormatSetting.CSV_DETECT_HEADER);
-    if (!may || rows.size() < 2) {
-      return false;
+    boolean header =
+        format.names()
+            || detects && SeparatedLayout.namesAbove(first, rows.subList(1, rows.size()));
+    List<List<Text>> data = rows.subList(header ? 1 : 0, rows.size());
+    int count =
+        header || !variable() ? first.size() : data.stream().mapToInt(List::size).max().orElse(0);
+    for (int i = 0; i < count; i++) {
+      InferredType type = typeOf(data, i);
+      boolean named = header && !first.get(i).text().isBlank();
+      if (header && !named && type.unknown() && whole && count > 1) {
+        continue; // a spreadsheet's empty column
+      }
+      String column = named ? first.get(i).text() : "c" + (i + 1);
+      if (found.put(column, type) != null) {
+        throw StructureReader.unknown(format, name, "the name " + column + " is there twice");
+      }
     }
-    String[] others = guesses(rows.subList(1, rows.size()), names.size());
-    boolean texts = names.stream().allMatch(text -> guess(text, false).equals("String"));
-    return texts && !Arrays.equals(others, all);
+    return columns();
   }
 
-  private String[] guesses(List<List<SeparatedLines.FieldText>> rows, int columns) {
-    String[] found = new String[columns];
-    for (List<SeparatedLines.FieldText> row : rows) {
-      if (row.size() != columns) {
-        throw StructureReader.unknown(
-            format, name, "a row has " + row.size() + " fields, the first line has " + columns);
+  private boolean variable() {
+    return settings.is(
+        format.tabs() ? FormatSetting.TSV_VARIABLE_COLUMNS : FormatSetting.CSV_VARIABLE_COLUMNS);
+  }
+
+  /** The whole lines that are not blank. Reading reports those with another number of fields. */
+  private List<List<Text>> lines(RecordInput input, SeparatedFields fields) throws IOException {
+    List<List<Text>> rows = new ArrayList<>();
+    while (input.available(0)) {
+      try {
+        boolean blank = fields.behindBlankLine(0) >= 0;
+        List<Text> line = fields.line();
+        int width = rows.isEmpty() ? line.size() : rows.get(0).size();
+        boolean cut = !whole && !input.available(fields.next) && !rows.isEmpty();
+        boolean fits =
+            variable()
+                || line.size() >= width
+                    && line.stream().skip(width).allMatch(field -> field.raw().isEmpty());
+        if (!cut && (fits && !blank || blank && width == 1 && !rows.isEmpty())) {
+          rows.add(line);
+        } else if (!cut && !blank && !skipsBadRows) {
+          throw StructureReader.unknown(
+              format,
+              name,
+              "%s: a row has %d fields, the first line has %d%s"
+                  .formatted(
+                      input.where(0).replace(", column 1", ""),
+                      line.size(),
+                      width,
+                      SeparatedReader.raggedHint(format)));
+        }
+        input.consume(fields.next);
+      } catch (EngineException e) {
+        boolean open = e.getMessage().endsWith("found the end");
+        if (open && !whole && !rows.isEmpty()) {
+          break;
+        }
+        if (!skipsBadRows) {
+          throw e;
+        }
+        input.consumeLine(0);
       }
-      for (int i = 0; i < columns; i++) {
-        SeparatedLines.FieldText field = row.get(i);
-        if (!field.isNull()) {
-          found[i] = common(found[i], guess(field.text(), field.quoted() && !format.tabs()));
+    }
+    return rows;
+  }
+
+  private InferredType typeOf(List<List<Text>> rows, int column) {
+    String nullText =
+        settings.text(format.tabs() ? FormatSetting.TSV_NULL : FormatSetting.CSV_NULL);
+    boolean emptyIsNull = !format.tabs() || settings.is(FormatSetting.TSV_EMPTY_AS_DEFAULT);
+    boolean quotedNumbers = settings.is(FormatSetting.CSV_INFER_QUOTED_NUMBERS);
+    InferredType type = new InferredType(settings);
+    for (List<Text> row : rows) {
+      if (column < row.size()) {
+        Text field = row.get(column);
+        if (field.quoted()
+            || !(field.raw().equals(nullText) || emptyIsNull && field.raw().isEmpty())) {
+          type.add(ValueShape.of(field.text(), !field.quoted() || quotedNumbers, false, settings));
         }
       }
     }
-    return found;
+    return type;
   }
 
-  private String json(byte[] text) {
-    TextCursor cursor = new TextCursor().on(text, 0, text.length);
-    Map<String, String> found = new LinkedHashMap<>();
+  // ---- JSON
+
+  private String json(RecordInput input) throws IOException {
+    TextCursor cursor = new TextCursor();
     List<String> names = new ArrayList<>();
-    boolean head = format.names();
-    cursor.skipSpace();
-    boolean objects = format == DataFormat.JSON_EACH_ROW || format == DataFormat.JSON;
-    boolean list = objects && cursor.accept('[');
-    while (true) {
-      cursor.skipSpace();
-      while (cursor.accept(',')) {
-        cursor.skipSpace();
-      }
-      if (cursor.atEnd() || list && cursor.accept(']')) {
-        break;
-      }
-      if (objects) {
-        object(cursor, found);
-      } else if (head) {
-        names.addAll(texts(cursor));
-        head = false;
-        if (format.types()) {
-          cursor.skipSpace();
+    int headLines = format.types() ? 2 : format.names() ? 1 : 0;
+    input.consume(input.behindSpace(0));
+    boolean list = hasObjects() && input.at(0) == '[';
+    input.consume(list ? 1 : 0);
+    for (int line = 0; toNextRow(input) && !(list && input.at(0) == ']'); line++) {
+      try {
+        int size = rowSize(input);
+        if (size < 0 && !whole && !found.isEmpty() && !skipsBadRows) {
+          break;
+        }
+        cursor.on(input.bytes(), input.start(), input.start() + (size < 0 ? input.size() : size));
+        if (size < 0 && skipsBadRows) {
+          throw cursor.error("expected the end of the row");
+        }
+        if (line == 1 && headLines == 2) {
           return StructureReader.columns(names, texts(cursor));
         }
-      } else {
-        array(cursor, names, found);
+        if (line < headLines) {
+          names.addAll(texts(cursor));
+        } else {
+          row(cursor, names);
+        }
+        input.consume(size);
+      } catch (EngineException e) {
+        if (!skipsBadRows) {
+          throw e.getMessage().startsWith(name + ", ") ? e : e.within(input.where(0));
+        }
+        input.consumeLine(0);
       }
     }
     if (found.isEmpty()) {
       throw StructureReader.unknown(format, name, "it has no row");
     }
-    return StructureReader.columns(
-        List.copyOf(found.keySet()), found.values().stream().map(TextStructure::type).toList());
+    return columns();
   }
 
-  private List<String> texts(TextCursor cursor) {
+  private static boolean toNextRow(RecordInput input) throws IOException {
+    while (RecordInput.space(input.at(0)) || input.at(0) == ',') {
+      input.consume(1);
+    }
+    return input.available(0);
+  }
+
+  private int rowSize(RecordInput input) throws IOException {
+    if (input.at(0) != (hasObjects() ? '{' : '[')) {
+      throw new TextCursor()
+          .on(input.bytes(), input.start(), input.start() + input.size())
+          .error(hasObjects() ? "expected an object, one a row" : "expected an array, one a row");
+    }
+    return input.behindBrackets(
+        0, false, name, skipsBadRows ? RowReader.nextRowStart(input) : Integer.MAX_VALUE);
+  }
+
+  private static List<String> texts(TextCursor cursor) {
     List<String> texts = new ArrayList<>();
-    cursor.expect('[', "an array of texts");
-    cursor.skipSpace();
-    while (!cursor.accept(']')) {
-      cursor.jsonString();
-      texts.add(scratch(cursor));
-      cursor.skipSpace();
-      cursor.accept(',');
-      cursor.skipSpace();
+    cursor.position++;
+    while (InferredType.more(cursor, ']')) {
+      texts.add(InferredType.string(cursor));
     }
     return texts;
   }
 
-  private static String scratch(TextCursor cursor) {
-    return ByteText.of(Arrays.copyOf(cursor.scratch(), cursor.scratchSize()));
-  }
-
-  private void object(TextCursor cursor, Map<String, String> found) {
-    cursor.expect('{', "an object, one a row");
-    cursor.skipSpace();
-    while (!cursor.accept('}')) {
-      cursor.jsonString();
-      String key = scratch(cursor);
-      cursor.skipSpace();
-      cursor.expect(':', "a colon behind the name");
-      note(found, key, value(cursor, 1));
-      cursor.skipSpace();
-      cursor.accept(',');
-      cursor.skipSpace();
+  private void row(TextCursor cursor, List<String> names) {
+    cursor.position++;
+    for (int i = 0; InferredType.more(cursor, hasObjects() ? '}' : ']'); i++) {
+      String key =
+          hasObjects() ? InferredType.key(cursor) : i < names.size() ? names.get(i) : "c" + (i + 1);
+      column(key).addJson(cursor, 1);
     }
-  }
-
-  private void array(TextCursor cursor, List<String> names, Map<String, String> found) {
-    cursor.expect('[', "an array, one a row");
-    cursor.skipSpace();
-    for (int i = 0; !cursor.accept(']'); i++) {
-      String key = i < names.size() ? names.get(i) : "c" + (i + 1);
-      note(found, key, value(cursor, 1));
-      cursor.skipSpace();
-      cursor.accept(',');
-      cursor.skipSpace();
-    }
-  }
-
-  private void note(Map<String, String> found, String key, String guess) {
-    String before = found.get(key);
-    boolean arrays = guess != null && before != null && guess.startsWith("Array");
-    if (arrays != (before != null && before.startsWith("Array")) && guess != null) {
-      throw StructureReader.unknown(
-          format, name, "column " + key + " holds arrays in some rows and not in others");
-    }
-    boolean emptier = arrays && guess.equals("Array(Nullable(String))");
-    found.put(key, arrays ? (emptier ? before : guess) : common(before, guess));
-  }
-
-  /** What the value that stands next may be; null where it is null. */
-  private String value(TextCursor cursor, int depth) {
-    cursor.skipSpace();
-    if (cursor.peek() == '"') {
-      cursor.jsonString();
-      return guess(scratch(cursor), true);
-    }
-    if (cursor.peek() == '{') {
-      throw StructureReader.unknown(format, name, "it has objects inside of rows");
-    }
-    if (cursor.accept('[')) {
-      if (depth >= RecordInput.MOST_DEPTH) {
-        long line =
-            1 + IntStream.range(0, cursor.position).filter(i -> cursor.bytes[i] == '\n').count();
-        throw StructureReader.unknown(
-            format, name, "line " + line + " is nested deeper than " + depth + " levels");
-      }
-      String element = null;
-      cursor.skipSpace();
-      while (!cursor.accept(']')) {
-        element = common(element, value(cursor, depth + 1));
-        cursor.skipSpace();
-        cursor.accept(',');
-        cursor.skipSpace();
-      }
-      return "Array(" + type(element) + ")";
-    }
-    int from = cursor.position;
-    cursor.skipToken();
-    String text =
-        new String(
-            cursor.bytes, from, cursor.position - from, java.nio.charset.StandardCharsets.UTF_8);
-    if (text.isEmpty()) {
-      throw cursor.error("expected a value");
-    }
-    return text.equals("null") ? null : guess(text, false);
   }
 }

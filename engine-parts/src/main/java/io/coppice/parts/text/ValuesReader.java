@@ -95,7 +95,7 @@ final class ValuesReader extends RowReader {
   }
 
   @Override
-  void row(RowBatch batch) throws IOException {
+  int row(RowBatch batch) throws IOException {
     int size = input.behindBrackets(0, true, name);
     if (size < 0) {
       throw EngineException.of(
@@ -129,7 +129,7 @@ final class ValuesReader extends RowReader {
     }
     batch.endRow();
     rowsRead++;
-    input.consume(size);
+    return size;
   }
 
   /** Whether a value ends here: a comma follows, or for the last one the end of the row. */

@@ -301,7 +301,7 @@ class BatchReaderTest {
         ErrorCode.INCORRECT_DATA,
         "line 2",
         "more than the 1");
-    refused(DataFormat.TSV, "a UInt8", "1\r\n2\r\n", ErrorCode.INCORRECT_DATA, "carriage return");
+
     refused(DataFormat.CSV, "a String", "\"x\n", ErrorCode.INCORRECT_DATA, "closing double quote");
     refused(DataFormat.CSV, "a String", "\"x\"y\n", ErrorCode.INCORRECT_DATA, "behind a quoted");
     refused(DataFormat.JSON_EACH_ROW, "a UInt8", "{\"a\":1", ErrorCode.INCORRECT_DATA, "the end");

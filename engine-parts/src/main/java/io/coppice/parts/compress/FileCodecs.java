@@ -1,0 +1,98 @@
+package io.coppice.parts.compress;
+
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.EOFException;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.zip.ZipException;
+import net.jpountz.lz4.LZ4FrameOutputStream;
+import org.apache.commons.compress.compressors.bzip2.BZip2CompressorInputStream;
+import org.apache.commons.compress.compressors.bzip2.BZip2CompressorOutputStream;
+import org.apache.commons.compress.compressors.lz4.FramedLZ4CompressorInputStream;
+import org.tukaani.xz.LZMA2Options;
+import org.tukaani.xz.XZInputStream;
+import org.tukaani.xz.XZOutputStream;
+
+/**
+ * Whole files in xz, bzip2 and LZ4 frames. Reading goes on over concatenated streams, and a damaged
+ * one is a {@link ZipException}. Closing a stream closes the one below it. Internal; stateless.
+ */
+public final class FileCodecs {
+  /** Enough for the 64 MiB dictionary of {@code xz -9}. */
+  private static final int XZ_MEMORY_KIB = 96 << 10;
+
+  private FileCodecs() {}
+
+  public static InputStream xz(InputStream in) throws IOException {
+    return checked("xz", () -> new XZInputStream(in, XZ_MEMORY_KIB));
+  }
+
+  /**
+   * @param level 0 for the usual one
+   */
+  public static OutputStream xz(OutputStream out, int level) throws IOException {
+    return new XZOutputStream(out, new LZMA2Options(level == 0 ? 3 : Math.min(level, 9)));
+  }
+
+  public static InputStream bzip2(InputStream in) throws IOException {
+    return checked(
+        "bzip2", () -> new BZip2CompressorInputStream(new BufferedInputStream(in), true));
+  }
+
+  /**
+   * @param level 0 for the usual one
+   */
+  public static OutputStream bzip2(OutputStream out, int level) throws IOException {
+    return new BZip2CompressorOutputStream(
+        new BufferedOutputStream(out), level == 0 ? 9 : Math.min(level, 9));
+  }
+
+  /** Read by Commons Compress, because lz4-java refuses the linked blocks that many tools write. */
+  public static InputStream lz4(InputStream in) throws IOException {
+    return checked(
+        "lz4", () -> new FramedLZ4CompressorInputStream(new BufferedInputStream(in), true));
+  }
+
+  public static OutputStream lz4(OutputStream out) throws IOException {
+    return new LZ4FrameOutputStream(out);
+  }
+
+  @FunctionalInterface
+  private interface Step<T> {
+    T run() throws IOException;
+  }
+
+  private static InputStream checked(String codec, Step<InputStream> opening) throws IOException {
+    return new FilterInputStream(named(codec, opening)) {
+      @Override
+      public int read() throws IOException {
+        return named(codec, in::read);
+      }
+
+      @Override
+      public int read(byte[] into, int from, int count) throws IOException {
+        return named(codec, () -> in.read(into, from, count));
+      }
+    };
+  }
+
+  private static <T> T named(String codec, Step<T> step) throws IOException {
+    try {
+      return step.run();
+    } catch (IOException | IllegalArgumentException | IndexOutOfBoundsException e) {
+      ZipException damaged =
+          new ZipException(
+              "the "
+                  + codec
+                  + " stream "
+                  + (e instanceof EOFException
+                      ? "is truncated"
+                      : "cannot be read: " + e.getMessage()));
+      damaged.initCause(e);
+      throw damaged;
+    }
+  }
+}
