@@ -30,9 +30,7 @@ public final class FileCodecs {
     return checked("xz", () -> new XZInputStream(in, XZ_MEMORY_KIB));
   }
 
-  /**
-   * @param level 0 for the usual one
-   */
+  /** Compresses at a level; 0 is the usual one. */
   public static OutputStream xz(OutputStream out, int level) throws IOException {
     return new XZOutputStream(out, new LZMA2Options(level == 0 ? 3 : Math.min(level, 9)));
   }
@@ -42,9 +40,7 @@ public final class FileCodecs {
         "bzip2", () -> new BZip2CompressorInputStream(new BufferedInputStream(in), true));
   }
 
-  /**
-   * @param level 0 for the usual one
-   */
+  /** Compresses at a level; 0 is the usual one. */
   public static OutputStream bzip2(OutputStream out, int level) throws IOException {
     return new BZip2CompressorOutputStream(
         new BufferedOutputStream(out), level == 0 ? 9 : Math.min(level, 9));

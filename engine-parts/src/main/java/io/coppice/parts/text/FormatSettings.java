@@ -6,24 +6,24 @@ import io.coppice.parts.value.TimeParser;
 import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Values of the {@link FormatSetting}s. Immutable; each change gives a copy. */
 public final class FormatSettings {
-  private static final Consumer<String> NOBODY = note -> {};
 
   /** ClickHouse 26.7's defaults. */
   public static final FormatSettings DEFAULT =
-      new FormatSettings(new EnumMap<>(FormatSetting.class), NOBODY, false);
+      new FormatSettings(new EnumMap<>(FormatSetting.class), Optional.empty(), false);
 
   private final Map<FormatSetting, String> values;
 
-  private final Consumer<String> notes;
+  private final Optional<Consumer<String>> notes;
 
   private final boolean inferred;
 
   private FormatSettings(
-      Map<FormatSetting, String> values, Consumer<String> notes, boolean inferred) {
+      Map<FormatSetting, String> values, Optional<Consumer<String>> notes, boolean inferred) {
     this.inferred = inferred;
     this.values = values;
     this.notes = notes;
@@ -34,7 +34,7 @@ public final class FormatSettings {
    * defaulted. It is called on the thread that reads.
    */
   public FormatSettings withNotes(Consumer<String> listener) {
-    return new FormatSettings(values, listener, inferred);
+    return new FormatSettings(values, Optional.of(listener), inferred);
   }
 
   /**
@@ -51,17 +51,17 @@ public final class FormatSettings {
 
   /** These settings with the listener of others. */
   public FormatSettings withNotesOf(FormatSettings other) {
-    return withNotes(other.notes);
+    return new FormatSettings(values, other.notes, inferred);
   }
 
   /** Whether there is a listener. */
   boolean heard() {
-    return notes != NOBODY;
+    return notes.isPresent();
   }
 
   /** Tells the listener something about an input. */
   void note(String input, String sentence) {
-    notes.accept(input + ": " + sentence);
+    notes.ifPresent(listener -> listener.accept(input + ": " + sentence));
   }
 
   /** Whether a value was set. What a user states wins over what is detected. */
