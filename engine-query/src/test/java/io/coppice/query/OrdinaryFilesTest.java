@@ -187,6 +187,20 @@ class OrdinaryFilesTest {
   }
 
   @Test
+  void whatMayBeMeantOtherwiseIsNoted() throws IOException {
+    assertThat(inferred(file("a.csv", "1,2\n,\n"), "")).isEqualTo("1\t2\n\\N\t\\N\n");
+    inferred(file("a.tsv", "\t\n".repeat(100)), "");
+    inferred(file("a.tsv", "a;b\n1;2\n"), "");
+    inferred(file("a.tsv", "\"a\"\t\"b\"\n"), "");
+    assertThat(notes)
+        .satisfiesExactly(
+            note -> assertThat(note).endsWith("rows without values: 1"),
+            note -> assertThat(note).endsWith("rows without values: 100"),
+            note -> assertThat(note).contains("there is one column"),
+            note -> assertThat(note).contains("keeps the quotes"));
+  }
+
+  @Test
   void namesThatMatchNothingAreShown() throws IOException {
     assertThatThrownBy(() -> inserted(file("a.csv", "a,b,c\n" + CLEAN), "FORMAT CSVWithNames"))
         .hasMessageContainingAll("found 'a', 'b', 'c'", "input_format_csv_skip_first_lines");

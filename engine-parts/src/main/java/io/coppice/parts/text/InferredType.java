@@ -89,11 +89,6 @@ final class InferredType {
     return ByteText.of(Arrays.copyOf(cursor.scratch(), cursor.scratchSize()));
   }
 
-  /** Whether no value was seen. */
-  boolean unknown() {
-    return shape.isEmpty() && element.isEmpty() && !object;
-  }
-
   /** The type as SQL. Values of several kinds are kept as their text. */
   String text() {
     if (element.isPresent() && shape.isEmpty() && !object) {

@@ -206,6 +206,16 @@ final class SeparatedFields {
     return b == newline ? i + 1 : b < 0 && i > place ? i : -1;
   }
 
+  /** Whether the line that was just read has nothing but separators. */
+  boolean onlySeparators() throws IOException {
+    for (int i = 0; i < next; i++) {
+      if (input.at(i) != separator && input.at(i) != '\r' && input.at(i) != '\n') {
+        return false;
+      }
+    }
+    return true;
+  }
+
   /** The fields of the line at the start of the record; {@link #next} is its length. */
   List<Text> line() throws IOException {
     List<Text> fields = new ArrayList<>();

@@ -81,6 +81,10 @@ final class SeparatedReader implements BatchReader {
 
   private SeparatedFields fields;
   private boolean plainEnds;
+
+  /** Lines of separators alone. Spreadsheets write them for empty rows, databases for NULLs. */
+  private long emptyRows;
+
   private InferenceGuard[] guards;
   private List<ColumnDefinition> columns = List.of();
   private Slot[] slots = new Slot[0];
@@ -163,6 +167,9 @@ final class SeparatedReader implements BatchReader {
       skipBlankLines();
     }
     List<String> first = input.available(0) && format.names() ? line() : firstLine();
+    if (tabs && !first.isEmpty() && options.settings().inferred()) {
+      noteIfCsv(first);
+    }
     if (first.isEmpty() || !format.names() && !(header && isHeader(first, known, wanted))) {
       bind(ordinary);
       return;
@@ -177,6 +184,22 @@ final class SeparatedReader implements BatchReader {
     }
     input.consume(size);
     segments.head(1);
+  }
+
+  /** TSV takes commas and quotes as text, so CSV under its name would be read without an error. */
+  private void noteIfCsv(List<String> first) {
+    if (first.size() == 1 && (first.get(0).contains(",") || first.get(0).contains(";"))) {
+      options
+          .settings()
+          .note(
+              name,
+              "the first line has no tab, so there is one column; if commas or semicolons separate columns, read it as CSV");
+    } else if (first.stream()
+        .allMatch(field -> field.length() > 1 && field.startsWith("\"") && field.endsWith("\""))) {
+      options
+          .settings()
+          .note(name, "TSV keeps the quotes around fields; to drop them, read it as CSV");
+    }
   }
 
   /** The first line, or nothing if it is broken: it then is a row, and reading reports it. */
@@ -217,7 +240,7 @@ final class SeparatedReader implements BatchReader {
       if (!elements) {
         String hint =
             tabs
-                ? "if the names are in a later line, set input_format_tsv_skip_first_lines; if they are not between tabs, read it as CSV"
+                ? "if the names are in a later line, set input_format_tsv_skip_first_lines; if they are in quotes or not between tabs, read it as CSV"
                 : "if the names are in a later line, set input_format_csv_skip_first_lines; for another separator, set format_csv_delimiter";
         names = InputColumn.matched(table, names, options, name, hint);
       }
@@ -407,6 +430,12 @@ final class SeparatedReader implements BatchReader {
       }
     }
     badRows.report();
+    if (emptyRows > 0) {
+      options
+          .settings()
+          .note(name, "lines with separators alone were read as rows without values: " + emptyRows);
+      emptyRows = 0;
+    }
     return Optional.empty();
   }
 
@@ -453,6 +482,10 @@ final class SeparatedReader implements BatchReader {
           continue;
         } else {
           row(batch, targets, lacking);
+          emptyRows +=
+              fields.next <= slots.length + 1 && slots.length > 1 && fields.onlySeparators()
+                  ? 1
+                  : 0;
           input.consume(fields.next);
           segments.row(input.consumed());
         }
@@ -516,6 +549,7 @@ final class SeparatedReader implements BatchReader {
         ends[count] = end;
         if (count == lineEnd) {
           lines++;
+          emptyRows += slots.length > 1 && end - ends[count - slots.length] == slots.length ? 1 : 0;
           lineEnd += slots.length;
           if (segments.row(input.consumed() + end + 1 - start)
               || lines == most
@@ -649,6 +683,13 @@ final class SeparatedReader implements BatchReader {
               e.code(),
               e.getMessage()
                   + "; a comma may be a decimal or a thousands separator, so read the column as String and convert it with replaceAll",
+              e);
+    }
+    if (tabs && value.isEmpty()) {
+      told =
+          new EngineException(
+              e.code(),
+              e.getMessage() + "; set input_format_tsv_empty_as_default to take the default",
               e);
     }
     return told.within(name + ", " + input.where(fields.from) + ", " + slot.label() + " " + type);

@@ -119,7 +119,12 @@ final class TextStructure {
     for (int i = 0; i < count; i++) {
       InferredType type = typeOf(data, i);
       boolean named = header && !first.get(i).text().isBlank();
-      if (header && !named && type.unknown() && whole && count > 1) {
+      int field = i;
+      if (header
+          && !named
+          && whole
+          && count > 1
+          && data.stream().allMatch(row -> field >= row.size() || row.get(field).raw().isEmpty())) {
         continue; // a spreadsheet's empty column
       }
       String column = named ? first.get(i).text() : "c" + (i + 1);
