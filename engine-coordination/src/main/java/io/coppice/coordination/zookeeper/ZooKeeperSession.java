@@ -10,7 +10,6 @@ import io.coppice.coordination.Read;
 import io.coppice.coordination.Requests;
 import io.coppice.coordination.SessionLostException;
 import io.coppice.coordination.Znode;
-import io.coppice.engine.Event;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
