@@ -157,10 +157,15 @@ final class AlterPreflight {
           new VectorSchemaRoot(List.of(values.getField()), List.of(values), values.getValueCount());
       DataType text = type.nullable() ? new NullableType(PlainType.STRING) : PlainType.STRING;
       try {
-ColumnExpression.conversion(column, type, text).evaluate(batch, ArrowMapping.field(column, text), table.allocator()).close();
-} catch (EngineException e) {
-throw new EngineException(ErrorCode.UNKNOWN_ELEMENT_OF_ENUM, "a stored value has no name in the new type: " + e.getMessage(), e);
-}
+        ColumnExpression.conversion(column, type, text)
+            .evaluate(batch, ArrowMapping.field(column, text), table.allocator())
+            .close();
+      } catch (EngineException e) {
+        throw new EngineException(
+            ErrorCode.UNKNOWN_ELEMENT_OF_ENUM,
+            "a stored value has no name in the new type: " + e.getMessage(),
+            e);
+      }
     }
   }
 

@@ -1,6 +1,5 @@
 package io.coppice.parts.write;
 
-
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.statement.Column.DefaultKind;
