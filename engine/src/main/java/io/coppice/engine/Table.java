@@ -1508,7 +1508,7 @@ public final class Table {
       List<Part> all = parts.parts();
       for (Part part : parts.active()) {
         boolean empty = part.loaded().orElseThrow().rowCount() == 0;
-        if (empty && all.stream().noneMatch(p -> p != part && part.name().covers(p.name()))) {
+        if (empty && all.stream().noneMatch(p -> !p.equals(part) && part.name().covers(p.name()))) {
           removeUnlessInUse(part.name());
         }
       }
@@ -1521,7 +1521,10 @@ public final class Table {
   private void removeUnlessInUse(PartName part) {
     if (merges.inUse().take(List.of(part))) {
       try {
-        parts.remove(part);
+        // Another thread may have removed or merged it since it was listed.
+        if (parts.active().stream().anyMatch(active -> active.name().equals(part))) {
+          parts.remove(part);
+        }
       } finally {
         merges.inUse().free(List.of(part));
       }
