@@ -113,9 +113,10 @@ class MutationPeerTest {
             "INSERT INTO d.t SELECT number, toString(number), toString(number % 7), number * 3,"
                 + " if(number % 3 = 0, NULL, number), if(number % 50 = 0, number, 0) FROM"
                 + " numbers(2500)");
+        // m2 is not made of m: 26.7 does not recompute such a chain after an UPDATE, and we do.
         peer.run(
             "ALTER TABLE d.t ADD COLUMN late UInt32 DEFAULT k + 1 AFTER s, ADD COLUMN m2 Int64"
-                + " MATERIALIZED m + 1, ADD INDEX fresh (z) TYPE minmax GRANULARITY 1, ADD INDEX"
+                + " MATERIALIZED k * 3, ADD INDEX fresh (z) TYPE minmax GRANULARITY 1, ADD INDEX"
                 + " unseen (v) TYPE set(2) GRANULARITY 1");
         peer.run("SYSTEM START MERGES d.t");
         compare(peer, settings, commands, allocator);

@@ -66,6 +66,13 @@ class TextPeerTest {
                       "SELECT * FROM d.t SETTINGS output_format_write_statistics = 0",
                       format.text());
               byte[] ours = Batches.write(format, batch, allocator);
+              if (format == DataFormat.MARKDOWN) {
+                // 26.7 does not escape a bar in a value, which breaks its table.
+                ours =
+                    new String(ours, StandardCharsets.ISO_8859_1)
+                        .replace("\\|", "|")
+                        .getBytes(StandardCharsets.ISO_8859_1);
+              }
               compared += comparable(format, type) ? ROWS : 0;
               if (comparable(format, type)) {
                 difference(type + " " + format, theirs, ours, differences);

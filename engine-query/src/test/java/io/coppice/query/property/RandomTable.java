@@ -271,7 +271,7 @@ final class RandomTable {
                 .type()
                 .replace("'America/New_York'", "'Asia/Kolkata'")
                 .replaceAll("DateTime(?![6(])", "DateTime('Asia/Dubai')")
-                .replace("'m' = 5", "'m' = 5, 'q' = 0");
+                .replace("'m' = 5)", "'m' = 5, 'q' = 0)");
         ColumnValues retyped =
             new ColumnValues(type, values.literals(), values.constants(), values.functions());
         return new Change(
