@@ -179,6 +179,17 @@ class OrdinaryFilesTest {
   }
 
   @Test
+  void rowsWithGapsAreNoTitle() throws IOException {
+    assertThat(inferred(file("a.csv", "a,,\n,b,\nc,d,e\n1,2,3\n"), "")).hasLineCount(4);
+  }
+
+  @Test
+  void aHeaderIsNotGuessedFromOneLine() throws IOException {
+    String file = file("a.csv", "a,b\n1," + "x".repeat(2 << 20) + "\n");
+    assertThatThrownBy(() -> inferred(file, "")).hasMessageContaining("only one whole line");
+  }
+
+  @Test
   void anEmptyLineIsAValueOfTheOnlyColumn() throws IOException {
     String file = file("a.csv", "a\n\nb\n\n\n");
     assertThat(inferred(file, "")).isEqualTo("a\n\\N\nb\n\\N\n\\N\n");

@@ -205,7 +205,9 @@ final class JsonReader extends RowReader {
     }
     if (index == null) {
       String column = text(key);
-      if (options.settings().inferred() && !within) {
+      boolean wanted =
+          options.settings().stated(FormatSetting.SKIP_UNKNOWN_FIELDS) && options.skipUnknown();
+      if (options.settings().inferred() && !within && !wanted) {
         throw InferenceGuard.newName(column);
       }
       if (!options.skipUnknown()) {

@@ -248,7 +248,8 @@ final class SeparatedLayout {
       }
       widest = Math.max(widest, filled(line));
       padded |= line.size() == fields;
-      if (padded && line.stream().anyMatch(field -> ValueShape.typed(field.text()))) {
+      boolean gaps = filled(line.subList(0, (int) filled(line))) < filled(line);
+      if (padded && (gaps || line.stream().anyMatch(field -> ValueShape.typed(field.text())))) {
         return 0;
       }
     }

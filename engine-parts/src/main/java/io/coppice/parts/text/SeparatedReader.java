@@ -175,7 +175,7 @@ final class SeparatedReader implements BatchReader {
       return;
     }
     int size = fields.next;
-    List<String> names = bindAt(first, spread);
+    List<String> names = bindAt(first);
     if (format.types()) {
       input.consume(size);
       segments.head(1);
@@ -218,7 +218,7 @@ final class SeparatedReader implements BatchReader {
   }
 
   /** Binds the fields to the names of a header, and gives those as the table spells them. */
-  private List<String> bindAt(List<String> header, List<String> spread) {
+  private List<String> bindAt(List<String> header) {
     try {
       List<String> names = new ArrayList<>(header);
       for (int i = 0; i < names.size(); i++) {
@@ -231,12 +231,10 @@ final class SeparatedReader implements BatchReader {
           names.set(i, inferred ? unnamed : "");
         }
       }
+      Set<String> elementNames = tabs ? Set.of() : elementSlots().keySet();
       boolean elements =
           names.stream()
-              .anyMatch(
-                  field ->
-                      table.column(field).isEmpty()
-                          && (spread.contains(field) || elementSlots().containsKey(field)));
+              .anyMatch(field -> elementNames.contains(field) && table.column(field).isEmpty());
       if (!elements) {
         String hint =
             tabs

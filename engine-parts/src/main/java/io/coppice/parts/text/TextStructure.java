@@ -110,6 +110,9 @@ final class TextStructure {
     boolean detects =
         settings.is(
             format.tabs() ? FormatSetting.TSV_DETECT_HEADER : FormatSetting.CSV_DETECT_HEADER);
+    if (!whole && rows.size() == 1 && !format.names()) {
+      throw StructureReader.unknown(format, name, "its first 1 MiB has only one whole line");
+    }
     boolean header =
         format.names()
             || detects && SeparatedLayout.namesAbove(first, rows.subList(1, rows.size()));
@@ -225,6 +228,9 @@ final class TextStructure {
           names.addAll(texts(cursor));
         } else {
           row(cursor, names);
+        }
+        if (size < 0) {
+          throw cursor.error("expected the end of the row");
         }
         input.consume(size);
       } catch (EngineException e) {
