@@ -100,7 +100,7 @@ class LimitsTest {
     try (Engine engine = Engine.open(directory.resolve("data"))) {
       assertThatThrownBy(() -> new Session(engine).execute("SELECT * FROM file('" + file + "')"))
           .isInstanceOf(EngineException.class)
-          .hasMessageContainingAll("deep.jsonl", "line 2 is nested deeper than 1000 levels");
+          .hasMessageContainingAll("deep.jsonl", "line 2", "nested deeper than 1000 levels");
     }
   }
 
