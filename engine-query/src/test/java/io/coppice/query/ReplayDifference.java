@@ -110,6 +110,13 @@ enum ReplayDifference {
     }
   },
 
+  /** A Coppice replica marks itself, so that the others can tell it from a ClickHouse server. */
+  MARKS_OF_REPLICAS {
+    @Override
+    void allow(Map<String, String> golden, Map<String, String> ours) {
+      ours.keySet().removeIf(path -> path.matches(".*/replicas/[^/]+/coppice"));
+    }
+  },
   /** The servers also keep an empty queue for ON CLUSTER, which is no part of a table. */
   QUEUE_OF_DDL {
     @Override
