@@ -19,6 +19,8 @@
     <module>engine-coordination</module>
     <module>engine-language</module>
     <module>data-fixtures</module>
+    <module>engine-column</module>
+    <module>engine-expression</module>
     <module>engine-parts</module>
     <module>engine-merge</module>
     <module>engine-replicated</module>
@@ -83,6 +85,16 @@
       <dependency>
         <groupId>io.coppice</groupId>
         <artifactId>engine-language</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.coppice</groupId>
+        <artifactId>engine-column</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.coppice</groupId>
+        <artifactId>engine-expression</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -379,39 +391,12 @@
           <artifactId>maven-compiler-plugin</artifactId>
           <version>3.14.1</version>
           <configuration>
-            <fork>true</fork>
             <showWarnings>true</showWarnings>
             <compilerArgs>
-              <arg>-Xlint:all,-processing,-serial,-try,-options</arg>
-              <arg>-XDcompilePolicy=simple</arg>
-              <!-- Strings put together by plain code: else each place makes classes at its first run. -->
+              <arg>-Xlint:all,-processing,-serial,-try,-options,-classfile</arg>
+              <!-- Plain string concatenation: invokedynamic would generate classes at each first call. -->
               <arg>-XDstringConcat=inline</arg>
-              <arg>--should-stop=ifError=FLOW</arg>
-              <!-- Off: matters of taste (grouping, text blocks, switch forms), checks that suit neither byte code nor
-                   records of arrays inside a package. All others are fixed, not silenced. -->
-              <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -Xep:OperatorPrecedence:OFF -Xep:StringSplitter:OFF -Xep:ArrayRecordComponent:OFF -Xep:EnumOrdinal:OFF -Xep:StringConcatToTextBlock:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:IdentityHashMapUsage:OFF -Xep:NonApiType:OFF -Xep:ReachabilityFenceUsage:OFF -Xep:CanonicalDuration:OFF -Xep:ByteBufferBackingArray:OFF</arg>
-              <!-- javac ends before the optimizing compiler and a concurrent collector would pay. -->
-              <arg>-J-XX:TieredStopAtLevel=1</arg>
-              <arg>-J-XX:+UseSerialGC</arg>
-              <arg>-J-Xms512m</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-              <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-              <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
             </compilerArgs>
-            <annotationProcessorPaths>
-              <path>
-                <groupId>com.google.errorprone</groupId>
-                <artifactId>error_prone_core</artifactId>
-                <version>${errorprone.version}</version>
-              </path>
-            </annotationProcessorPaths>
           </configuration>
         </plugin>
         <plugin>
@@ -524,6 +509,8 @@
                 <ignored>org.junit.jupiter:*</ignored>
                 <ignored>com.tngtech.archunit:*</ignored>
               </ignoredUsedUndeclaredDependencies>
+              <!-- Test scope would take a module that another one needs off the runtime class path. -->
+              <ignoredNonTestScopedDependencies>io.coppice:engine-*</ignoredNonTestScopedDependencies>
             </configuration>
           </execution>
         </executions>
@@ -533,20 +520,55 @@
 
   <profiles>
     <profile>
-      <!-- google-java-format 1.28 runs on 17; newer formatters need a newer JVM than our baseline. -->
-      <id>format-check</id>
-      <activation>
-        <jdk>[17,18)</jdk>
-      </activation>
+      <!-- Static analysis of all code, on Java 17: mvn -B -ntp -Plint,bench test-compile
+           It compiles into a directory of its own, so that classes of another build are never taken as checked. -->
+      <id>lint</id>
       <build>
+        <directory>${project.basedir}/target/lint</directory>
         <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <fork>true</fork>
+              <failOnWarning>true</failOnWarning>
+              <compilerArgs combine.children="append">
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <!-- Off: matters of taste (grouping, text blocks, switch forms), checks that suit neither byte code nor
+                     records of arrays inside a package. All others are fixed, not silenced. -->
+                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -Xep:OperatorPrecedence:OFF -Xep:StringSplitter:OFF -Xep:ArrayRecordComponent:OFF -Xep:EnumOrdinal:OFF -Xep:StringConcatToTextBlock:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:IdentityHashMapUsage:OFF -Xep:NonApiType:OFF -Xep:ReachabilityFenceUsage:OFF -Xep:CanonicalDuration:OFF -Xep:ByteBufferBackingArray:OFF</arg>
+                <!-- javac ends before the optimizing compiler and a concurrent collector would pay. -->
+                <arg>-J-XX:TieredStopAtLevel=1</arg>
+                <arg>-J-XX:+UseSerialGC</arg>
+                <arg>-J-Xms512m</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
+                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
+                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+              </compilerArgs>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${errorprone.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+          </plugin>
           <plugin>
             <groupId>com.diffplug.spotless</groupId>
             <artifactId>spotless-maven-plugin</artifactId>
             <executions>
               <execution>
                 <id>format-check</id>
-                <phase>verify</phase>
+                <phase>process-test-sources</phase>
                 <goals>
                   <goal>check</goal>
                 </goals>

@@ -10,12 +10,12 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.LowCardinalityType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.column.ValueComparator;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Monotonicity;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.expression.Values;
 import io.coppice.parts.skip.IndexAnswer;
-import io.coppice.parts.write.SortOrder;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -899,7 +899,7 @@ final class KeyCondition {
 
     private boolean same(int key, int a, int b) {
       return a == b
-          || SortOrder.compareValues(values.get(key), a, values.get(key), b, space.types().get(key))
+          || ValueComparator.compare(values.get(key), a, values.get(key), b, space.types().get(key))
               == 0;
     }
 

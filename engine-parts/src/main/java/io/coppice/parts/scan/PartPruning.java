@@ -9,8 +9,10 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.column.ValueComparator;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.compress.Decompressor;
+import io.coppice.parts.expression.Aliases;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.format.MinMaxFile;
@@ -189,7 +191,7 @@ final class PartPruning implements Pruning {
     this.primarySpace =
         space(table.primaryKey(), KeySpace.Ends.NEIGHBOURS)
             .descending(table.descending().subList(0, table.primaryKeySize()));
-    Expression simplified = FilterSimplifier.simplify(dependencies.withoutAliases(filter), types);
+    Expression simplified = FilterSimplifier.simplify(Aliases.expand(table, filter), types);
     this.filter = new Asked(simplified, filter);
     this.opposite =
         asking.certain()
@@ -199,7 +201,7 @@ final class PartPruning implements Pruning {
             ? Optional.of(
                 new KeyCondition(
                     FilterSimplifier.simplify(
-                        FunctionCall.of("not", dependencies.withoutAliases(filter)), types),
+                        FunctionCall.of("not", Aliases.expand(table, filter)), types),
                     primarySpace,
                     types))
             : Optional.empty();
@@ -735,7 +737,7 @@ final class PartPruning implements Pruning {
     }
 
     private boolean same(int column, int a, int b) {
-      return io.coppice.parts.write.SortOrder.compareValues(
+      return ValueComparator.compare(
               values.get(column), a, values.get(column), b, primarySpace.types().get(column))
           == 0;
     }

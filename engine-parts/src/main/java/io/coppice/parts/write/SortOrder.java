@@ -10,18 +10,15 @@ import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.column.ValueComparator;
 import io.coppice.parts.column.Vectors;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import org.apache.arrow.vector.BaseFixedWidthVector;
-import org.apache.arrow.vector.BitVector;
 import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.Float4Vector;
-import org.apache.arrow.vector.Float8Vector;
 import org.apache.arrow.vector.NullVector;
-import org.apache.arrow.vector.complex.ListVector;
 import org.apache.arrow.vector.complex.StructVector;
 
 /**
@@ -281,8 +278,8 @@ public final class SortOrder {
       }
       to.add(
           descending
-              ? (a, b) -> compareBytes(vector, b, vector, a)
-              : (a, b) -> compareBytes(vector, a, vector, b));
+              ? (a, b) -> ValueComparator.compareBytes(vector, b, vector, a)
+              : (a, b) -> ValueComparator.compareBytes(vector, a, vector, b));
       return;
     }
     int width = type.widthBytes();
@@ -342,47 +339,9 @@ public final class SortOrder {
       }
     } else {
       for (int row = 0; row < values.length; row++) {
-        values[row] = orderedLong(vector, row, type);
+        values[row] = ValueComparator.orderedLong(vector, row, type);
       }
     }
-  }
-
-  /** A long whose signed order is that of a value of up to eight bytes. */
-  private static long orderedLong(FieldVector vector, int row, DataType type) {
-    long data = Vectors.data(vector);
-    if (vector instanceof BitVector) {
-      return (Memory.getByte(data + (row >>> 3)) >>> (row & 7)) & 1L;
-    }
-    if (vector instanceof Float8Vector) {
-      return ordered(Double.longBitsToDouble(Memory.getLong(data + row * 8L)));
-    }
-    if (vector instanceof Float4Vector) {
-      return ordered(Float.intBitsToFloat(Memory.getInt(data + row * 4L)));
-    }
-    if (type == PlainType.BFLOAT16) {
-      return ordered(Float.intBitsToFloat(Memory.getShort(data + row * 2L) << 16));
-    }
-    int stride = ((BaseFixedWidthVector) vector).getTypeWidth();
-    long at = data + (long) row * stride;
-    boolean unsigned =
-        type instanceof PlainType p && p.integer() && !p.signed()
-            || type == PlainType.IPV4
-            || type instanceof DataType.DateTimeType;
-    return switch (stride) {
-      case 1 -> unsigned ? Memory.getByte(at) & 0xFF : Memory.getByte(at);
-      case 2 -> unsigned ? Memory.getShort(at) & 0xFFFF : Memory.getShort(at);
-      case 4 -> unsigned ? Memory.getInt(at) & 0xFFFFFFFFL : Memory.getInt(at);
-      default -> unsigned ? Memory.getLong(at) ^ Long.MIN_VALUE : Memory.getLong(at);
-    };
-  }
-
-  /** -0 as 0, every NaN as the greatest. */
-  private static long ordered(double value) {
-    if (Double.isNaN(value)) {
-      return Long.MAX_VALUE;
-    }
-    long bits = Double.doubleToRawLongBits(value == 0 ? 0.0 : value);
-    return bits < 0 ? ~bits ^ Long.MIN_VALUE : bits;
   }
 
   private static int longest(FieldVector vector, int rows) {
@@ -391,7 +350,7 @@ public final class SortOrder {
     }
     int longest = 0;
     for (int row = 0; row < rows; row++) {
-      longest = Math.max(longest, size(vector, row));
+      longest = Math.max(longest, ValueComparator.size(vector, row));
     }
     return longest;
   }
@@ -410,8 +369,8 @@ public final class SortOrder {
         prefixes[row] = Long.MIN_VALUE;
         continue;
       }
-      long at = start(vector, row);
-      int size = size(vector, row);
+      long at = ValueComparator.start(vector, row);
+      int size = ValueComparator.size(vector, row);
       long prefix = 0;
       if (size >= 8) {
         prefix = Long.reverseBytes(Memory.getLong(at));
@@ -425,118 +384,8 @@ public final class SortOrder {
     return prefixes;
   }
 
-  private static long start(FieldVector vector, int row) {
-    return vector instanceof BaseFixedWidthVector fixed
-        ? Vectors.data(vector) + (long) row * fixed.getTypeWidth()
-        : Vectors.data(vector) + Memory.getInt(Vectors.offsets(vector) + row * 4L);
-  }
-
-  private static int size(FieldVector vector, int row) {
-    if (vector instanceof BaseFixedWidthVector fixed) {
-      return fixed.getTypeWidth();
-    }
-    long offsets = Vectors.offsets(vector) + row * 4L;
-    return Memory.getInt(offsets + 4) - Memory.getInt(offsets);
-  }
-
-  private static int compareBytes(FieldVector x, int a, FieldVector y, int b) {
-    boolean nullA = x.getField().isNullable() && x.isNull(a);
-    boolean nullB = y.getField().isNullable() && y.isNull(b);
-    if (nullA || nullB) {
-      return Boolean.compare(nullA, nullB);
-    }
-    long p = start(x, a);
-    long q = start(y, b);
-    int n = size(x, a);
-    int m = size(y, b);
-    int common = Math.min(n, m);
-    int i = 0;
-    for (; common - i >= 8; i += 8) {
-      long u = Memory.getLong(p + i);
-      long v = Memory.getLong(q + i);
-      if (u != v) {
-        return Long.compareUnsigned(Long.reverseBytes(u), Long.reverseBytes(v));
-      }
-    }
-    for (; i < common; i++) {
-      int c = Integer.compare(Memory.getByte(p + i) & 0xFF, Memory.getByte(q + i) & 0xFF);
-      if (c != 0) {
-        return c;
-      }
-    }
-    return Integer.compare(n, m);
-  }
-
   /** Compares a value of one vector with a value of another of the same type. */
   public static int compareValues(FieldVector x, int a, FieldVector y, int b, DataType given) {
-    DataType type = given.storage();
-    if (x instanceof NullVector) {
-      return 0;
-    }
-    if (type instanceof LowCardinalityType t) {
-      return compareValues(x, a, y, b, t.inner());
-    }
-    if (type instanceof NullableType t) {
-      boolean nullA = x.isNull(a);
-      boolean nullB = y.isNull(b);
-      return nullA || nullB ? Boolean.compare(nullA, nullB) : compareValues(x, a, y, b, t.inner());
-    }
-    if (type instanceof TupleType t) {
-      List<FieldVector> left = ((StructVector) x).getChildrenFromFields();
-      List<FieldVector> right = ((StructVector) y).getChildrenFromFields();
-      for (int i = 0; i < left.size(); i++) {
-        int c = compareValues(left.get(i), a, right.get(i), b, t.elements().get(i).type());
-        if (c != 0) {
-          return c;
-        }
-      }
-      return 0;
-    }
-    if (type instanceof ArrayType t) {
-      return compareLists((ListVector) x, a, (ListVector) y, b, t.element());
-    }
-    if (type instanceof MapType t) {
-      DataType pair =
-          new TupleType(
-              List.of(
-                  new DataType.Element(Optional.empty(), t.key()),
-                  new DataType.Element(Optional.empty(), t.value())));
-      return compareLists((ListVector) x, a, (ListVector) y, b, pair);
-    }
-    if (type == PlainType.STRING || type instanceof FixedStringType || type == PlainType.IPV6) {
-      return compareBytes(x, a, y, b);
-    }
-    int width = type.widthBytes();
-    if (width > 8) {
-      boolean signed =
-          type == PlainType.INT128 || type == PlainType.INT256 || type instanceof DecimalType;
-      long p = start(x, a);
-      long q = start(y, b);
-      for (int word = width / 8 - 1; word >= 0; word--) {
-        long flip = signed && word == width / 8 - 1 ? 0 : Long.MIN_VALUE;
-        int c =
-            Long.compare(
-                Memory.getLong(p + word * 8L) ^ flip, Memory.getLong(q + word * 8L) ^ flip);
-        if (c != 0) {
-          return c;
-        }
-      }
-      return 0;
-    }
-    return Long.compare(orderedLong(x, a, type), orderedLong(y, b, type));
-  }
-
-  private static int compareLists(ListVector x, int a, ListVector y, int b, DataType elementType) {
-    int n = size(x, a);
-    int m = size(y, b);
-    int p = Memory.getInt(Vectors.offsets(x) + a * 4L);
-    int q = Memory.getInt(Vectors.offsets(y) + b * 4L);
-    for (int i = 0; i < Math.min(n, m); i++) {
-      int c = compareValues(x.getDataVector(), p + i, y.getDataVector(), q + i, elementType);
-      if (c != 0) {
-        return c;
-      }
-    }
-    return Integer.compare(n, m);
+    return ValueComparator.compare(x, a, y, b, given);
   }
 }

@@ -1,0 +1,389 @@
+package io.coppice.parts.aggregate;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.text.FloatText;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.AggregateType;
+import io.coppice.language.type.DataType.NullableType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.aggregate.SomeRows.Said;
+import io.coppice.parts.function.FunctionCatalog;
+import io.coppice.parts.state.StateLayout;
+import java.math.BigDecimal;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.arrow.memory.BufferAllocator;
+
+/**
+ * ClickHouse's aggregate functions by name, with the combinators If and Distinct: {@code count},
+ * {@code sum}, {@code avg}, {@code min}, {@code max}, {@code any}, {@code anyLast}, {@code
+ * uniqExact}, {@code uniq}, {@code groupArray}, {@code groupUniqArray}, {@code argMin}, {@code
+ * argMax}, quantiles, variances and deviations, covariances. Rows with NULL in an argument are left
+ * out; the result is then Nullable, except that of count, uniqExact and groupArray. A condition of
+ * If that is NULL does not hold.
+ *
+ * <p>Stateless; any thread may call it.
+ */
+public final class AggregateFunctions {
+  private static final List<String> COMBINATORS =
+      List.of(
+          "If",
+          "Distinct",
+          "Array",
+          "Map",
+          "SimpleState",
+          "MergeState",
+          "State",
+          "Merge",
+          "OrNull",
+          "OrDefault",
+          "ForEach",
+          "Resample",
+          "ArgMin",
+          "ArgMax");
+
+  /** Functions whose names end as the combinator Map, but that take arrays. */
+  private static final Set<String> MAPS = Set.of("sumMap", "minMap", "maxMap");
+
+  private AggregateFunctions() {}
+
+  /**
+   * A function for arguments of known types. Immutable.
+   *
+   * @param name as ClickHouse spells it
+   * @param type of the result
+   */
+  public record Resolved(String name, DataType type, Maker maker) {
+    /** States of no groups, in {@code allocator}; the caller closes them. */
+    public Aggregator create(BufferAllocator allocator) {
+      return maker.make(allocator);
+    }
+  }
+
+  /** Makes the states of a function. */
+  @FunctionalInterface
+  public interface Maker {
+    /** States of no groups. */
+    Aggregator make(BufferAllocator allocator);
+  }
+
+  /** Whether ClickHouse has an aggregate function of that name, combinators included. */
+  public static boolean known(String name) {
+    if (FunctionCatalog.ordinary(name)) {
+      return false;
+    }
+    return FunctionCatalog.aggregate(name).isPresent()
+        || COMBINATORS.stream()
+            .anyMatch(
+                c -> name.endsWith(c) && name.length() > c.length() && known(without(name, c)));
+  }
+
+  /** The names of the functions that are served, without combinators, sorted. */
+  public static List<String> served() {
+    return FunctionCatalog.aggregates().stream().filter(AggregateFunctions::served).toList();
+  }
+
+  private static boolean served(String name) {
+    for (List<DataType> types :
+        List.<List<DataType>>of(
+            List.of(PlainType.UINT8), List.of(PlainType.UINT8, PlainType.UINT8), List.of())) {
+      try {
+        resolve(name, List.of(), types);
+        return true;
+      } catch (EngineException e) {
+        if (e.code() == ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH) {
+          continue;
+        }
+        return e.code() != ErrorCode.NOT_IMPLEMENTED;
+      }
+    }
+    return true;
+  }
+
+  private static String without(String name, String combinator) {
+    return name.substring(0, name.length() - combinator.length());
+  }
+
+  /**
+   * The function of that name for arguments of these types.
+   *
+   * @param parameters numbers in the brackets before the arguments, mostly none
+   * @throws EngineException UNKNOWN_AGGREGATE_FUNCTION; NOT_IMPLEMENTED for one that ClickHouse has
+   *     and this does not; ILLEGAL_TYPE_OF_ARGUMENT, NUMBER_OF_ARGUMENTS_DOESNT_MATCH
+   */
+  public static Resolved resolve(
+      String name, List<? extends Number> parameters, List<DataType> types) {
+    return resolve(name, parameters, types, false);
+  }
+
+  /** What makes results of the states of a type: its only argument. */
+  public static Resolved ofStates(AggregateType type) {
+    Resolved of = resolve(type.function(), numbers(type), type.arguments(), true);
+    return new Resolved(
+        of.name() + "Merge",
+        of.type(),
+        allocator -> new FromStates(of.create(allocator), of.name()));
+  }
+
+  /** What gives states of a type, its only argument, as they are written again. */
+  static Aggregator rewriting(AggregateType type, BufferAllocator allocator) {
+    return new ToStates(restoring(type, allocator), type);
+  }
+
+  /** States of a type of no groups, which take and give their bytes. */
+  static Aggregator states(AggregateType type, BufferAllocator allocator) {
+    return resolve(type.function(), numbers(type), type.arguments(), true).create(allocator);
+  }
+
+  /** What takes one state of a type for each group, and gives their results. */
+  static Aggregator restoring(AggregateType type, BufferAllocator allocator) {
+    Resolved of = resolve(type.function(), numbers(type), type.arguments(), true);
+    return new FromStates(of.create(allocator), of.name(), true);
+  }
+
+  /** What makes of several states of a type, its only argument, one. */
+  public static Resolved merging(AggregateType type) {
+    Resolved of = ofStates(type);
+    return new Resolved(
+        of.name() + "State", type, allocator -> new ToStates(of.create(allocator), type));
+  }
+
+  private static List<Number> numbers(AggregateType type) {
+    List<Number> numbers = new ArrayList<>();
+    for (String parameter : type.parameters()) {
+      try {
+        numbers.add(new BigDecimal(parameter));
+      } catch (NumberFormatException e) {
+        throw new EngineException(
+            ErrorCode.NOT_IMPLEMENTED, type.text() + ": such parameters are not served yet", e);
+      }
+    }
+    return numbers;
+  }
+
+  private static boolean ends(String name, String combinator) {
+    return name.endsWith(combinator) && known(without(name, combinator));
+  }
+
+  private static Resolved resolve(
+      String name, List<? extends Number> parameters, List<DataType> types, boolean states) {
+    if (FunctionCatalog.aggregate(name).isEmpty()) {
+      if (ends(name, "If")) {
+        return conditional(name, parameters, types, states);
+      }
+      if (ends(name, "SimpleState")) {
+        return simpleState(without(name, "SimpleState"), parameters, types);
+      }
+      if (ends(name, "MergeState")) {
+        merge(without(name, "MergeState"), parameters, types);
+        return merging(statesOf(without(name, "MergeState"), types));
+      }
+      if (ends(name, "State")) {
+        return state(without(name, "State"), parameters, types);
+      }
+      if (ends(name, "Merge")) {
+        return merge(without(name, "Merge"), parameters, types);
+      }
+    }
+    List<DataType> plain = new ArrayList<>();
+    boolean nullable = false;
+    boolean nothing = false;
+    for (DataType type : types) {
+      DataType bare = Kinds.bare(type);
+      nullable |= bare instanceof NullableType;
+      nothing |= Kinds.notNull(bare) == PlainType.NOTHING;
+      plain.add(Kinds.notNull(bare) == PlainType.NOTHING ? PlainType.UINT8 : Kinds.notNull(bare));
+    }
+    Resolved function = plain(name, parameters, plain, states);
+    if (!nullable) {
+      return function;
+    }
+    boolean defaulted = StateLayout.ofNothing(function.name());
+    DataType type =
+        defaulted ? function.type() : Kinds.nullable(nothing ? PlainType.NOTHING : function.type());
+    if (nothing && !defaulted) {
+      return new Resolved(function.name(), type, allocator -> new NothingSeen());
+    }
+    Said said = said(function);
+    return new Resolved(
+        function.name(),
+        type,
+        allocator -> SomeRows.withoutNull(function.create(allocator), type, said));
+  }
+
+  /** How states of a function begin whose arguments have NULL. */
+  private static Said said(Resolved function) {
+    if (function.name().startsWith("count")
+        || function.name().startsWith("group") && !function.name().startsWith("groupBit")) {
+      return Said.NOTHING;
+    }
+    DataType type = function.type();
+    boolean never = type instanceof DataType.ArrayType || type instanceof DataType.MapType;
+    return never || StateLayout.ofNothing(function.name()) ? Said.ONE : Said.SEEN;
+  }
+
+  private static Resolved plain(
+      String name, List<? extends Number> parameters, List<DataType> types, boolean states) {
+    boolean arrays = !types.isEmpty() && !(types.get(0) instanceof DataType.MapType);
+    if (arrays && MAPS.contains(name)) {
+      return BaseFunctions.resolve(name, parameters, types, states);
+    }
+    Optional<String> known = FunctionCatalog.aggregate(name);
+    if (known.isPresent()) {
+      return BaseFunctions.resolve(known.get(), parameters, types, states);
+    }
+    if (ends(name, "Distinct")) {
+      if (types.isEmpty()) {
+        throw BaseFunctions.wrongCount(name, types, "one or more");
+      }
+      String rest = without(name, "Distinct");
+      if (FunctionCatalog.aggregate(rest).equals(Optional.of("count"))) {
+        return BaseFunctions.resolve("uniqExact", parameters, types, states);
+      }
+      Resolved of = plain(rest, parameters, types, states);
+      return new Resolved(
+          of.name() + "Distinct",
+          of.type(),
+          allocator -> new DistinctRows(of.create(allocator), types, allocator));
+    }
+    if (ends(name, "Array") && !types.isEmpty()) {
+      List<DataType> elements = new ArrayList<>();
+      for (DataType type : types) {
+        if (!(type instanceof DataType.ArrayType array)) {
+          throw EngineException.of(
+              ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT, "%s of %s: it takes arrays", name, type.text());
+        }
+        elements.add(array.element());
+      }
+      Resolved of = resolve(without(name, "Array"), parameters, elements, states);
+      return new Resolved(
+          of.name() + "Array", of.type(), allocator -> new OfElements(of.create(allocator)));
+    }
+    throw known(name)
+        ? EngineException.of(
+            ErrorCode.NOT_IMPLEMENTED, "aggregate function %s is not served yet", name)
+        : EngineException.of(
+            ErrorCode.UNKNOWN_AGGREGATE_FUNCTION, "unknown aggregate function %s", name);
+  }
+
+  private static Resolved conditional(
+      String name, List<? extends Number> parameters, List<DataType> types, boolean states) {
+    if (types.isEmpty()) {
+      throw BaseFunctions.wrongCount(name, types, "one or more");
+    }
+    DataType condition = Kinds.notNull(Kinds.bare(types.get(types.size() - 1)));
+    boolean truth =
+        condition == PlainType.UINT8
+            || condition == PlainType.BOOL
+            || condition == PlainType.NOTHING;
+    if (!truth) {
+      throw EngineException.of(
+          ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
+          "%s: its last argument, the condition, has type %s, expected UInt8",
+          name,
+          condition.text());
+    }
+    String rest = without(name, "If");
+    List<DataType> others = types.subList(0, types.size() - 1);
+    Resolved of = resolve(rest, parameters, others, states);
+    boolean nullable = others.stream().anyMatch(DataType::nullable);
+    boolean saysSo = types.get(types.size() - 1).nullable();
+    boolean one =
+        of.name().startsWith("count") && (nullable || saysSo)
+            || StateLayout.ofNothing(of.name()) && saysSo && !nullable;
+    Said said = one ? Said.ONE : Said.NOTHING;
+    boolean silent = nullable && rest.startsWith("arg") && !(of.type() instanceof NullableType);
+    return new Resolved(
+        of.name() + "If",
+        of.type(),
+        allocator -> {
+          Aggregator chosen = of.create(allocator);
+          return SomeRows.where(silent ? ((SomeRows) chosen).silent() : chosen, said);
+        });
+  }
+
+  // States
+
+  private static Resolved state(
+      String name, List<? extends Number> parameters, List<DataType> types) {
+    Resolved of = resolve(name, parameters, types, true);
+    AggregateType type =
+        AggregateType.created(
+            of.name(), texts(parameters), types.stream().map(Kinds::withoutDictionaries).toList());
+    return new Resolved(
+        of.name() + "State", type, allocator -> new ToStates(of.create(allocator), type));
+  }
+
+  private static List<String> texts(List<? extends Number> parameters) {
+    return parameters.stream()
+        .map(n -> n instanceof Double d ? FloatText.of(d) : n.toString())
+        .toList();
+  }
+
+  private static Resolved simpleState(
+      String name, List<? extends Number> parameters, List<DataType> types) {
+    Resolved of = resolve(name, parameters, types, false);
+    DataType type = new DataType.SimpleAggregateType(of.name(), of.type());
+    return new Resolved(
+        of.name() + "SimpleState",
+        type,
+        allocator -> SomeRows.withoutNull(of.create(allocator), type, Said.NOTHING));
+  }
+
+  /** The type of the only argument of a function's combinator Merge. */
+  private static AggregateType statesOf(String name, List<DataType> types) {
+    if (types.size() != 1) {
+      throw BaseFunctions.wrongCount(name + "Merge", types, "one");
+    }
+    if (!(Kinds.bare(types.get(0)) instanceof AggregateType type)) {
+      throw EngineException.of(
+          ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
+          "%sMerge of %s: it takes AggregateFunction(%s, …)",
+          name,
+          types.get(0).text(),
+          name);
+    }
+    Optional<String> canonical = FunctionCatalog.aggregate(name);
+    if (!likeStates(canonical.orElse(name), type.function())) {
+      throw EngineException.of(
+          ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
+          "%sMerge of %s: those are states of another function",
+          name,
+          type.text());
+    }
+    return type;
+  }
+
+  /** Quantiles have the same states whatever is asked of them. */
+  private static boolean likeStates(String one, String other) {
+    return one.equals(other)
+        || one.startsWith("quantile")
+            && other.startsWith("quantile")
+            && one.replaceFirst("quantiles", "quantile")
+                .equals(other.replaceFirst("quantiles", "quantile"));
+  }
+
+  private static Resolved merge(
+      String name, List<? extends Number> parameters, List<DataType> types) {
+    AggregateType type = statesOf(name, types);
+    if (!name.startsWith("quantile")
+        && !name.startsWith("median")
+        && !texts(parameters).equals(type.parameters())) {
+      throw EngineException.of(
+          ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
+          "%sMerge of %s: parameters %s, those of the states are %s",
+          name,
+          type.text(),
+          texts(parameters),
+          type.parameters());
+    }
+    Resolved of = resolve(name, parameters, type.arguments(), true);
+    return new Resolved(
+        of.name() + "Merge",
+        of.type(),
+        allocator -> new FromStates(of.create(allocator), of.name()));
+  }
+}
