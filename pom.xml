@@ -22,6 +22,7 @@
     <module>engine-column</module>
     <module>engine-expression</module>
     <module>engine-parts</module>
+    <module>engine-protocol</module>
     <module>engine-merge</module>
     <module>engine-replicated</module>
     <module>engine-backup</module>
@@ -100,6 +101,11 @@
       <dependency>
         <groupId>io.coppice</groupId>
         <artifactId>engine-parts</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.coppice</groupId>
+        <artifactId>engine-protocol</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -248,6 +248,6 @@ public final class Encodings {
         leaf(values, base, type instanceof NullableType ? nestedStringSizes : sizes),
         Defaults.of(type),
         () -> field.createVector(allocator),
-        mode == Mode.COMPACT);
+        mode != Mode.WIDE);
   }
 }

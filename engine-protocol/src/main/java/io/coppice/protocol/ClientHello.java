@@ -1,0 +1,86 @@
+package io.coppice.protocol;
+
+import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * The first packet of a client.
+ *
+ * <pre>
+ *   string client name, varint major, minor, revision, string database, user, password
+ *   after the server's answer: [54458] string quota key, [54470] two strings that say whether
+ *   packets are sent and received in chunks, [54471] varint version of parallel replicas
+ * </pre>
+ *
+ * @param revision the one to speak: the lower of the client's and {@link Revision#CURRENT}
+ * @param database empty for the default one
+ */
+public record ClientHello(int revision, String database, String user, String password) {
+  /** Coppice does not cut packets into chunks, which is ClickHouse's default too. */
+  static final String NOT_CHUNKED = "notchunked";
+
+  /** Reads what follows the packet's number. */
+  public static ClientHello read(WireReader in) throws IOException {
+    in.name();
+    in.varUInt();
+    in.varUInt();
+    long revision = in.varUInt();
+    String database = in.name();
+    String user = in.name();
+    String password = in.name();
+    return new ClientHello(Revision.agreed(revision), database, user, password);
+  }
+
+  /** Reads what the client adds after the server's answer. */
+  public void readAddendum(WireReader in) throws IOException {
+    if (revision >= Revision.ADDENDUM) {
+      in.name();
+    }
+    if (revision >= Revision.CHUNKED_PACKETS) {
+      requireUnchunked(in);
+    }
+    if (revision >= Revision.PARALLEL_REPLICAS_VERSION) {
+      in.varUInt();
+    }
+  }
+
+  /** Reads a peer's wishes for both directions. */
+  static void requireUnchunked(WireReader in) throws IOException {
+    if (List.of(in.name(), in.name()).contains("chunked")) {
+      throw new EngineException(
+          ErrorCode.NOT_IMPLEMENTED,
+          "chunked packets are not supported; set the peer's proto_caps to notchunked or chunked_optional");
+    }
+  }
+
+  /** The whole packet. */
+  public ByteWriter packet() {
+    return new ByteWriter()
+        .varUInt(ClientPacket.HELLO.number())
+        .string(ClientInfo.PRODUCT)
+        .varUInt(Revision.MAJOR)
+        .varUInt(Revision.MINOR)
+        .varUInt(revision)
+        .string(database)
+        .string(user)
+        .string(password);
+  }
+
+  /** What a client adds after the server's answer. */
+  public static ByteWriter addendum(int revision) {
+    ByteWriter out = new ByteWriter().zeros(revision >= Revision.ADDENDUM ? 1 : 0);
+    if (revision >= Revision.CHUNKED_PACKETS) {
+      out.string(NOT_CHUNKED).string(NOT_CHUNKED);
+    }
+    return out.zeros(revision >= Revision.PARALLEL_REPLICAS_VERSION ? 1 : 0);
+  }
+
+  /** Without the password. */
+  @Override
+  public String toString() {
+    return user + " at revision " + revision;
+  }
+}

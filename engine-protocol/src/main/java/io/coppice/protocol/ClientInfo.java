@@ -1,0 +1,155 @@
+package io.coppice.protocol;
+
+import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import java.io.IOException;
+
+/**
+ * Where a query comes from, in a Query packet and in the header of a spool file.
+ *
+ * <pre>
+ *   u8 kind; nothing follows kind 0
+ *   string initial user, string initial query id, string initial address, [54449] u64 start in µs
+ *   u8 interface
+ *     1 (TCP):  string OS user, string host, string client name, varint major, minor, revision
+ *     2 (HTTP): u8 method, string user agent, [54443] string forwarded for, [54447] string referer
+ *   string quota key, [54448] varint distributed depth, TCP: varint patch
+ *   [54442] u8 traced, and if so 16 bytes trace id, u64 span id, string state, u8 flags
+ *   [54453] three varints of parallel replicas, [54475] two varints of a position in a script
+ *   [54476] u8 has token, and if so a string
+ *   only in packets: [54485] string agent, [54486] u8 internal, [54488] u8 has roles, and the roles
+ * </pre>
+ *
+ * <p>Fields that Coppice has no use for are skipped in reading and written empty.
+ *
+ * @param initialAddress an IP address and a port; ClickHouse refuses a host name
+ * @param distributedDepth how many servers have passed the query on
+ */
+public record ClientInfo(
+    Kind kind,
+    String initialUser,
+    String initialQueryId,
+    String initialAddress,
+    long startMicros,
+    int distributedDepth) {
+  /** The name under which Coppice introduces itself. */
+  static final String PRODUCT = "Coppice";
+
+  private static final String NO_ADDRESS = "0.0.0.0:0";
+  private static final int TCP = 1;
+  private static final int HTTP = 2;
+  private static final int MOST_ROLES = 4096;
+
+  /** That of a query that a client sends in its own name. */
+  public static final ClientInfo INITIAL = new ClientInfo(Kind.INITIAL, "", "", NO_ADDRESS, 0, 0);
+
+  /** Who sends the query, in the order of the numbers on the wire. */
+  public enum Kind {
+    /** The sender does not say. */
+    NONE,
+    /** A client. */
+    INITIAL,
+    /** A server, on behalf of its client's query. */
+    SECONDARY
+  }
+
+  /** That of a query that a server sends on behalf of another one. */
+  public static ClientInfo secondary(String user, String queryId, int distributedDepth) {
+    return new ClientInfo(Kind.SECONDARY, user, queryId, NO_ADDRESS, 0, distributedDepth);
+  }
+
+  /** Reads the fields that packets and spool files share. */
+  public static ClientInfo read(WireReader in, int revision) throws IOException {
+    int kind = (int) in.fixed(1);
+    if (kind >= Kind.values().length) {
+      throw EngineException.of(ErrorCode.INCORRECT_DATA, "unknown kind of query %d", kind);
+    }
+    if (kind == 0) {
+      return new ClientInfo(Kind.NONE, "", "", NO_ADDRESS, 0, 0);
+    }
+    String user = in.name();
+    String queryId = in.name();
+    String address = in.name();
+    long startMicros = revision >= Revision.QUERY_START_TIME ? in.fixed(8) : 0;
+    long via = in.fixed(1);
+    if (via == TCP) {
+      skipNames(in, 3);
+      skipNumbers(in, 3);
+    } else if (via == HTTP) {
+      in.fixed(1);
+      skipNames(in, revision >= Revision.REFERER ? 3 : revision >= Revision.FORWARDED_FOR ? 2 : 1);
+    }
+    in.name(); // quota key
+    int depth = revision >= Revision.DISTRIBUTED_DEPTH ? in.count("forwardings", 1 << 20) : 0;
+    skipNumbers(in, via == TCP ? 1 : 0);
+    if (revision >= Revision.OPEN_TELEMETRY && in.flag()) {
+      in.read(new byte[24], 0, 24);
+      in.name();
+      in.fixed(1);
+    }
+    skipNumbers(in, revision >= Revision.PARALLEL_REPLICAS ? 3 : 0);
+    skipNumbers(in, revision >= Revision.SCRIPT_POSITION ? 2 : 0);
+    if (revision >= Revision.JWT && in.flag()) {
+      in.name();
+    }
+    return new ClientInfo(Kind.values()[kind], user, queryId, address, startMicros, depth);
+  }
+
+  /** Reads all fields of a Query packet. */
+  static ClientInfo readInPacket(WireReader in, int revision) throws IOException {
+    ClientInfo info = read(in, revision);
+    if (info.kind != Kind.NONE) {
+      skipNames(in, revision >= Revision.CLIENT_AGENT ? 1 : 0);
+      in.fixed(revision >= Revision.INTERNAL_QUERY ? 1 : 0);
+      if (revision >= Revision.CURRENT_ROLES && in.flag()) {
+        skipNames(in, in.count("roles", MOST_ROLES));
+      }
+    }
+    return info;
+  }
+
+  private static void skipNames(WireReader in, int count) throws IOException {
+    for (int i = 0; i < count; i++) {
+      in.name();
+    }
+  }
+
+  private static void skipNumbers(WireReader in, int count) throws IOException {
+    for (int i = 0; i < count; i++) {
+      in.varUInt();
+    }
+  }
+
+  /** Writes the fields that packets and spool files share. */
+  public void write(ByteWriter out, int revision) {
+    out.u8(kind.ordinal());
+    if (kind == Kind.NONE) {
+      return;
+    }
+    out.string(initialUser).string(initialQueryId).string(initialAddress);
+    if (revision >= Revision.QUERY_START_TIME) {
+      out.u64(startMicros);
+    }
+    out.u8(TCP).string("").string("").string(PRODUCT);
+    out.varUInt(Revision.MAJOR).varUInt(Revision.MINOR).varUInt(Revision.CURRENT).string("");
+    if (revision >= Revision.DISTRIBUTED_DEPTH) {
+      out.varUInt(distributedDepth);
+    }
+    out.varUInt(Revision.PATCH)
+        .zeros(revision >= Revision.OPEN_TELEMETRY ? 1 : 0)
+        .zeros(revision >= Revision.PARALLEL_REPLICAS ? 3 : 0)
+        .zeros(revision >= Revision.SCRIPT_POSITION ? 2 : 0)
+        .zeros(revision >= Revision.JWT ? 1 : 0);
+  }
+
+  /** Writes all fields of a Query packet. */
+  void writeInPacket(ByteWriter out, int revision) {
+    write(out, revision);
+    if (kind != Kind.NONE) {
+      out.zeros(revision >= Revision.CLIENT_AGENT ? 1 : 0)
+          .zeros(revision >= Revision.INTERNAL_QUERY ? 1 : 0)
+          .zeros(revision >= Revision.CURRENT_ROLES ? 1 : 0);
+    }
+  }
+}

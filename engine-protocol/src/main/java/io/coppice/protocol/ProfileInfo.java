@@ -1,0 +1,36 @@
+package io.coppice.protocol;
+
+import io.coppice.base.bytes.ByteWriter;
+import java.io.IOException;
+
+/**
+ * The size of a result, sent behind its rows.
+ *
+ * <pre>
+ *   varint rows, blocks, bytes, u8 limit applied, varint rows before the limit, u8 unused,
+ *   [54469] u8 aggregated, varint rows before aggregation
+ * </pre>
+ */
+public record ProfileInfo(long rows, long blocks, long bytes) {
+  static ProfileInfo read(WireReader in, int revision) throws IOException {
+    ProfileInfo info = new ProfileInfo(in.varUInt(), in.varUInt(), in.varUInt());
+    in.flag();
+    in.varUInt();
+    in.flag();
+    if (revision >= Revision.ROWS_BEFORE_AGGREGATION) {
+      in.flag();
+      in.varUInt();
+    }
+    return info;
+  }
+
+  /** The whole packet. */
+  public ByteWriter packet(int revision) {
+    return ServerPacket.PROFILE_INFO
+        .begin()
+        .varUInt(rows)
+        .varUInt(blocks)
+        .varUInt(bytes)
+        .zeros(revision >= Revision.ROWS_BEFORE_AGGREGATION ? 5 : 3);
+  }
+}
