@@ -1,5 +1,15 @@
 package io.coppice.query;
 
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.Batches;
+import io.coppice.query.exec.AddedCounts;
+import io.coppice.query.exec.FixedRows;
+import io.coppice.query.exec.GroupRows;
+import io.coppice.query.exec.GroupStates;
+import io.coppice.query.exec.RunStates;
+import io.coppice.query.exec.ColumnNames;
+import io.coppice.query.exec.OutputColumn;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -29,7 +39,7 @@ final class AggregatePlan {
   private final Context context;
   private final ExpressionCompiler compiler;
   private final List<Expression> keys;
-  private final List<ResultColumn> keyColumns = new ArrayList<>();
+  private final List<OutputColumn> keyColumns = new ArrayList<>();
   private final List<TypedExpression> compiledKeys = new ArrayList<>();
   private final Map<Expression, String> names = new LinkedHashMap<>();
   private final List<GroupRows.Aggregate> aggregates = new ArrayList<>();
@@ -53,7 +63,7 @@ final class AggregatePlan {
       }
       refuseAggregates(key, "GROUP BY");
       TypedExpression compiled = compiler.compile(key);
-      ResultColumn column = new ResultColumn(free(ColumnNames.of(key)), compiled.declaredType());
+      OutputColumn column = new OutputColumn(free(ColumnNames.of(key)), compiled.declaredType());
       compiledKeys.add(compiled);
       keyColumns.add(column);
       names.put(key, column.name());
@@ -213,8 +223,8 @@ final class AggregatePlan {
 
   /** The one group of rows of which only the number is asked. */
   Rows counted(long rowCount) {
-    List<ResultColumn> columns =
-        aggregates.stream().map(a -> new ResultColumn(a.name(), PlainType.UINT64)).toList();
+    List<OutputColumn> columns =
+        aggregates.stream().map(a -> new OutputColumn(a.name(), PlainType.UINT64)).toList();
     List<FieldVector> vectors = Batches.vectors(columns, context.allocator());
     for (FieldVector vector : vectors) {
       ((UInt8Vector) vector).setSafe(0, rowCount);

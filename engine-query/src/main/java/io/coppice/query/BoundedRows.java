@@ -1,5 +1,10 @@
 package io.coppice.query;
 
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.LimitRows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.settings.Settings;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
@@ -49,7 +54,7 @@ final class BoundedRows implements Rows {
   }
 
   @Override
-  public List<ResultColumn> columns() {
+  public List<OutputColumn> columns() {
     return from.columns();
   }
 

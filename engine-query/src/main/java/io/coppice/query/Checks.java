@@ -1,5 +1,10 @@
 package io.coppice.query;
 
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.Batches;
+import io.coppice.query.exec.FixedRows;
+import io.coppice.query.exec.OutputColumn;
+
 import io.coppice.engine.Table;
 import io.coppice.engine.TableCheck;
 import io.coppice.language.expression.Literal;
@@ -14,11 +19,11 @@ import org.apache.arrow.vector.VarCharVector;
 
 /** CHECK TABLE: a row for each part, or one for all if the settings say so. */
 final class Checks {
-  private static final List<ResultColumn> COLUMNS =
+  private static final List<OutputColumn> COLUMNS =
       List.of(
-          new ResultColumn("part_path", PlainType.STRING),
-          new ResultColumn("is_passed", PlainType.UINT8),
-          new ResultColumn("message", PlainType.STRING));
+          new OutputColumn("part_path", PlainType.STRING),
+          new OutputColumn("is_passed", PlainType.UINT8),
+          new OutputColumn("message", PlainType.STRING));
 
   private Checks() {}
 

@@ -1,5 +1,9 @@
 package io.coppice.query;
 
+import io.coppice.query.exec.ReadProgress;
+import io.coppice.query.settings.Settings;
+import io.coppice.query.settings.InsertSetting;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
@@ -35,7 +39,7 @@ record Context(
     Map<String, InputTable> inputs,
     Surroundings surroundings,
     FormatSettings formats,
-    ReadCounter read,
+    ReadProgress read,
     BufferAllocator allocator,
     Optional<Caller> client) {
 
@@ -74,7 +78,7 @@ record Context(
    * may be read at all, so that a small LIMIT stays within {@code max_rows_to_read}.
    */
   int blockRows() {
-    long most = Settings.number(settings, ReadCounter.MAX_ROWS);
+    long most = Settings.number(settings, ReadProgress.MAX_ROWS);
     return (int) Math.min(InsertSetting.blockRows(settings), most > 0 ? most : Long.MAX_VALUE);
   }
 

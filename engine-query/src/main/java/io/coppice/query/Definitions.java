@@ -1,5 +1,9 @@
 package io.coppice.query;
 
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.settings.Settings;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
@@ -135,7 +139,7 @@ final class Definitions {
     List<Column> columns = new ArrayList<>(create.columns());
     if (columns.isEmpty()) {
       try (Rows rows = QueryPlanner.of(context).plan(source.body())) {
-        for (ResultColumn column : rows.columns()) {
+        for (OutputColumn column : rows.columns()) {
           columns.add(
               new Column(
                   column.name(),

@@ -1,5 +1,11 @@
 package io.coppice.query;
 
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.FilterRows;
+import io.coppice.query.exec.FixedRows;
+import io.coppice.query.exec.LimitRows;
+import io.coppice.query.exec.OutputColumn;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Table;
@@ -210,7 +216,7 @@ final class Descriptions {
       table.create().columns().forEach(column -> rows.add(described(column)));
     } else {
       try (Source source = QueryPlanner.of(context).source(describe.source())) {
-        for (ResultColumn column : source.visible()) {
+        for (OutputColumn column : source.visible()) {
           rows.add(List.of(column.name(), PrettyType.text(column.type()), "", "", "", "", ""));
         }
       }

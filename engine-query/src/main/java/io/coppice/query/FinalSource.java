@@ -1,5 +1,12 @@
 package io.coppice.query;
 
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.FilterRows;
+import io.coppice.query.exec.ProjectRows;
+import io.coppice.query.exec.ScanRows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.settings.Settings;
+
 import io.coppice.engine.Table;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -54,7 +61,7 @@ final class FinalSource implements Source {
   }
 
   @Override
-  public List<ResultColumn> visible() {
+  public List<OutputColumn> visible() {
     return plain.visible();
   }
 
@@ -126,7 +133,7 @@ final class FinalSource implements Source {
     for (String name : needed) {
       if (alias(name).isPresent()) {
         List<String> names =
-            new ArrayList<>(rows.columns().stream().map(ResultColumn::name).toList());
+            new ArrayList<>(rows.columns().stream().map(OutputColumn::name).toList());
         names.add(name);
         rows = projected(rows, names);
       }
@@ -134,8 +141,8 @@ final class FinalSource implements Source {
     return rows;
   }
 
-  private List<ResultColumn> columns(Collection<String> names) {
-    return names.stream().map(name -> new ResultColumn(name, types().get(name))).toList();
+  private List<OutputColumn> columns(Collection<String> names) {
+    return names.stream().map(name -> new OutputColumn(name, types().get(name))).toList();
   }
 
   private Rows projected(Rows from, List<String> names) {

@@ -1,5 +1,8 @@
 package io.coppice.query;
 
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.OutputColumn;
+
 import java.io.IOException;
 import java.util.List;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -16,7 +19,7 @@ final class HoldingRows implements Rows {
   }
 
   @Override
-  public List<ResultColumn> columns() {
+  public List<OutputColumn> columns() {
     return from.columns();
   }
 

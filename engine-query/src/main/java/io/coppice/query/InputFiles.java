@@ -1,5 +1,9 @@
 package io.coppice.query;
 
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.UnionRows;
+import io.coppice.query.exec.OutputColumn;
+
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -157,7 +161,7 @@ final class InputFiles {
 
   private static String structure(Rows rows) {
     List<String> columns = new ArrayList<>();
-    for (ResultColumn column : rows.columns()) {
+    for (OutputColumn column : rows.columns()) {
       String name = column.name().replace("\\", "\\\\").replace("`", "\\`");
       columns.add("`" + name + "` " + column.type().text());
     }
@@ -165,7 +169,7 @@ final class InputFiles {
   }
 
   /** The columns to write: those of the structure, or the rows' own. */
-  List<ResultColumn> columns(List<ResultColumn> own) {
+  List<OutputColumn> columns(List<OutputColumn> own) {
     return structure.map(TableFunctions::columns).orElse(own);
   }
 

@@ -1,5 +1,9 @@
 package io.coppice.query;
 
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.settings.InsertSetting;
+
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings.Profile;
@@ -95,10 +99,10 @@ public final class InputTable {
                       InsertSetting.segment(
                           context.settings(), InsertSetting.fileBlocks(context.settings()))),
               context.allocator());
-      List<ResultColumn> columns =
+      List<OutputColumn> columns =
           table.columns().stream()
               .filter(ColumnDefinition::stored)
-              .map(column -> new ResultColumn(column.name(), column.type()))
+              .map(column -> new OutputColumn(column.name(), column.type()))
               .toList();
       done = true;
       return new ReaderRows(context, columns, table, reader, buffered);

@@ -1,5 +1,12 @@
 package io.coppice.query;
 
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.Batches;
+import io.coppice.query.exec.NamedRows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.settings.InsertSetting;
+import io.coppice.query.settings.ReplicationSettings;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.InsertResult;
@@ -121,7 +128,7 @@ final class Inserts {
     if (insert.source() instanceof Insert.Source.Rows source) {
       Rows rows = planner.plan(source.query().body());
       try {
-        List<ResultColumn> wanted =
+        List<OutputColumn> wanted =
             discard
                 ? TableFunctions.columns(functions.text(call, 0, "structure"))
                 : InputFiles.of(context, call).columns(rows.columns());
@@ -178,8 +185,8 @@ final class Inserts {
 
   private InsertResult insert(Table table, List<ColumnDefinition> columns, Query.Body query)
       throws IOException {
-    List<ResultColumn> named =
-        columns.stream().map(column -> new ResultColumn(column.name(), column.type())).toList();
+    List<OutputColumn> named =
+        columns.stream().map(column -> new OutputColumn(column.name(), column.type())).toList();
     QueryPlanner planner = QueryPlanner.of(context);
     Rows rows = planner.plan(query);
     try {
@@ -203,7 +210,7 @@ final class Inserts {
   }
 
   /** Adds a batch whose columns have the table's types, but names of their own, as blocks. */
-  private void add(VectorSchemaRoot batch, List<ResultColumn> named, TableInsert into)
+  private void add(VectorSchemaRoot batch, List<OutputColumn> named, TableInsert into)
       throws IOException {
     for (int from = 0; from < batch.getRowCount(); from += context.blockRows()) {
       add(batch, from, Math.min(context.blockRows(), batch.getRowCount() - from), named, into);
@@ -211,7 +218,7 @@ final class Inserts {
   }
 
   private void add(
-      VectorSchemaRoot batch, int from, int count, List<ResultColumn> named, TableInsert into)
+      VectorSchemaRoot batch, int from, int count, List<OutputColumn> named, TableInsert into)
       throws IOException {
     List<FieldVector> vectors = Batches.vectors(named, context.allocator());
     try {

@@ -1,5 +1,8 @@
 package io.coppice.query;
 
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.FixedRows;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.MutationInfo;
 import io.coppice.engine.Table;

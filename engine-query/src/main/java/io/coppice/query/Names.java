@@ -1,5 +1,7 @@
 package io.coppice.query;
 
+import io.coppice.query.exec.OutputColumn;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -78,7 +80,7 @@ final class Names {
             });
     Optional<Regex> pattern = columns.matching().map(Regex::of);
     List<Expression> found = new ArrayList<>();
-    for (ResultColumn column : source.visible()) {
+    for (OutputColumn column : source.visible()) {
       String name = column.name();
       if (columns.except().contains(name) || pattern.filter(p -> !p.isFoundIn(name)).isPresent()) {
         continue;
@@ -303,6 +305,6 @@ final class Names {
         identifier.text(),
         source.visible().size() > 20
             ? source.visible().size() + " columns"
-            : source.visible().stream().map(ResultColumn::name).collect(Collectors.joining(", ")));
+            : source.visible().stream().map(OutputColumn::name).collect(Collectors.joining(", ")));
   }
 }

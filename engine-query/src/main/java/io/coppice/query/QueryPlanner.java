@@ -1,5 +1,15 @@
 package io.coppice.query;
 
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.CountedRows;
+import io.coppice.query.exec.FixedRows;
+import io.coppice.query.exec.LimitByRows;
+import io.coppice.query.exec.NamedRows;
+import io.coppice.query.exec.NumbersRows;
+import io.coppice.query.exec.ProjectRows;
+import io.coppice.query.exec.UnionRows;
+import io.coppice.query.exec.OutputColumn;
+
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
@@ -152,7 +162,7 @@ final class QueryPlanner {
 
   /** Gives all parts the types that each column has in common. */
   private void unify(List<Rows> parts) {
-    List<ResultColumn> columns = new ArrayList<>(parts.get(0).columns());
+    List<OutputColumn> columns = new ArrayList<>(parts.get(0).columns());
     for (Rows part : parts) {
       if (part.columns().size() != columns.size()) {
         throw EngineException.of(
@@ -163,7 +173,7 @@ final class QueryPlanner {
       }
       for (int i = 0; i < columns.size(); i++) {
         DataType common = common(columns.get(i).type(), part.columns().get(i).type());
-        columns.set(i, new ResultColumn(columns.get(i).name(), common));
+        columns.set(i, new OutputColumn(columns.get(i).name(), common));
       }
     }
     for (int i = 0; i < parts.size(); i++) {
@@ -192,7 +202,7 @@ final class QueryPlanner {
   }
 
   /** The rows with their columns as other types. */
-  Rows converted(Rows rows, List<ResultColumn> to) {
+  Rows converted(Rows rows, List<OutputColumn> to) {
     boolean same = true;
     for (int i = 0; i < to.size(); i++) {
       same &= rows.columns().get(i).type().equals(to.get(i).type());
@@ -201,9 +211,9 @@ final class QueryPlanner {
       return rows;
     }
     // Columns may share a name; they are told apart by their places.
-    List<ResultColumn> placed = new ArrayList<>();
+    List<OutputColumn> placed = new ArrayList<>();
     for (int i = 0; i < to.size(); i++) {
-      placed.add(new ResultColumn("column " + i, rows.columns().get(i).type()));
+      placed.add(new OutputColumn("column " + i, rows.columns().get(i).type()));
     }
     Rows renamed = new NamedRows(rows, placed);
     List<TypedExpression> expressions = new ArrayList<>();
@@ -307,7 +317,7 @@ final class QueryPlanner {
       Source source = source(new Select.Source.Table(name, Optional.empty()));
       return Optional.of(
           source.open(
-              source.visible().stream().map(ResultColumn::name).toList(), Optional.empty()));
+              source.visible().stream().map(OutputColumn::name).toList(), Optional.empty()));
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR, name.text() + " can't be read: " + e, e);

@@ -1,5 +1,9 @@
 package io.coppice.query;
 
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.Batches;
+import io.coppice.query.exec.OutputColumn;
+
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.InsertResult;
@@ -67,12 +71,18 @@ public final class QueryResult implements AutoCloseable {
 
   /** The columns of the rows; none when the statement gives no rows. */
   public List<ResultColumn> columns() {
+    return outputColumns().stream()
+        .map(column -> new ResultColumn(column.name(), column.type()))
+        .toList();
+  }
+
+  private List<OutputColumn> outputColumns() {
     return rows == null ? List.of() : rows.columns();
   }
 
   /** The Arrow schema of every batch; each field names its ClickHouse type in its metadata. */
   public Schema schema() {
-    return Batches.schema(columns());
+    return Batches.schema(outputColumns());
   }
 
   /** The format that the statement asks its rows in, if it does. */

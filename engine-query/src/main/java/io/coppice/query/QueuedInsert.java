@@ -1,5 +1,7 @@
 package io.coppice.query;
 
+import io.coppice.query.settings.InsertSetting;
+
 import io.coppice.engine.AsyncInserts;
 import io.coppice.engine.InsertResult;
 import io.coppice.engine.Table;

@@ -1,100 +1,22 @@
 package io.coppice.query;
 
-import io.coppice.base.duty.Cancellation;
-import io.coppice.base.error.EngineException;
-import io.coppice.base.error.ErrorCode;
-import io.coppice.language.expression.Literal;
-import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.atomic.LongAdder;
+import io.coppice.query.exec.ReadProgress;
 
-/**
- * What a statement has read so far. The statement counts, batch by batch, and ends where it does so
- * once it was cancelled or the thread interrupted; any thread may ask.
- */
+/** What a statement has read so far. Any thread may ask while the statement runs. */
 public final class ReadCounter {
-  static final String MAX_ROWS = "max_rows_to_read";
-  private static final String MAX_BYTES = "max_bytes_to_read";
+  private final ReadProgress progress;
 
-  private final LongAdder rows = new LongAdder();
-  private final LongAdder bytes = new LongAdder();
-  private final Cancellation cancellation;
-  private final Runnable progress;
-  private final Optional<ReadCounter> whole;
-  private final long mostRows;
-  private final long mostBytes;
-
-  ReadCounter(Cancellation cancellation, Runnable progress) {
-    this.cancellation = cancellation;
+  ReadCounter(ReadProgress progress) {
     this.progress = progress;
-    this.whole = Optional.empty();
-    this.mostRows = 0;
-    this.mostBytes = 0;
   }
 
-  private ReadCounter(ReadCounter whole, long mostRows, long mostBytes) {
-    this.cancellation = whole.cancellation;
-    this.progress = whole.progress;
-    this.whole = Optional.of(whole);
-    this.mostRows = mostRows;
-    this.mostBytes = mostBytes;
-  }
-
-  /** A counter that adds to this one, and fails beyond the limits that the settings name. */
-  ReadCounter limitedBy(Map<String, Literal> settings) {
-    long rowLimit = Settings.number(settings, MAX_ROWS);
-    long byteLimit = Settings.number(settings, MAX_BYTES);
-    return rowLimit == 0 && byteLimit == 0 ? this : new ReadCounter(this, rowLimit, byteLimit);
-  }
-
-  /** What ends the statement. */
-  Cancellation cancellation() {
-    return cancellation;
-  }
-
-  /**
-   * Counts what was read.
-   *
-   * @throws EngineException QUERY_WAS_CANCELLED, TOO_MANY_ROWS or TOO_MANY_BYTES
-   */
-  void add(long moreRows, long moreBytes) {
-    whole.ifPresentOrElse(all -> all.add(moreRows, moreBytes), this::refuseIfCancelled);
-    rows.add(moreRows);
-    bytes.add(moreBytes);
-    if (mostRows > 0 && rows() > mostRows) {
-      throw EngineException.of(
-          ErrorCode.TOO_MANY_ROWS, "the query reads more than %s = %d rows", MAX_ROWS, mostRows);
-    }
-    if (mostBytes > 0 && bytes() > mostBytes) {
-      throw EngineException.of(
-          ErrorCode.TOO_MANY_BYTES,
-          "the query reads more than %s = %d bytes",
-          MAX_BYTES,
-          mostBytes);
-    }
-  }
-
-  /**
-   * Ends the statement if it was cancelled, or the thread that asks was interrupted.
-   *
-   * @throws EngineException QUERY_WAS_CANCELLED
-   */
-  void refuseIfCancelled() {
-    progress.run();
-    cancellation.check();
-    if (Thread.currentThread().isInterrupted()) {
-      throw new EngineException(
-          ErrorCode.QUERY_WAS_CANCELLED, "the query was cancelled before its end");
-    }
-  }
-
-  /** Rows of tables, files, table functions and the data of an INSERT. */
+  /** Rows read from tables, files, table functions and the data of an INSERT. */
   public long rows() {
-    return rows.sum();
+    return progress.rows();
   }
 
-  /** Their bytes, as they are held in memory. */
+  /** The size of those rows in memory. */
   public long bytes() {
-    return bytes.sum();
+    return progress.bytes();
   }
 }

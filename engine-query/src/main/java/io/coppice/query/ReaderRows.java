@@ -1,5 +1,9 @@
 package io.coppice.query;
 
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.Batches;
+import io.coppice.query.exec.OutputColumn;
+
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.type.DataType;
@@ -24,7 +28,7 @@ import org.apache.arrow.vector.types.pojo.Field;
 /** The rows of an input, each batch with all columns of its table in their order and types. */
 final class ReaderRows implements Rows {
   private final Context context;
-  private final List<ResultColumn> columns;
+  private final List<OutputColumn> columns;
   private final TableDefinition table;
   private final BatchReader reader;
   private final InputStream in;
@@ -35,7 +39,7 @@ final class ReaderRows implements Rows {
   /** A reader of a table's columns and the stream it reads, both taken over. */
   ReaderRows(
       Context context,
-      List<ResultColumn> columns,
+      List<OutputColumn> columns,
       TableDefinition table,
       BatchReader reader,
       InputStream in) {
@@ -47,7 +51,7 @@ final class ReaderRows implements Rows {
   }
 
   @Override
-  public List<ResultColumn> columns() {
+  public List<OutputColumn> columns() {
     return columns;
   }
 
@@ -66,7 +70,7 @@ final class ReaderRows implements Rows {
       vectors.put(field.getName(), read.getVector(field));
     }
     List<FieldVector> all = new ArrayList<>();
-    for (ResultColumn column : columns) {
+    for (OutputColumn column : columns) {
       FieldVector vector = vectors.get(column.name());
       boolean asIs = vector != null && types.get(column.name()).equals(column.type());
       all.add(asIs ? vector : made(column, types));
@@ -76,7 +80,7 @@ final class ReaderRows implements Rows {
   }
 
   /** A column of the input in the type that is wanted, or what stands for one that is lacking. */
-  private FieldVector made(ResultColumn column, Map<String, DataType> given) {
+  private FieldVector made(OutputColumn column, Map<String, DataType> given) {
     Field field = ArrowMapping.field(column.name(), column.type());
     Optional<Expression> value =
         given.containsKey(column.name())

@@ -1,5 +1,7 @@
 package io.coppice.query;
 
+import io.coppice.query.settings.ReplicationSettings;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;

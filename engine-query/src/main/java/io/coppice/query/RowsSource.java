@@ -1,5 +1,9 @@
 package io.coppice.query;
 
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.FilterRows;
+import io.coppice.query.exec.OutputColumn;
+
 import io.coppice.language.expression.Expression;
 import io.coppice.language.type.DataType;
 import java.io.IOException;
@@ -22,7 +26,7 @@ final class RowsSource implements Source {
   }
 
   @Override
-  public List<ResultColumn> visible() {
+  public List<OutputColumn> visible() {
     return rows.columns();
   }
 

@@ -1,5 +1,8 @@
 package io.coppice.query;
 
+import io.coppice.query.exec.KeyOrder;
+import io.coppice.query.exec.ColumnNames;
+
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;

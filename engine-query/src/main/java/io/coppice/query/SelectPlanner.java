@@ -1,5 +1,18 @@
 package io.coppice.query;
 
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.FilterRows;
+import io.coppice.query.exec.LimitByRows;
+import io.coppice.query.exec.LimitRows;
+import io.coppice.query.exec.MergedRows;
+import io.coppice.query.exec.KeyOrder;
+import io.coppice.query.exec.ColumnNames;
+import io.coppice.query.exec.ProjectRows;
+import io.coppice.query.exec.SortRows;
+import io.coppice.query.exec.TiesRows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.settings.Settings;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -32,7 +45,7 @@ final class SelectPlanner {
   private Names names;
   private List<Expression> rawItems = List.of();
   private final List<Expression> outputs = new ArrayList<>();
-  private final List<ResultColumn> columns = new ArrayList<>();
+  private final List<OutputColumn> columns = new ArrayList<>();
   private final List<TypedExpression> compiled = new ArrayList<>();
 
   SelectPlanner(Context context, QueryPlanner planner, Select select) {
@@ -308,7 +321,7 @@ final class SelectPlanner {
       TypedExpression expression = compiler.compile(shown.get(i));
       String name = ColumnNames.of(names.unqualified(rawItems.get(i)));
       outputs.add(shown.get(i));
-      columns.add(new ResultColumn(name, expression.declaredType()));
+      columns.add(new OutputColumn(name, expression.declaredType()));
       compiled.add(expression);
     }
   }
@@ -322,7 +335,7 @@ final class SelectPlanner {
         TypedExpression expression = context.compiler(types).compile(wanted.get(i));
         places[i] = outputs.size();
         outputs.add(wanted.get(i));
-        columns.add(new ResultColumn(label + " " + (i + 1), expression.type()));
+        columns.add(new OutputColumn(label + " " + (i + 1), expression.type()));
         compiled.add(expression);
       }
     }

@@ -1,5 +1,10 @@
 package io.coppice.query;
 
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.ReadProgress;
+import io.coppice.query.settings.Settings;
+import io.coppice.query.settings.KnownSettings;
+
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
@@ -76,7 +81,7 @@ public final class Session {
   private final Engine engine;
   private final Map<String, Literal> settings = new LinkedHashMap<>();
   private final Map<String, InputTable> inputs = new LinkedHashMap<>();
-  private volatile ReadCounter read = new ReadCounter(new Cancellation(), () -> {});
+  private volatile ReadProgress read = new ReadProgress(new Cancellation(), () -> {});
   private final SecureRandom random;
   private final Optional<Caller> client;
   private String database = "default";
@@ -161,7 +166,7 @@ public final class Session {
 
   /** What the last statement begun has read; any thread may ask while it runs. */
   public ReadCounter read() {
-    return read;
+    return new ReadCounter(read);
   }
 
   /**
@@ -202,7 +207,7 @@ public final class Session {
     }
     Heap.beginStatement();
     Cancellation cancellation = Cancellation.current();
-    read = new ReadCounter(cancellation, client.map(Caller::progress).orElse(() -> {}));
+    read = new ReadProgress(cancellation, client.map(Caller::progress).orElse(() -> {}));
     try (Cancellation.Binding bound = cancellation.bind()) {
       return carryOut(statement, data);
     } catch (EngineException | FileSystemException | InterruptedIOException e) {

@@ -1,5 +1,8 @@
 package io.coppice.query;
 
+import io.coppice.query.settings.Settings;
+import io.coppice.query.settings.InsertSetting;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;

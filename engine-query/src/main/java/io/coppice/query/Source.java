@@ -1,5 +1,8 @@
 package io.coppice.query;
 
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.OutputColumn;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -20,7 +23,7 @@ import java.util.function.Supplier;
  */
 interface Source extends AutoCloseable {
   /** The columns that {@code *} stands for. */
-  List<ResultColumn> visible();
+  List<OutputColumn> visible();
 
   /** All columns by name, hidden ones too. */
   Map<String, DataType> types();

@@ -1,5 +1,9 @@
 package io.coppice.query;
 
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.settings.Settings;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -170,11 +174,11 @@ final class Subqueries implements AutoCloseable {
   }
 
   private Expression set(Rows rows) throws IOException {
-    List<ResultColumn> columns = rows.columns();
+    List<OutputColumn> columns = rows.columns();
     ValueSet members =
         new ValueSet(
             "_subquery" + (sets.size() + 1),
-            columns.stream().map(ResultColumn::type).toList(),
+            columns.stream().map(OutputColumn::type).toList(),
             this::hold);
     List<Expression> constants = new ArrayList<>();
     long mostMembers = Settings.number(context.settings(), "max_rows_in_set");
@@ -199,7 +203,7 @@ final class Subqueries implements AutoCloseable {
     return set;
   }
 
-  private Expression constant(VectorSchemaRoot batch, int row, List<ResultColumn> columns) {
+  private Expression constant(VectorSchemaRoot batch, int row, List<OutputColumn> columns) {
     List<Expression> values = new ArrayList<>();
     for (int i = 0; i < columns.size(); i++) {
       values.add(Constants.comparable(context, batch.getVector(i), row, columns.get(i).type()));

@@ -1,5 +1,11 @@
 package io.coppice.query;
 
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.FilterRows;
+import io.coppice.query.exec.FixedRows;
+import io.coppice.query.exec.GroupRows;
+import io.coppice.query.exec.OutputColumn;
+
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -156,7 +162,7 @@ final class SummaryPlan {
    * @param keyColumns names and types of the keys
    * @param names of the aggregate functions' columns
    */
-  Optional<Rows> open(List<ResultColumn> keyColumns, List<String> names) throws IOException {
+  Optional<Rows> open(List<OutputColumn> keyColumns, List<String> names) throws IOException {
     ExpressionCompiler compiler = context.compiler(types);
     List<TypedExpression> compiledKeys = keys.stream().map(compiler::compile).toList();
     List<GroupRows.Aggregate> aggregates = new ArrayList<>();
@@ -185,7 +191,7 @@ final class SummaryPlan {
     }
     Rows rows =
         new FixedRows(
-            columns.stream().map(name -> new ResultColumn(name, types.get(name))).toList(),
+            columns.stream().map(name -> new OutputColumn(name, types.get(name))).toList(),
             summaries.get().vectors(),
             summaries.get().parts());
     if (filter.isPresent()) {

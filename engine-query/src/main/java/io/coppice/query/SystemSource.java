@@ -1,5 +1,10 @@
 package io.coppice.query;
 
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.Batches;
+import io.coppice.query.exec.FilterRows;
+import io.coppice.query.exec.OutputColumn;
+
 import io.coppice.language.expression.Expression;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.text.ByteText;
@@ -48,10 +53,10 @@ final class SystemSource implements Source {
   }
 
   @Override
-  public List<ResultColumn> visible() {
+  public List<OutputColumn> visible() {
     return table.columns().stream()
         .filter(column -> column.alias().isEmpty())
-        .map(column -> new ResultColumn(column.name(), column.type()))
+        .map(column -> new OutputColumn(column.name(), column.type()))
         .toList();
   }
 
@@ -87,8 +92,8 @@ final class SystemSource implements Source {
     }
   }
 
-  private List<ResultColumn> columns(List<String> names) {
-    return names.stream().map(name -> new ResultColumn(name, types.get(name))).toList();
+  private List<OutputColumn> columns(List<String> names) {
+    return names.stream().map(name -> new OutputColumn(name, types.get(name))).toList();
   }
 
   /** The rows as text, read like any other: one place knows how values of each type are written. */
@@ -122,20 +127,20 @@ final class SystemSource implements Source {
   /** The batches of a reader, which is taken over. */
   private static final class TextRows implements Rows {
     private final BatchReader reader;
-    private final List<ResultColumn> columns;
+    private final List<OutputColumn> columns;
     private final BufferAllocator allocator;
     private final List<FieldVector> added = new ArrayList<>();
     private VectorSchemaRoot given;
     private VectorSchemaRoot batch;
 
-    TextRows(BatchReader reader, List<ResultColumn> columns, BufferAllocator allocator) {
+    TextRows(BatchReader reader, List<OutputColumn> columns, BufferAllocator allocator) {
       this.reader = reader;
       this.columns = columns;
       this.allocator = allocator;
     }
 
     @Override
-    public List<ResultColumn> columns() {
+    public List<OutputColumn> columns() {
       return columns;
     }
 
@@ -155,7 +160,7 @@ final class SystemSource implements Source {
     }
 
     /** The column of the batch, which has none where no row has a value. */
-    private FieldVector vector(ResultColumn column) {
+    private FieldVector vector(OutputColumn column) {
       FieldVector vector = given.getVector(column.name());
       if (vector == null) {
         int rows = given.getRowCount();

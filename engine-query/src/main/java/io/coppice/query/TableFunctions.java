@@ -1,5 +1,11 @@
 package io.coppice.query;
 
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.Batches;
+import io.coppice.query.exec.FixedRows;
+import io.coppice.query.exec.NumbersRows;
+import io.coppice.query.exec.OutputColumn;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -111,10 +117,10 @@ final class TableFunctions {
         argument.text());
   }
 
-  static List<ResultColumn> columns(String structure) {
+  static List<OutputColumn> columns(String structure) {
     return InputTable.table(structure).columns().stream()
         .filter(ColumnDefinition::stored)
-        .map(column -> new ResultColumn(column.name(), column.type()))
+        .map(column -> new OutputColumn(column.name(), column.type()))
         .toList();
   }
 
@@ -134,7 +140,7 @@ final class TableFunctions {
           "%s has no rows; expected values('a Int8, b String', (1, 'x'), (2, 'y'))",
           call.text());
     }
-    List<ResultColumn> columns = structured ? columns(text(call, 0, "structure")) : guessed(rows);
+    List<OutputColumn> columns = structured ? columns(text(call, 0, "structure")) : guessed(rows);
     List<FieldVector> vectors = Batches.vectors(columns, context.allocator());
     boolean done = false;
     try {
@@ -178,8 +184,8 @@ final class TableFunctions {
     return List.of(row.bare());
   }
 
-  private List<ResultColumn> guessed(List<List<Expression>> rows) {
-    List<ResultColumn> columns = new ArrayList<>();
+  private List<OutputColumn> guessed(List<List<Expression>> rows) {
+    List<OutputColumn> columns = new ArrayList<>();
     for (int i = 0; i < rows.get(0).size(); i++) {
       int column = i;
       List<Expression> all =
@@ -187,12 +193,12 @@ final class TableFunctions {
       DataType array =
           context.compiler(Map.of()).typeOf(new FunctionCall("array", List.of(), all, false));
       columns.add(
-          new ResultColumn("c" + (i + 1), ((DataType.ArrayType) array.storage()).element()));
+          new OutputColumn("c" + (i + 1), ((DataType.ArrayType) array.storage()).element()));
     }
     return columns;
   }
 
-  private void value(Expression value, ResultColumn column, FieldVector to, int row) {
+  private void value(Expression value, OutputColumn column, FieldVector to, int row) {
     TypedExpression compiled =
         context.compiler(Map.of()).compile(ExpressionCompiler.stored(value, column.type()));
     try (VectorSchemaRoot one = Batches.bare(1);

@@ -1,5 +1,16 @@
 package io.coppice.query;
 
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.Batches;
+import io.coppice.query.exec.FilterRows;
+import io.coppice.query.exec.FixedRows;
+import io.coppice.query.exec.MergedRows;
+import io.coppice.query.exec.KeyOrder;
+import io.coppice.query.exec.RewrittenRows;
+import io.coppice.query.exec.ScanRows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.settings.ReplicationSettings;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Table;
@@ -57,10 +68,10 @@ final class TableSource implements Source {
   }
 
   @Override
-  public List<ResultColumn> visible() {
+  public List<OutputColumn> visible() {
     return columns.stream()
         .filter(column -> column.defaultKind() == DefaultKind.DEFAULT)
-        .map(column -> new ResultColumn(column.name(), column.type()))
+        .map(column -> new OutputColumn(column.name(), column.type()))
         .toList();
   }
 
@@ -126,8 +137,8 @@ final class TableSource implements Source {
     if (parts.isEmpty()) {
       return Optional.empty();
     }
-    List<ResultColumn> read =
-        names.stream().map(name -> new ResultColumn(name, types.get(name))).toList();
+    List<OutputColumn> read =
+        names.stream().map(name -> new OutputColumn(name, types.get(name))).toList();
     return Optional.of(
         RewrittenRows.of(
             new MergedRows(
@@ -143,8 +154,8 @@ final class TableSource implements Source {
   @Override
   public Rows open(List<String> wanted, Optional<Expression> filter) throws IOException {
     List<String> names = List.copyOf(wanted);
-    List<ResultColumn> read =
-        names.stream().map(name -> new ResultColumn(name, types.get(name))).toList();
+    List<OutputColumn> read =
+        names.stream().map(name -> new OutputColumn(name, types.get(name))).toList();
     Optional<TypedExpression> compiled =
         filter.map(condition -> Conditions.compile(context, condition, types));
     if (compiled.isPresent() && compiled.get().columns().isEmpty()) {
@@ -165,8 +176,8 @@ final class TableSource implements Source {
     ReadLimits.check(context, table, names.size(), scan);
   }
 
-  private Rows rows(List<ResultColumn> read, Scan scan) throws IOException {
-    checkLimits(read.stream().map(ResultColumn::name).toList(), scan);
+  private Rows rows(List<OutputColumn> read, Scan scan) throws IOException {
+    checkLimits(read.stream().map(OutputColumn::name).toList(), scan);
     return RewrittenRows.of(
         new ScanRows(read, scan.open(context.allocator()), context.read()), context.allocator());
   }

@@ -1,5 +1,7 @@
 package io.coppice.query;
 
+import io.coppice.query.settings.InsertSetting;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

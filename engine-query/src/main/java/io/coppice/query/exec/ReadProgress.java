@@ -1,0 +1,102 @@
+package io.coppice.query.exec;
+
+import io.coppice.query.settings.Settings;
+
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Literal;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * What a statement has read so far. The statement counts, batch by batch, and ends where it does so
+ * once it was cancelled or the thread interrupted; any thread may ask.
+ */
+public final class ReadProgress {
+  public static final String MAX_ROWS = "max_rows_to_read";
+  private static final String MAX_BYTES = "max_bytes_to_read";
+
+  private final LongAdder rows = new LongAdder();
+  private final LongAdder bytes = new LongAdder();
+  private final Cancellation cancellation;
+  private final Runnable progress;
+  private final Optional<ReadProgress> whole;
+  private final long mostRows;
+  private final long mostBytes;
+
+  public ReadProgress(Cancellation cancellation, Runnable progress) {
+    this.cancellation = cancellation;
+    this.progress = progress;
+    this.whole = Optional.empty();
+    this.mostRows = 0;
+    this.mostBytes = 0;
+  }
+
+  private ReadProgress(ReadProgress whole, long mostRows, long mostBytes) {
+    this.cancellation = whole.cancellation;
+    this.progress = whole.progress;
+    this.whole = Optional.of(whole);
+    this.mostRows = mostRows;
+    this.mostBytes = mostBytes;
+  }
+
+  /** A counter that adds to this one, and fails beyond the limits that the settings name. */
+  public ReadProgress limitedBy(Map<String, Literal> settings) {
+    long rowLimit = Settings.number(settings, MAX_ROWS);
+    long byteLimit = Settings.number(settings, MAX_BYTES);
+    return rowLimit == 0 && byteLimit == 0 ? this : new ReadProgress(this, rowLimit, byteLimit);
+  }
+
+  /** What ends the statement. */
+  public Cancellation cancellation() {
+    return cancellation;
+  }
+
+  /**
+   * Counts what was read.
+   *
+   * @throws EngineException QUERY_WAS_CANCELLED, TOO_MANY_ROWS or TOO_MANY_BYTES
+   */
+  public void add(long moreRows, long moreBytes) {
+    whole.ifPresentOrElse(all -> all.add(moreRows, moreBytes), this::refuseIfCancelled);
+    rows.add(moreRows);
+    bytes.add(moreBytes);
+    if (mostRows > 0 && rows() > mostRows) {
+      throw EngineException.of(
+          ErrorCode.TOO_MANY_ROWS, "the query reads more than %s = %d rows", MAX_ROWS, mostRows);
+    }
+    if (mostBytes > 0 && bytes() > mostBytes) {
+      throw EngineException.of(
+          ErrorCode.TOO_MANY_BYTES,
+          "the query reads more than %s = %d bytes",
+          MAX_BYTES,
+          mostBytes);
+    }
+  }
+
+  /**
+   * Ends the statement if it was cancelled, or the thread that asks was interrupted.
+   *
+   * @throws EngineException QUERY_WAS_CANCELLED
+   */
+  public void refuseIfCancelled() {
+    progress.run();
+    cancellation.check();
+    if (Thread.currentThread().isInterrupted()) {
+      throw new EngineException(
+          ErrorCode.QUERY_WAS_CANCELLED, "the query was cancelled before its end");
+    }
+  }
+
+  /** Rows of tables, files, table functions and the data of an INSERT. */
+  public long rows() {
+    return rows.sum();
+  }
+
+  /** Their bytes, as they are held in memory. */
+  public long bytes() {
+    return bytes.sum();
+  }
+}

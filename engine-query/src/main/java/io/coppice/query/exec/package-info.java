@@ -1,0 +1,2 @@
+/** Internal. The operators of a query: each pulls Arrow batches from its input. Start with {@link io.coppice.query.exec.Rows}. */
+package io.coppice.query.exec;
