@@ -1,15 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.Rows;
-import io.coppice.query.exec.Batches;
-import io.coppice.query.exec.AddedCounts;
-import io.coppice.query.exec.FixedRows;
-import io.coppice.query.exec.GroupRows;
-import io.coppice.query.exec.GroupStates;
-import io.coppice.query.exec.RunStates;
-import io.coppice.query.exec.ColumnNames;
-import io.coppice.query.exec.OutputColumn;
-
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -22,6 +12,15 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.query.exec.AddedCounts;
+import io.coppice.query.exec.Batches;
+import io.coppice.query.exec.ColumnNames;
+import io.coppice.query.exec.FixedRows;
+import io.coppice.query.exec.GroupRows;
+import io.coppice.query.exec.GroupStates;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.RunStates;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;

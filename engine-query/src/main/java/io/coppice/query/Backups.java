@@ -1,14 +1,13 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.Rows;
-import io.coppice.query.exec.FixedRows;
-
 import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.BackupTable;
 import io.coppice.language.statement.TableName;
+import io.coppice.query.exec.FixedRows;
+import io.coppice.query.exec.Rows;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,14 +1,13 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.Rows;
-import io.coppice.query.exec.LimitRows;
-import io.coppice.query.exec.OutputColumn;
-import io.coppice.query.settings.Settings;
-
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
 import io.coppice.parts.column.InMemorySize;
+import io.coppice.query.exec.LimitRows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.Rows;
+import io.coppice.query.settings.Settings;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

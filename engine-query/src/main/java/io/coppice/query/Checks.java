@@ -1,16 +1,15 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.Rows;
-import io.coppice.query.exec.Batches;
-import io.coppice.query.exec.FixedRows;
-import io.coppice.query.exec.OutputColumn;
-
 import io.coppice.engine.Table;
 import io.coppice.engine.TableCheck;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.CheckTable;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.PlainType;
+import io.coppice.query.exec.Batches;
+import io.coppice.query.exec.FixedRows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.Rows;
 import java.io.IOException;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;

@@ -1,8 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.Batches;
-import io.coppice.query.settings.Settings;
-
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -10,6 +7,8 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.query.exec.Batches;
+import io.coppice.query.settings.Settings;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;

@@ -1,9 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.ReadProgress;
-import io.coppice.query.settings.Settings;
-import io.coppice.query.settings.InsertSetting;
-
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
@@ -13,6 +9,9 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.text.FormatSettings;
+import io.coppice.query.exec.ReadProgress;
+import io.coppice.query.settings.InsertSetting;
+import io.coppice.query.settings.Settings;
 import io.coppice.query.system.SystemTables;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

@@ -1,11 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.Rows;
-import io.coppice.query.exec.FilterRows;
-import io.coppice.query.exec.FixedRows;
-import io.coppice.query.exec.LimitRows;
-import io.coppice.query.exec.OutputColumn;
-
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Table;
@@ -24,6 +18,11 @@ import io.coppice.language.statement.Show;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.text.Identifiers;
 import io.coppice.language.type.PrettyType;
+import io.coppice.query.exec.FilterRows;
+import io.coppice.query.exec.FixedRows;
+import io.coppice.query.exec.LimitRows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.Rows;
 import io.coppice.query.system.SystemTables;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,12 +1,11 @@
 package io.coppice.query;
 
-import io.coppice.query.settings.Settings;
-
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.query.settings.Settings;
 import java.util.Map;
 
 /**

@@ -1,14 +1,13 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.Rows;
-import io.coppice.query.exec.FixedRows;
-
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Explain;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
+import io.coppice.query.exec.FixedRows;
+import io.coppice.query.exec.Rows;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

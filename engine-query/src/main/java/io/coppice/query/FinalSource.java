@@ -1,12 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.Rows;
-import io.coppice.query.exec.FilterRows;
-import io.coppice.query.exec.ProjectRows;
-import io.coppice.query.exec.ScanRows;
-import io.coppice.query.exec.OutputColumn;
-import io.coppice.query.settings.Settings;
-
 import io.coppice.engine.Table;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -21,7 +14,13 @@ import io.coppice.parts.scan.PartStreams;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.query.exec.FilterRows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.ProjectRows;
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.ScanRows;
 import io.coppice.query.explain.WrittenFilter;
+import io.coppice.query.settings.Settings;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;

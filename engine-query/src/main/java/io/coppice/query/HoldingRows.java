@@ -1,8 +1,7 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.Rows;
 import io.coppice.query.exec.OutputColumn;
-
+import io.coppice.query.exec.Rows;
 import java.io.IOException;
 import java.util.List;
 import org.apache.arrow.vector.VectorSchemaRoot;

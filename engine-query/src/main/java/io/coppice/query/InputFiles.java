@@ -1,9 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.Rows;
-import io.coppice.query.exec.UnionRows;
-import io.coppice.query.exec.OutputColumn;
-
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -11,6 +7,9 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.text.FileCompression;
 import io.coppice.parts.text.FileStream;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.UnionRows;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;

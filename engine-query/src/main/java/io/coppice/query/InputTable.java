@@ -1,9 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.Rows;
-import io.coppice.query.exec.OutputColumn;
-import io.coppice.query.settings.InsertSetting;
-
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings.Profile;
@@ -12,6 +8,9 @@ import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.text.FileStream;
 import io.coppice.parts.text.FormatSettings;
 import io.coppice.parts.text.StructureReader;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.Rows;
+import io.coppice.query.settings.InsertSetting;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;

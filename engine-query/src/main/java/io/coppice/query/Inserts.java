@@ -1,12 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.Rows;
-import io.coppice.query.exec.Batches;
-import io.coppice.query.exec.NamedRows;
-import io.coppice.query.exec.OutputColumn;
-import io.coppice.query.settings.InsertSetting;
-import io.coppice.query.settings.ReplicationSettings;
-
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.InsertResult;
@@ -25,6 +18,12 @@ import io.coppice.parts.text.BatchReader;
 import io.coppice.parts.text.BlockReader;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.write.BlockLimits;
+import io.coppice.query.exec.Batches;
+import io.coppice.query.exec.NamedRows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.Rows;
+import io.coppice.query.settings.InsertSetting;
+import io.coppice.query.settings.ReplicationSettings;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;

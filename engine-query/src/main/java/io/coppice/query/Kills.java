@@ -1,8 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.Rows;
-import io.coppice.query.exec.FixedRows;
-
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.MutationInfo;
 import io.coppice.engine.Table;
@@ -11,6 +8,8 @@ import io.coppice.language.statement.Kill;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.text.ByteText;
+import io.coppice.query.exec.FixedRows;
+import io.coppice.query.exec.Rows;
 import io.coppice.query.system.ProcessList;
 import java.io.IOException;
 import java.time.Duration;

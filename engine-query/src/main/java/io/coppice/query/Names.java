@@ -1,7 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.OutputColumn;
-
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -17,6 +15,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.expression.Regex;
+import io.coppice.query.exec.OutputColumn;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

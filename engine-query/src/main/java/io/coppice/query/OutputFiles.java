@@ -1,14 +1,13 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.Rows;
-import io.coppice.query.exec.Batches;
-
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.statement.Query;
 import io.coppice.parts.text.BatchWriter;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.text.FileCompression;
+import io.coppice.query.exec.Batches;
+import io.coppice.query.exec.Rows;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;

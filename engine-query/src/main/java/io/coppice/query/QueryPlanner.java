@@ -1,15 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.Rows;
-import io.coppice.query.exec.CountedRows;
-import io.coppice.query.exec.FixedRows;
-import io.coppice.query.exec.LimitByRows;
-import io.coppice.query.exec.NamedRows;
-import io.coppice.query.exec.NumbersRows;
-import io.coppice.query.exec.ProjectRows;
-import io.coppice.query.exec.UnionRows;
-import io.coppice.query.exec.OutputColumn;
-
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
@@ -25,6 +15,15 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.query.exec.CountedRows;
+import io.coppice.query.exec.FixedRows;
+import io.coppice.query.exec.LimitByRows;
+import io.coppice.query.exec.NamedRows;
+import io.coppice.query.exec.NumbersRows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.ProjectRows;
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.UnionRows;
 import io.coppice.query.system.SystemTables;
 import java.io.IOException;
 import java.util.ArrayList;

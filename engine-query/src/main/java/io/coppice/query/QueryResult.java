@@ -1,14 +1,13 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.Rows;
-import io.coppice.query.exec.Batches;
-import io.coppice.query.exec.OutputColumn;
-
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.InsertResult;
 import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.text.FormatSettings;
+import io.coppice.query.exec.Batches;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.Rows;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.FileSystemException;

@@ -1,7 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.settings.InsertSetting;
-
 import io.coppice.engine.AsyncInserts;
 import io.coppice.engine.InsertResult;
 import io.coppice.engine.Table;
@@ -9,6 +7,7 @@ import io.coppice.language.statement.Insert;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.text.BatchReader;
 import io.coppice.parts.text.DataFormat;
+import io.coppice.query.settings.InsertSetting;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.time.Duration;

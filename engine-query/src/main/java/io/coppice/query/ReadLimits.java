@@ -1,7 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.settings.Settings;
-
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Table;
@@ -9,6 +7,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.scan.ScanReport;
 import io.coppice.parts.table.SettingValue;
+import io.coppice.query.settings.Settings;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

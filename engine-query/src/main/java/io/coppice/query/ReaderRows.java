@@ -1,9 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.Rows;
-import io.coppice.query.exec.Batches;
-import io.coppice.query.exec.OutputColumn;
-
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.type.DataType;
@@ -14,6 +10,9 @@ import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.text.BatchReader;
+import io.coppice.query.exec.Batches;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.Rows;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;

@@ -1,7 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.settings.ReplicationSettings;
-
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
@@ -12,6 +10,7 @@ import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.SyncReplica;
 import io.coppice.language.statement.SystemCommand;
 import io.coppice.language.statement.TableName;
+import io.coppice.query.settings.ReplicationSettings;
 import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.table.ReplicatedTable;
 import io.coppice.replicated.table.SyncMode;

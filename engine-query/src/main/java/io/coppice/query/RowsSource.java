@@ -1,11 +1,10 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.Rows;
-import io.coppice.query.exec.FilterRows;
-import io.coppice.query.exec.OutputColumn;
-
 import io.coppice.language.expression.Expression;
 import io.coppice.language.type.DataType;
+import io.coppice.query.exec.FilterRows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.Rows;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.settings.Settings;
-
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Table;
@@ -19,6 +17,7 @@ import io.coppice.language.statement.Rename;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.TruncateTable;
+import io.coppice.query.settings.Settings;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

@@ -1,8 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.KeyOrder;
-import io.coppice.query.exec.ColumnNames;
-
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -12,6 +9,8 @@ import io.coppice.language.statement.Select.OrderElement;
 import io.coppice.parts.scan.IndexReport;
 import io.coppice.parts.scan.ScanReport;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.query.exec.ColumnNames;
+import io.coppice.query.exec.KeyOrder;
 import io.coppice.query.explain.NullFlags;
 import io.coppice.query.explain.PlanStep;
 import io.coppice.query.explain.PlanTexts;

@@ -1,18 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.Rows;
-import io.coppice.query.exec.FilterRows;
-import io.coppice.query.exec.LimitByRows;
-import io.coppice.query.exec.LimitRows;
-import io.coppice.query.exec.MergedRows;
-import io.coppice.query.exec.KeyOrder;
-import io.coppice.query.exec.ColumnNames;
-import io.coppice.query.exec.ProjectRows;
-import io.coppice.query.exec.SortRows;
-import io.coppice.query.exec.TiesRows;
-import io.coppice.query.exec.OutputColumn;
-import io.coppice.query.settings.Settings;
-
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -22,6 +9,18 @@ import io.coppice.language.statement.Select;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.query.exec.ColumnNames;
+import io.coppice.query.exec.FilterRows;
+import io.coppice.query.exec.KeyOrder;
+import io.coppice.query.exec.LimitByRows;
+import io.coppice.query.exec.LimitRows;
+import io.coppice.query.exec.MergedRows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.ProjectRows;
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.SortRows;
+import io.coppice.query.exec.TiesRows;
+import io.coppice.query.settings.Settings;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.util.ArrayList;

@@ -1,10 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.Rows;
-import io.coppice.query.exec.ReadProgress;
-import io.coppice.query.settings.Settings;
-import io.coppice.query.settings.KnownSettings;
-
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
@@ -33,6 +28,10 @@ import io.coppice.language.text.ByteText;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.text.FormatSettings;
+import io.coppice.query.exec.ReadProgress;
+import io.coppice.query.exec.Rows;
+import io.coppice.query.settings.KnownSettings;
+import io.coppice.query.settings.Settings;
 import io.coppice.query.system.SystemTables;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

@@ -1,8 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.settings.Settings;
-import io.coppice.query.settings.InsertSetting;
-
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
@@ -10,6 +7,8 @@ import io.coppice.parts.table.RegisteredSetting;
 import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.parts.text.FormatSetting;
+import io.coppice.query.settings.InsertSetting;
+import io.coppice.query.settings.Settings;
 import java.util.Map;
 import java.util.Set;
 

@@ -1,7 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.Rows;
-
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CheckTable;

@@ -1,14 +1,13 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.Rows;
-import io.coppice.query.exec.OutputColumn;
-
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.Runs;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.Rows;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -1,9 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.Rows;
-import io.coppice.query.exec.OutputColumn;
-import io.coppice.query.settings.Settings;
-
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -20,6 +16,9 @@ import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.expression.ValueSet;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.Rows;
+import io.coppice.query.settings.Settings;
 import java.io.IOException;
 import java.time.ZoneId;
 import java.time.ZoneOffset;

@@ -1,11 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.Rows;
-import io.coppice.query.exec.FilterRows;
-import io.coppice.query.exec.FixedRows;
-import io.coppice.query.exec.GroupRows;
-import io.coppice.query.exec.OutputColumn;
-
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -16,6 +10,11 @@ import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.scan.PartSummaries;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.query.exec.FilterRows;
+import io.coppice.query.exec.FixedRows;
+import io.coppice.query.exec.GroupRows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.Rows;
 import java.io.IOException;
 import java.time.ZoneOffset;
 import java.util.ArrayList;

@@ -1,10 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.Rows;
-import io.coppice.query.exec.Batches;
-import io.coppice.query.exec.FilterRows;
-import io.coppice.query.exec.OutputColumn;
-
 import io.coppice.language.expression.Expression;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.text.ByteText;
@@ -17,6 +12,10 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings.Profile;
 import io.coppice.parts.text.BatchReader;
 import io.coppice.parts.text.DataFormat;
+import io.coppice.query.exec.Batches;
+import io.coppice.query.exec.FilterRows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.Rows;
 import io.coppice.query.system.SystemRow;
 import io.coppice.query.system.SystemTables;
 import io.coppice.query.system.SystemTables.SystemColumn;

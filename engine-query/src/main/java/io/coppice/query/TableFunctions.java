@@ -1,11 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.Rows;
-import io.coppice.query.exec.Batches;
-import io.coppice.query.exec.FixedRows;
-import io.coppice.query.exec.NumbersRows;
-import io.coppice.query.exec.OutputColumn;
-
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -19,6 +13,11 @@ import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.query.exec.Batches;
+import io.coppice.query.exec.FixedRows;
+import io.coppice.query.exec.NumbersRows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.Rows;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,16 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.Rows;
-import io.coppice.query.exec.Batches;
-import io.coppice.query.exec.FilterRows;
-import io.coppice.query.exec.FixedRows;
-import io.coppice.query.exec.MergedRows;
-import io.coppice.query.exec.KeyOrder;
-import io.coppice.query.exec.RewrittenRows;
-import io.coppice.query.exec.ScanRows;
-import io.coppice.query.exec.OutputColumn;
-import io.coppice.query.settings.ReplicationSettings;
-
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Table;
@@ -30,6 +19,16 @@ import io.coppice.parts.scan.ScanReport;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.query.exec.Batches;
+import io.coppice.query.exec.FilterRows;
+import io.coppice.query.exec.FixedRows;
+import io.coppice.query.exec.KeyOrder;
+import io.coppice.query.exec.MergedRows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.RewrittenRows;
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.ScanRows;
+import io.coppice.query.settings.ReplicationSettings;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

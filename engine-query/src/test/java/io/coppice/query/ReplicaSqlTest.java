@@ -7,10 +7,12 @@ import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.sim.SimKeeper;
 import io.coppice.engine.EngineConfig;
+import io.coppice.engine.Table;
 import io.coppice.replicated.exchange.SimPartTransport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
@@ -247,5 +249,22 @@ class ReplicaSqlTest {
             a.tsv(
                 "SELECT op_num FROM system.zookeeper_log WHERE error = 'ZNODEEXISTS' AND path LIKE '/t/blocks/%'"))
         .isEqualTo("CheckNotExists");
+  }
+
+  @Test
+  @SuppressWarnings("deprecation") // the method of a release must keep working
+  void attachAnewDetachesAllPartsAndCommitsThemAgain() throws IOException {
+    a.run("INSERT INTO t VALUES (1, 1)");
+    Table table = a.engine.table("t");
+    List<Long> between = new ArrayList<>();
+    table
+        .replica()
+        .orElseThrow()
+        .tenures()
+        .replica()
+        .local()
+        .attachAnew(() -> between.add(table.rowCount()));
+    assertThat(between).containsExactly(0L);
+    assertThat(a.tsv(COUNT)).isEqualTo("1");
   }
 }

@@ -1,7 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.settings.InsertSetting;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,6 +12,7 @@ import io.coppice.parts.table.RegisteredSetting;
 import io.coppice.parts.table.RegisteredSetting.Status;
 import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.parts.text.FormatSetting;
+import io.coppice.query.settings.InsertSetting;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

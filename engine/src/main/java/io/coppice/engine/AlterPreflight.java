@@ -45,10 +45,10 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  * to one thread.
  */
 final class AlterPreflight {
-  private final Table table;
+  private final TableState table;
   private final TableDefinition before;
 
-  AlterPreflight(Table table) {
+  AlterPreflight(TableState table) {
     this.table = table;
     this.before = table.definition();
   }
@@ -98,9 +98,7 @@ final class AlterPreflight {
   }
 
   private List<Command> concerning(List<Command> commands, Part part) {
-    return commands.stream()
-        .filter(c -> table.mutating().concerns(c, part.name(), before))
-        .toList();
+    return commands.stream().filter(c -> table.concerns(c, part.name(), before)).toList();
   }
 
   private LoadedPart seen(Part part, List<Command> commands, TableDefinition definition) {

@@ -45,16 +45,16 @@ public final class AsyncInserts {
   private final Condition changed = lock.newCondition();
 
   @GuardedBy("lock")
-  private final Map<GatheredInserts.Key, GatheredInserts> gathering = new LinkedHashMap<>();
+  private final Map<AsyncInsertBatch.Key, AsyncInsertBatch> gathering = new LinkedHashMap<>();
 
   @GuardedBy("lock")
-  private final Set<GatheredInserts> writing = new HashSet<>();
+  private final Set<AsyncInsertBatch> writing = new HashSet<>();
 
   @GuardedBy("lock")
-  private final Map<GatheredInserts.Key, Pace> paces =
+  private final Map<AsyncInsertBatch.Key, Pace> paces =
       new LinkedHashMap<>() {
         @Override
-        protected boolean removeEldestEntry(Map.Entry<GatheredInserts.Key, Pace> eldest) {
+        protected boolean removeEldestEntry(Map.Entry<AsyncInsertBatch.Key, Pace> eldest) {
           return size() > MOST_PACES;
         }
       };
@@ -112,12 +112,12 @@ public final class AsyncInserts {
       Optional<String> token,
       InsertSettings settings,
       AsyncInsertSettings when) {
-    GatheredInserts.Key key =
-        new GatheredInserts.Key(
+    AsyncInsertBatch.Key key =
+        new AsyncInsertBatch.Key(
             table, origin.columns(), origin.query(), origin.format(), settings, when.deduplicate());
-    GatheredInserts.Entry entry =
-        new GatheredInserts.Entry(List.copyOf(rows), sizeBytes, token, new CompletableFuture<>());
-    GatheredInserts full = null;
+    AsyncInsertBatch.Entry entry =
+        new AsyncInsertBatch.Entry(List.copyOf(rows), sizeBytes, token, new CompletableFuture<>());
+    AsyncInsertBatch full = null;
     lock.lock();
     try {
       if (closed) {
@@ -128,11 +128,11 @@ public final class AsyncInserts {
             table.name().text());
       }
       startWatch();
-      GatheredInserts together =
+      AsyncInsertBatch together =
           gathering.computeIfAbsent(
               key,
               k ->
-                  new GatheredInserts(
+                  new AsyncInsertBatch(
                       k, time.wallMillis(), time.monotonicNanos() + wait(k, when).toNanos()));
       together.add(entry);
       if (together.full(when)) {
@@ -163,7 +163,7 @@ public final class AsyncInserts {
 
   /** How long the first of some inserts waits: longer from time to time while they keep coming. */
   @GuardedBy("lock")
-  private Duration wait(GatheredInserts.Key key, AsyncInsertSettings when) {
+  private Duration wait(AsyncInsertBatch.Key key, AsyncInsertSettings when) {
     if (!when.adaptive()) {
       return when.maxWait();
     }
@@ -194,7 +194,7 @@ public final class AsyncInserts {
     lock.lock();
     try {
       while (!closed) {
-        List<GatheredInserts> due = takeDue();
+        List<AsyncInsertBatch> due = takeDue();
         if (!due.isEmpty()) {
           lock.unlock();
           try {
@@ -206,7 +206,7 @@ public final class AsyncInserts {
           changed.await();
         } else {
           long next =
-              gathering.values().stream().mapToLong(GatheredInserts::dueNanos).min().getAsLong();
+              gathering.values().stream().mapToLong(AsyncInsertBatch::dueNanos).min().getAsLong();
           time.await(lock, changed, next);
         }
       }
@@ -218,12 +218,12 @@ public final class AsyncInserts {
   }
 
   @GuardedBy("lock")
-  private List<GatheredInserts> takeDue() {
+  private List<AsyncInsertBatch> takeDue() {
     long now = time.monotonicNanos();
-    List<GatheredInserts> due = new ArrayList<>();
-    Iterator<GatheredInserts> all = gathering.values().iterator();
+    List<AsyncInsertBatch> due = new ArrayList<>();
+    Iterator<AsyncInsertBatch> all = gathering.values().iterator();
     while (all.hasNext()) {
-      GatheredInserts one = all.next();
+      AsyncInsertBatch one = all.next();
       if (one.dueNanos() - now <= 0) {
         due.add(one);
         all.remove();
@@ -233,7 +233,7 @@ public final class AsyncInserts {
     return due;
   }
 
-  private void begin(GatheredInserts together) {
+  private void begin(AsyncInsertBatch together) {
     Runnable job =
         () -> {
           try {
@@ -258,7 +258,7 @@ public final class AsyncInserts {
   public List<WaitingInserts> waiting() {
     lock.lock();
     try {
-      return gathering.values().stream().map(GatheredInserts::waiting).toList();
+      return gathering.values().stream().map(AsyncInsertBatch::waiting).toList();
     } finally {
       lock.unlock();
     }
@@ -270,11 +270,11 @@ public final class AsyncInserts {
    * @param table whose inserts are meant; all if it is absent
    */
   public void flush(Optional<Table> table) {
-    List<GatheredInserts> taken = new ArrayList<>();
-    List<GatheredInserts> meant = new ArrayList<>();
+    List<AsyncInsertBatch> taken = new ArrayList<>();
+    List<AsyncInsertBatch> meant = new ArrayList<>();
     lock.lock();
     try {
-      for (GatheredInserts one : List.copyOf(gathering.values())) {
+      for (AsyncInsertBatch one : List.copyOf(gathering.values())) {
         if (table.isEmpty() || one.key().table() == table.get()) {
           taken.add(one);
           gathering.remove(one.key());

@@ -92,7 +92,7 @@ final class DetachedHistory {
    * @param after the definition that the ALTER leads to
    * @param commands of its mutation
    */
-  static Map<String, String> after(Table table, CreateTable after, List<Command> commands)
+  static Map<String, String> after(TableState table, CreateTable after, List<Command> commands)
       throws IOException {
     List<Command> kept = new ArrayList<>(commands.stream().filter(DetachedHistory::keeps).toList());
     if (!ttlRules(table.create()).equals(ttlRules(after))) {

@@ -4,6 +4,7 @@ import io.coppice.base.check.Check;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.time.TimeSource;
+import io.coppice.engine.runtime.MemoryBudget;
 import io.coppice.merge.run.GraphiteRollup;
 import io.coppice.parts.table.TableSettings.Profile;
 import java.nio.file.Path;

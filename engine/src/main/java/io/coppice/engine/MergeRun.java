@@ -1,5 +1,6 @@
 package io.coppice.engine;
 
+import io.coppice.engine.background.BackgroundTask;
 import io.coppice.merge.run.MergeTask;
 import io.coppice.merge.select.MergeDecision;
 import io.coppice.merge.select.MergeLimits;
@@ -9,7 +10,7 @@ import java.io.IOException;
 import java.util.List;
 
 /** A merge of parts of a table, from when they are taken until the result is one of them. */
-final class MergeRun implements PartWork {
+final class MergeRun implements BackgroundTask {
   private static final System.Logger LOG = System.getLogger(MergeRun.class.getName());
 
   private final TableMerges merges;

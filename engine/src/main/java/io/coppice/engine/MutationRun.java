@@ -1,5 +1,6 @@
 package io.coppice.engine;
 
+import io.coppice.engine.background.BackgroundTask;
 import io.coppice.merge.mutate.MutationTask;
 import io.coppice.merge.run.MergeTask;
 import io.coppice.merge.select.MergeKind;
@@ -9,7 +10,7 @@ import java.io.IOException;
 import java.util.List;
 
 /** A part on its way through mutations, from when it is taken until what they make counts. */
-final class MutationRun implements PartWork {
+final class MutationRun implements BackgroundTask {
   private final TableMutations mutations;
   private final PartName source;
   private final PartName result;

@@ -38,11 +38,11 @@ import java.util.Set;
 final class PartAdaptation {
   private static final System.Logger LOG = System.getLogger(PartAdaptation.class.getName());
 
-  private final Table table;
+  private final TableState table;
   private final TableDefinition definition;
   private final DetachedHistory history;
 
-  PartAdaptation(Table table) throws IOException {
+  PartAdaptation(TableState table) throws IOException {
     this.table = table;
     this.definition = table.definition();
     this.history = DetachedHistory.read(table.directory());
@@ -70,7 +70,7 @@ final class PartAdaptation {
   }
 
   /** Computes the TTL times of a part of another table again, in its directory in this one. */
-  void copied(Table source, String directory, PartName name) throws IOException {
+  void copied(TableState source, String directory, PartName name) throws IOException {
     if (definition.ttl().isEmpty()
         || DetachedHistory.ttlRules(source.create())
             .equals(DetachedHistory.ttlRules(table.create()))) {
@@ -104,7 +104,7 @@ final class PartAdaptation {
             new MutationTask.Source(part, from),
             table.temporary(),
             commands,
-            table.forWriting(definition),
+            table.hooks().forWriting(definition),
             new MutationOptions(false, false, false, true),
             directory,
             Surroundings.system(),

@@ -4,6 +4,8 @@ import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.catalog.Layout;
+import io.coppice.engine.store.PartFreezer;
+import io.coppice.engine.store.PartitionIds;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
@@ -18,7 +20,6 @@ import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.EmptyPart;
-import io.coppice.replicated.plan.Awaited;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -38,26 +39,14 @@ final class PartitionCommands {
   private static final String COVERING = "tmp_empty_";
   private static final String CLONING = "tmp_replace_from_";
 
-  private final Engine engine;
   private final Disk root;
-  private final Commit commit;
-  private final Freezing freezing;
+  private final CatalogLock catalog;
+  private final PartFreezer freezing;
 
-  /** Makes renames durable, all or none, while the tables are known to be there. */
-  interface Commit {
-    void run(List<Table> of, Map<String, String> renames, Then then);
-  }
-
-  /** What follows at once when the renames are durable. */
-  interface Then {
-    void run() throws IOException;
-  }
-
-  PartitionCommands(Engine engine, Disk root, Commit commit) {
-    this.engine = engine;
-    this.root = root;
-    this.commit = commit;
-    this.freezing = new Freezing(root);
+  PartitionCommands(StorageContext context) {
+    this.root = context.resources().disk();
+    this.catalog = context.catalog();
+    this.freezing = new PartFreezer(root);
   }
 
   static boolean serves(Command command) {
@@ -75,16 +64,16 @@ final class PartitionCommands {
   /** Parts that are about to get their names. */
   private final class Change {
     private final Map<String, String> renames = new LinkedHashMap<>();
-    private final Map<Table, List<Part>> staged = new LinkedHashMap<>();
+    private final Map<TableState, List<Part>> staged = new LinkedHashMap<>();
     private final List<String> temporary = new ArrayList<>();
     private final List<String> replaced = new ArrayList<>();
 
-    private String path(Table table, String directory) {
+    private String path(TableState table, String directory) {
       return Layout.store(table.uuid()) + "/" + directory;
     }
 
     /** A part that lies in {@code directory} of the table's gets a name. */
-    Part place(Table table, String directory, PartName name) throws IOException {
+    Part place(TableState table, String directory, PartName name) throws IOException {
       Part part = table.partSet().stage(directory, name);
       staged.computeIfAbsent(table, t -> new ArrayList<>()).add(part);
       renames.put(path(table, directory), path(table, name.text()));
@@ -92,7 +81,7 @@ final class PartitionCommands {
     }
 
     /** The same under the next number. */
-    void attach(Table table, String directory, PartName old) throws IOException {
+    void attach(TableState table, String directory, PartName old) throws IOException {
       long block = table.nextBlock();
       place(
           table,
@@ -101,7 +90,7 @@ final class PartitionCommands {
     }
 
     /** A part of {@code detached/} comes back, as the table's definition is now. */
-    void attachDetached(Table table, PartAdaptation adaptation, String detached)
+    void attachDetached(TableState table, PartAdaptation adaptation, String detached)
         throws IOException {
       PartName old = detachedPart(table, detached);
       String adapted = table.temporary();
@@ -118,7 +107,7 @@ final class PartitionCommands {
     }
 
     /** The active part goes: a part without rows takes its place. */
-    void drop(Table table, Part part) throws IOException {
+    void drop(TableState table, Part part) throws IOException {
       PartName old = part.name();
       PartName name =
           new PartName(
@@ -140,7 +129,7 @@ final class PartitionCommands {
     }
 
     /** A copy of another table's part comes, under the next number. */
-    void copy(Table from, Part part, Table to) throws IOException {
+    void copy(TableState from, Part part, TableState to) throws IOException {
       long block = to.nextBlock();
       PartName old = part.name();
       if (part.loaded().orElseThrow().markFormat().rows()
@@ -155,20 +144,22 @@ final class PartitionCommands {
       String directory = CLONING + name.text();
       temporary.add(path(to, directory));
       root.deleteRecursively(path(to, directory));
-      from.copy(part, root, path(to, directory));
+      new PartCopier(from).copy(part, root, path(to, directory));
       new PartAdaptation(to).copied(from, directory, name);
       place(to, directory, name);
     }
 
     /** A copy goes to {@code detached/}. */
-    void detach(Table table, Part part) throws IOException {
+    void detach(TableState table, Part part) throws IOException {
       PartSet.Clone clone = table.partSet().cloneToDetached(part);
       temporary.add(path(table, clone.path()));
-      if (!table.pending(part).isEmpty()) { // nothing would tell of them when it is attached
+      if (!new PartCopier(table)
+          .pending(part)
+          .isEmpty()) { // nothing would tell of them when it is attached
         String followed = path(table, table.temporary());
         temporary.add(followed);
         try {
-          table.copy(part, root, followed);
+          new PartCopier(table).copy(part, root, followed);
           root.deleteRecursively(path(table, clone.path()));
           renames.put(followed, path(table, clone.wanted()));
           return;
@@ -189,15 +180,15 @@ final class PartitionCommands {
       renames.put(path(table, clone.path()), path(table, clone.wanted()));
     }
 
-    void carryOut(List<Table> of) {
+    void carryOut(List<TableState> of) {
       boolean done = false;
       try {
         if (!renames.isEmpty()) {
-          commit.run(
+          commit(
               of,
               renames,
               () -> {
-                for (Map.Entry<Table, List<Part>> placed : staged.entrySet()) {
+                for (Map.Entry<TableState, List<Part>> placed : staged.entrySet()) {
                   PartSet parts = placed.getKey().partSet();
                   placed.getValue().forEach(parts::placed);
                   parts.replace(placed.getValue(), List.of());
@@ -229,11 +220,38 @@ final class PartitionCommands {
     }
   }
 
+  /** Renames directories of parts at once, and says so to their sets. */
+  private void commit(List<TableState> of, Map<String, String> renames, IoAction then) {
+    catalog.change(
+        "change parts of table " + of.get(0).name().text(),
+        () -> {
+          for (TableState table : of) {
+            if (!table.isOpen()) {
+              throw EngineException.of(
+                  ErrorCode.UNKNOWN_TABLE, "table %s went away meanwhile", table.name().text());
+            }
+          }
+          boolean done = false;
+          try {
+            catalog.get().renameParts(renames);
+            then.run();
+            done = true;
+          } finally {
+            if (!done) {
+              // What is on the disk is not known: opening the directory finds out, and finishes it.
+              of.forEach(
+                  table ->
+                      table.retire("is to be opened anew: its parts changed half way", () -> {}));
+            }
+          }
+        });
+  }
+
   private interface Filling {
     void fill(Change change) throws IOException;
   }
 
-  private void change(List<Table> of, Filling filling) throws IOException {
+  private void change(List<TableState> of, Filling filling) throws IOException {
     Change change = new Change();
     boolean filled = false;
     try {
@@ -250,39 +268,22 @@ final class PartitionCommands {
     }
   }
 
-  /** Works on a table alone. */
-  private static void alone(Table table, Table.Work work) throws IOException {
-    table.using(
-        () -> {
-          table.commits().writeLock().lock();
-          try {
-            work.run();
-          } finally {
-            table.commits().writeLock().unlock();
-          }
-        });
-  }
-
   /** Works on two tables alone, always in the same order, so that nobody waits for ever. */
-  private static void alone(Table one, Table other, Table.Work work) throws IOException {
+  private static void exclusively(TableState one, TableState other, IoAction work)
+      throws IOException {
     if (one == other) {
-      alone(one, work);
+      one.exclusively(work);
       return;
     }
     boolean inOrder = one.uuid().compareTo(other.uuid()) < 0;
-    Table first = inOrder ? one : other;
-    Table second = inOrder ? other : one;
-    alone(first, () -> alone(second, work));
+    TableState first = inOrder ? one : other;
+    TableState second = inOrder ? other : one;
+    first.exclusively(() -> second.exclusively(work));
   }
 
   /** Takes all rows out of a table. */
-  void truncate(Table table, Map<String, Literal> settings) throws IOException {
-    if (table.replicated().isPresent()) {
-      run(table, new Alter.DropPartition(new PartitionId.All(), false), settings);
-      return;
-    }
-    alone(
-        table,
+  void truncate(TableState table) throws IOException {
+    table.exclusively(
         () ->
             change(
                 List.of(table),
@@ -293,108 +294,60 @@ final class PartitionCommands {
                 }));
   }
 
-  /** Carries a command out. */
-  void run(Table table, Command command, Map<String, Literal> settings) throws IOException {
-    boolean here =
-        command instanceof Alter.FreezePartition
-            || command instanceof Alter.UnfreezePartition
-            || command instanceof Alter.DropPartition dropping && dropping.detached();
-    if (table.replicated().isPresent() && !here) {
-      table.using(
-          () ->
-              replicated(
-                  table,
-                  table.replicated().get(),
-                  command,
-                  TableReplica.awaited(settings, "alter_sync")));
-    } else if (command instanceof Alter.DropPartition drop) {
-      if (drop.detached()) {
-        dropDetached(table, drop.partition(), settings);
-      } else {
-        drop(table, drop.partition(), false);
-      }
-    } else if (command instanceof Alter.DetachPartition detach) {
-      drop(table, detach.partition(), true);
-    } else if (command instanceof Alter.AttachPartition attach) {
-      attach(table, attach.partition());
-    } else if (command instanceof Alter.ReplacePartition replace) {
-      replace(table, replace, settings);
-    } else if (command instanceof Alter.MovePartitionToTable move) {
-      move(table, move);
+  /**
+   * Runs a command that leaves the active parts as they are, and so is the same on a replica.
+   *
+   * @return false if the command is of another kind
+   */
+  boolean runOnFiles(TableState table, Command command, Map<String, Literal> settings)
+      throws IOException {
+    if (command instanceof Alter.DropPartition drop && drop.detached()) {
+      dropDetached(table, drop.partition(), settings);
     } else if (command instanceof Alter.FreezePartition freeze) {
       table.completeSnapshot().close(); // refused during a restore
-      alone(
-          table,
+      table.exclusively(
           () -> freezing.freeze(table.uuid(), chosen(table, freeze.partition()), freeze.name()));
     } else if (command instanceof Alter.UnfreezePartition unfreeze) {
       Predicate<PartName> meant =
           unfreeze.partition().map(p -> meant(table, p)).orElse(name -> true);
       freezing.unfreeze(table.uuid(), meant, unfreeze.name());
     } else {
-      throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED,
-          "%s is for replicated tables, and %s is none",
-          command.text(),
-          table.name().text());
+      return false;
     }
+    return true;
   }
 
-  private void replicated(Table table, TableReplica replica, Command command, Awaited awaited)
-      throws IOException {
-    if (command instanceof Alter.DropPartition drop) {
-      replica.drop(drop.partition(), false, awaited);
-    } else if (command instanceof Alter.DetachPartition detach) {
-      replica.drop(detach.partition(), true, awaited);
-    } else if (command instanceof Alter.AttachPartition attach) {
-      replica.attach(() -> attachable(table, attach.partition()));
-    } else if (command instanceof Alter.ReplacePartition replace) {
-      Table from = engine.table(replace.from());
-      from.using(() -> replica.copy(root, from, replace, awaited));
-    } else if (command instanceof Alter.MovePartitionToTable move) {
-      Table to = target(table, move);
-      if (to != table) {
-        to.using(
-            () -> replica.move(root, move.partition(), to.replicated().orElseThrow(), awaited));
-      }
-    } else if (command instanceof Alter.FetchPartition fetch) {
-      replica.fetch(fetch);
-    } else {
-      replica.forget(((Alter.ForgetPartition) command).partition());
-    }
-  }
-
-  private static Predicate<PartName> meant(Table table, PartitionId partition) {
+  private static Predicate<PartName> meant(TableState table, PartitionId partition) {
     return PartitionIds.meant(table.definition(), partition, table.allocator());
   }
 
-  private static List<Part> withRows(Table table, Predicate<PartName> meant) {
+  private static List<Part> withRows(TableState table, Predicate<PartName> meant) {
     return table.partSet().active().stream()
         .filter(p -> p.loaded().orElseThrow().rowCount() > 0 && meant.test(p.name()))
         .toList();
   }
 
   /** What a user may drop or detach; parts whose rows have all been deleted are detached, too. */
-  private static List<Part> there(Table table, Predicate<PartName> meant, boolean detach) {
+  private static List<Part> there(TableState table, Predicate<PartName> meant, boolean detach) {
     return table.partSet().active().stream()
         .filter(p -> p.loaded().orElseThrow().rowCount() > 0 || detach && !p.ofDrop())
         .filter(p -> !p.name().patch() && meant.test(p.name()))
         .toList();
   }
 
-  private static List<Part> chosen(Table table, Optional<PartitionId> partition) {
+  private static List<Part> chosen(TableState table, Optional<PartitionId> partition) {
     return withRows(table, partition.map(p -> meant(table, p)).orElse(name -> true));
   }
 
-  static PartName partName(Table table, String text) {
+  static PartName partName(TableState table, String text) {
     Optional<PartName> name =
         table.definition().oldSyntax() ? PartName.tryParseWithDays(text) : PartName.tryParse(text);
     return name.orElseThrow(
         () -> EngineException.of(ErrorCode.BAD_DATA_PART_NAME, "'%s' is no name of a part", text));
   }
 
-  private void drop(Table table, PartitionId partition, boolean detach) throws IOException {
-    alone(
-        table,
+  void drop(TableState table, PartitionId partition, boolean detach) throws IOException {
+    table.exclusively(
         () -> {
           List<Part> chosen;
           if (partition instanceof PartitionId.Part named) {
@@ -423,13 +376,13 @@ final class PartitionCommands {
         });
   }
 
-  private static Optional<DetachedName> detachedName(Table table, String directory) {
+  private static Optional<DetachedName> detachedName(TableState table, String directory) {
     return table.definition().oldSyntax()
         ? DetachedName.tryParseWithDays(directory)
         : DetachedName.tryParse(directory);
   }
 
-  private List<String> detached(Table table, PartitionId partition, boolean anyReason)
+  private List<String> detached(TableState table, PartitionId partition, boolean anyReason)
       throws IOException {
     List<String> there = table.partSet().detached();
     if (partition instanceof PartitionId.Part named) {
@@ -453,7 +406,7 @@ final class PartitionCommands {
         .toList();
   }
 
-  private List<String> attachable(Table table, PartitionId partition) throws IOException {
+  List<String> attachable(TableState table, PartitionId partition) throws IOException {
     List<String> found = detached(table, partition, false);
     return partition instanceof PartitionId.Part
         ? found
@@ -461,7 +414,7 @@ final class PartitionCommands {
   }
 
   /** The part that a directory of detached/ is named after. */
-  static PartName detachedPart(Table table, String directory) {
+  static PartName detachedPart(TableState table, String directory) {
     return detachedName(table, directory)
         .orElseThrow(
             () ->
@@ -471,13 +424,12 @@ final class PartitionCommands {
   }
 
   /** Rows that were folded stay known as such, so that FINAL and merges need not. */
-  static long attachedLevel(Table table, PartName old) {
+  static long attachedLevel(TableState table, PartName old) {
     return table.definition().kind() != MergingKind.PLAIN ? Math.min(old.level(), 1) : 0;
   }
 
-  private void attach(Table table, PartitionId partition) throws IOException {
-    alone(
-        table,
+  void attach(TableState table, PartitionId partition) throws IOException {
+    table.exclusively(
         () -> {
           List<String> chosen = attachable(table, partition);
           change(
@@ -492,14 +444,8 @@ final class PartitionCommands {
   }
 
   /** Gives a table parts that lie durably in directories of its own, unless a last check throws. */
-  void adopt(Table table, Map<PartName, String> parts, Runnable check) throws IOException {
-    if (table.replicated().isPresent()) {
-      check.run();
-      table.replicated().get().adopt(parts);
-      return;
-    }
-    alone(
-        table,
+  void adopt(TableState table, Map<PartName, String> parts, Runnable check) throws IOException {
+    table.exclusively(
         () ->
             change(
                 List.of(table),
@@ -511,7 +457,7 @@ final class PartitionCommands {
                 }));
   }
 
-  private void dropDetached(Table table, PartitionId partition, Map<String, Literal> settings)
+  private void dropDetached(TableState table, PartitionId partition, Map<String, Literal> settings)
       throws IOException {
     Literal allowed = settings.get("allow_drop_detached");
     if (allowed == null || !allowed.text().equals("1") && !allowed.text().equals("true")) {
@@ -519,8 +465,7 @@ final class PartitionCommands {
           ErrorCode.SUPPORT_IS_DISABLED,
           "DROP DETACHED deletes for good; say SETTINGS allow_drop_detached = 1 to do so");
     }
-    alone(
-        table,
+    table.exclusively(
         () -> {
           for (String directory : detached(table, partition, true)) {
             table.partSet().dropDetached(directory);
@@ -530,7 +475,7 @@ final class PartitionCommands {
 
   // Between tables
 
-  private static void refuseAll(PartitionId partition, String what) {
+  static void refuseAll(PartitionId partition, String what) {
     if (partition instanceof PartitionId.All) {
       throw EngineException.of(
           ErrorCode.SUPPORT_IS_DISABLED,
@@ -540,7 +485,7 @@ final class PartitionCommands {
   }
 
   /** The parts that are to be copied, if they may be. */
-  static List<Part> source(Table from, Table table, Alter.ReplacePartition replace) {
+  static List<Part> source(TableState from, TableState table, Alter.ReplacePartition replace) {
     if (replace.replace()) {
       refuseAll(replace.partition(), "REPLACE");
     }
@@ -557,16 +502,9 @@ final class PartitionCommands {
     return source;
   }
 
-  private void replace(Table table, Alter.ReplacePartition replace, Map<String, Literal> settings)
+  void replace(TableState table, TableState from, Alter.ReplacePartition replace)
       throws IOException {
-
-    Table from = engine.table(replace.from());
-    from.replicated()
-        .ifPresent(
-            source ->
-                source.requireMutated(
-                    replace.partition(), TableReplica.awaited(settings, "alter_sync")));
-    alone(
+    exclusively(
         table,
         from,
         () -> {
@@ -587,26 +525,11 @@ final class PartitionCommands {
         });
   }
 
-  private Table target(Table table, Alter.MovePartitionToTable move) {
-    refuseAll(move.partition(), "MOVE");
-    Table to = engine.table(move.to());
-    to.refuseIfReadOnly("move a partition to");
-    if (to.replicated().isPresent() != table.replicated().isPresent()) {
-      throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED,
-          "can't move a partition from %s to %s: only one is replicated; say ATTACH PARTITION FROM, then DROP PARTITION",
-          table.name().text(),
-          to.name().text());
-    }
-    return to;
-  }
-
-  private void move(Table table, Alter.MovePartitionToTable move) throws IOException {
-    Table to = target(table, move);
+  void move(TableState table, TableState to, Alter.MovePartitionToTable move) throws IOException {
     if (to == table) {
       return;
     }
-    alone(
+    exclusively(
         table,
         to,
         () -> {
@@ -626,7 +549,7 @@ final class PartitionCommands {
   }
 
   /** Parts of one table are parts of another when both have the same columns and keys. */
-  static void checkAlike(Table from, Table to) {
+  static void checkAlike(TableState from, TableState to) {
     TableDefinition a = from.definition();
     TableDefinition b = to.definition();
     if (!structure(a).equals(structure(b))) {
@@ -670,7 +593,7 @@ final class PartitionCommands {
     return to.containsAll(from) && (!strict || from.size() == to.size());
   }
 
-  private static boolean strict(Table to) {
+  private static boolean strict(TableState to) {
     Literal value =
         to.create().settings().get("enforce_index_structure_match_on_partition_manipulation");
     return value != null && !value.text().equals("0") && !value.text().equals("false");
@@ -682,7 +605,7 @@ final class PartitionCommands {
         .collect(Collectors.toSet());
   }
 
-  private static Set<String> projections(Table table) {
+  private static Set<String> projections(TableState table) {
     return table.create().projections().stream()
         .map(p -> p.name() + " " + p.select())
         .collect(Collectors.toSet());

@@ -1,6 +1,7 @@
 package io.coppice.engine;
 
 import io.coppice.base.disk.Disk;
+import io.coppice.engine.store.Mutations;
 import io.coppice.parts.format.MetadataVersionFile;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.replica.SchemaHistory;

@@ -1,10 +1,13 @@
 package io.coppice.engine;
 
 import io.coppice.base.disk.Disk;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.SimTime;
 import io.coppice.base.time.TimeSource;
+import io.coppice.engine.background.BackgroundTask;
+import io.coppice.engine.store.ReplicaSchema;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.CreateTable;
@@ -45,7 +48,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.SplittableRandom;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -53,19 +55,18 @@ import java.util.function.UnaryOperator;
 
 /** A table as the protocol of replication sees it. Thread-safe. */
 final class ReplicaStore implements LocalTable {
-  private final Table table;
-  private final Table.Environment engine;
+  private final TableState table;
+  private final ReplicatedStorage storage;
+  private final EngineResources engine;
   private final Random chance;
   private final Map<PartName, Supplier<MergeInfo>> running = new ConcurrentSkipListMap<>();
 
-  /** What the part log is to say of merged parts when they become active. */
-  private final Map<PartName, MergeInfo> merged = new ConcurrentHashMap<>();
-
   private volatile Map.Entry<CreateTable, ReplicaSettings> settings;
 
-  ReplicaStore(Table table, Table.Environment engine, long seed) {
-    this.table = table;
-    this.engine = engine;
+  ReplicaStore(ReplicatedStorage storage, long seed) {
+    this.storage = storage;
+    this.table = storage.state();
+    this.engine = table.resources();
     this.chance = new Random(seed);
     this.settings = parsed(table.entry().create());
   }
@@ -97,14 +98,14 @@ final class ReplicaStore implements LocalTable {
 
   @Override
   public SchemaHistory history() {
-    return table.shape().history();
+    return table.present().shape().history();
   }
 
   @Override
   public synchronized void adopt(UnaryOperator<CreateTable> change, SchemaHistory history) {
     CreateTable after = change.apply(create());
     // Either refuses what could not be opened again.
-    Table.definition(after, Durability.FAST, profile());
+    TableState.definition(after, Durability.FAST, profile());
     Map<String, String> files = new LinkedHashMap<>();
     if (!history.equals(history())) {
       files.put(SchemaHistory.FILE, history.text());
@@ -118,7 +119,7 @@ final class ReplicaStore implements LocalTable {
       }
     }
     settings = parsed(after);
-    engine.commits().apply(table).run(after, files, altered -> table.become(altered, history));
+    table.store(after, files, altered -> table.become(altered, history));
   }
 
   /** Changes what is this replica's own: settings and the comment. */
@@ -143,7 +144,7 @@ final class ReplicaStore implements LocalTable {
 
   @Override
   public void deleteUnused() throws IOException {
-    table.cleanNow();
+    storage.cleaner.cleanNow();
     if (!table.isOpen()) {
       throw EngineException.of(
           ErrorCode.ABORTED,
@@ -161,12 +162,12 @@ final class ReplicaStore implements LocalTable {
     return how.apply(
         MergeChooser.of(
             MergeSettings.of(create().settings()), chance, new ScheduledMergeSelector(List.of())),
-        table.merging().situation(among, predicate));
+        storage.merges.situation(among, predicate));
   }
 
   @Override
   public void planned(MergeDecision.Merge merge) {
-    table.merging().planned(merge);
+    storage.merges.planned(merge);
   }
 
   /** The same on all replicas, so that they make the same bytes. */
@@ -196,7 +197,7 @@ final class ReplicaStore implements LocalTable {
 
   @Override
   public String ensembleName() {
-    return engine.replication().orElseThrow().place(table).ensembleName();
+    return engine.replication().orElseThrow().place(table.entry()).ensembleName();
   }
 
   @Override
@@ -214,7 +215,7 @@ final class ReplicaStore implements LocalTable {
     if (!own.adaptive() && own.profile() == Profile.CLASSIC) {
       return definition;
     }
-    Map<String, Literal> settings = table.replica().orElseThrow().partForms().settings();
+    Map<String, Literal> settings = storage.protocol().partForms().settings();
     if (settings.isEmpty() && compact.isEmpty()) {
       return definition;
     }
@@ -242,14 +243,14 @@ final class ReplicaStore implements LocalTable {
       Action.MergeParts merge, Optional<Boolean> compact, long atSeconds, Runnable between)
       throws IOException {
     try (PartSnapshot held = hold(merge.sources())) {
-      ReplicaShape shape = table.shape();
+      ReplicaSchema shape = table.present().shape();
       List<String> distinct =
           merge.deduplicate() && merge.deduplicateBy().isEmpty()
               ? shape.definition().storedColumns().stream().map(ColumnDefinition::name).toList()
               : merge.deduplicateBy();
       MergeOptions options =
-          table
-              .merging()
+          storage
+              .merges
               .options(shape.create())
               .withCleanup(merge.cleanup())
               .withDistinctIn(distinct);
@@ -271,8 +272,8 @@ final class ReplicaStore implements LocalTable {
             };
         task.checkBy(between);
         MergeInfo info = run(kind, held, merge.part(), task::progress, task::advance);
-        merged.keySet().removeIf(part -> parts().covering(part).isPresent());
-        merged.put(merge.part(), info);
+        storage.partLog.forgetCovered();
+        storage.partLog.merged(info);
         return stamped(task.take(), shape);
       }
     }
@@ -283,11 +284,11 @@ final class ReplicaStore implements LocalTable {
       PartName source, PartName result, List<Command> commands, long atSeconds, Runnable between)
       throws IOException {
     try (PartSnapshot held = hold(List.of(source))) {
-      ReplicaShape shape = table.shape();
+      ReplicaSchema shape = table.present().shape();
       LoadedPart part = held.loadedParts().get(0);
       List<Command> all = new ArrayList<>(shape.changes(part));
       commands.stream()
-          .filter(command -> table.mutating().concerns(command, source, shape.definition()))
+          .filter(command -> table.concerns(command, source, shape.definition()))
           .forEach(all::add);
       try (MutationTask task =
           MutationTask.of(
@@ -318,7 +319,7 @@ final class ReplicaStore implements LocalTable {
     }
   }
 
-  private String stamped(String written, ReplicaShape shape) throws IOException {
+  private String stamped(String written, ReplicaSchema shape) throws IOException {
     shape.history().stamp(directory().within(written));
     return written;
   }
@@ -361,7 +362,7 @@ final class ReplicaStore implements LocalTable {
 
   /** Work that its entry of the queue cancels, and whose failure that entry tells of. */
   private record Counted(Step step, boolean forTtl, long reservedBytes, Runnable ended)
-      implements PartWork {
+      implements BackgroundTask {
     @Override
     public boolean advance() throws IOException {
       return step.advance();
@@ -384,19 +385,15 @@ final class ReplicaStore implements LocalTable {
     return running.values().stream().map(Supplier::get).toList();
   }
 
-  /** The merge that made a part here; told once. */
-  Optional<MergeInfo> merged(PartName part) {
-    return Optional.ofNullable(merged.remove(part));
-  }
-
   @Override
   public boolean outOfShape(Part part) {
-    return !part.name().patch() && !table.shape().changes(part.loaded().orElseThrow()).isEmpty();
+    return !part.name().patch()
+        && !table.present().shape().changes(part.loaded().orElseThrow()).isEmpty();
   }
 
   @Override
   public Optional<String> emptyPart(PartName name) throws IOException {
-    ReplicaShape shape = table.shape();
+    ReplicaSchema shape = table.present().shape();
     String written = "tmp_empty_" + name;
     try (PartSnapshot snapshot = parts().snapshot()) {
       Optional<Part> sibling =
@@ -424,6 +421,37 @@ final class ReplicaStore implements LocalTable {
       }
     }
     return Optional.of(stamped(written, shape));
+  }
+
+  @Deprecated
+  @Override
+  public void attachAnew(Runnable between) throws IOException {
+    List<String> detached = new ArrayList<>();
+    for (Part part : parts().active()) {
+      if (outOfShape(part)
+          && !parts()
+              .rewrite(
+                  part.name(),
+                  mutate(
+                      part.name(),
+                      part.name(),
+                      List.of(),
+                      engine.config().time().wallMillis() / 1000,
+                      () -> {}))) {
+        throw EngineException.of(
+            ErrorCode.PART_IS_TEMPORARILY_LOCKED,
+            "part %s has yet to follow an ALTER, and is being read; try again",
+            part.name());
+      }
+    }
+    // Killed from here on, the statement would leave the table empty and its rows detached.
+    try (Cancellation.Binding shielded = new Cancellation().bind()) {
+      for (Part part : parts().active()) {
+        detached.add(parts().detach(part.name(), Optional.empty()).text());
+      }
+      between.run();
+      storage.partitions().attach(() -> detached);
+    }
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.coppice.coordination.CallLog;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.Ensemble;
 import io.coppice.engine.catalog.TableEntry;
+import io.coppice.engine.runtime.ThreadScheduler;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.CreateTable;
@@ -31,7 +32,7 @@ import java.util.stream.Stream;
 
 /** What the replicated tables of an engine share: ensembles, macros, threads. Thread-safe. */
 public final class Replication {
-  private static final String ENGINE_PREFIX = "Replicated";
+  static final String ENGINE_PREFIX = "Replicated";
   private static final String GRANULARITY_BYTES = "index_granularity_bytes";
   private static final String DEFAULT_PATH = "/clickhouse/tables/{uuid}/{shard}";
   private static final int COORDINATION_THREADS = 8;
@@ -145,7 +146,11 @@ public final class Replication {
 
   /** The place of a replicated table. */
   public Place place(Table table) {
-    return place(argument(table.entry(), 0));
+    return place(table.storage().state().entry());
+  }
+
+  Place place(TableEntry table) {
+    return place(argument(table, 0));
   }
 
   private String argument(TableEntry table, int index) {

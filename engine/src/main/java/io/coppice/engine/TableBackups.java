@@ -30,18 +30,17 @@ import java.util.UUID;
  * One table into a backup and out of one: {@code metadata/DATABASE/TABLE.sql} and {@code
  * data/DATABASE/TABLE/PART/}. Thread-safe.
  */
-record TableBackups(Engine engine, PartitionCommands partitions) {
+record TableBackups(Engine engine) {
 
   private static String path(TableName name) {
     return FileNames.escape(name.database().orElseThrow()) + "/" + FileNames.escape(name.table());
   }
 
   /** Writes the parts that a table has at one moment; it takes inserts and merges meanwhile. */
-  void backup(Table table, TableName as, Disk to, UUID id) throws IOException {
-    if (!engine.config().readOnly()) {
-      table.writePatches();
-    }
-    List<MutationInfo> before = table.mutations();
+  void backup(AbstractMergeTreeStorage storage, TableName as, Disk to, UUID id) throws IOException {
+    TableState table = storage.state();
+    storage.writePatches();
+    List<MutationInfo> before = storage.mutations();
     CreateTable create = table.create();
     try (BackupWriter writer = new BackupWriter(to, id);
         PartSnapshot snapshot = table.completeSnapshot()) {
@@ -52,7 +51,7 @@ record TableBackups(Engine engine, PartitionCommands partitions) {
               .toList();
       boolean mutating =
           before.stream().anyMatch(mutation -> !mutation.toDo().isEmpty())
-              || !ids(before).containsAll(ids(table.mutations()));
+              || !ids(before).containsAll(ids(storage.mutations()));
       if (mutating
           || !create.equals(table.create())
           || behind.stream().anyMatch(part -> !written(part, snapshot))) {
@@ -120,14 +119,14 @@ record TableBackups(Engine engine, PartitionCommands partitions) {
           create.text());
     }
     Table table = engine.findTable(as).orElseGet(() -> engine.createTable(create));
-    table.refuseIfReadOnly("restore");
+    table.storage().state().refuseIfReadOnly("restore");
     table
         .replica()
         .ifPresent(
             replica ->
                 replica.sync(
                     SyncMode.LIGHTWEIGHT, Awaited.DEFAULT.limit())); // it may only seem empty
-    table.using(() -> fill(table, create, backup, data, besideRows));
+    table.storage().state().using(() -> fill(table.storage(), create, backup, data, besideRows));
   }
 
   /** All that says what parts hold; a replicated table may get those of a plain one. */
@@ -147,8 +146,13 @@ record TableBackups(Engine engine, PartitionCommands partitions) {
   }
 
   private void fill(
-      Table table, CreateTable create, BackupReader backup, String data, boolean besideRows)
+      AbstractMergeTreeStorage storage,
+      CreateTable create,
+      BackupReader backup,
+      String data,
+      boolean besideRows)
       throws IOException {
+    TableState table = storage.state();
     Runnable admit =
         () -> {
           if (!structure(table.create()).equals(structure(create))) {
@@ -158,12 +162,12 @@ record TableBackups(Engine engine, PartitionCommands partitions) {
                 table.create().text(),
                 create.text());
           }
-          if (!besideRows && table.rowCount() > 0) {
+          if (!besideRows && storage.rowCount() > 0) {
             throw EngineException.of(
                 ErrorCode.CANNOT_RESTORE_TABLE,
                 "table %s has %d rows; restore AS another table, or add to them by SETTINGS allow_non_empty_tables = 1",
                 table.name().text(),
-                table.rowCount());
+                storage.rowCount());
           }
         };
     admit.run();
@@ -187,7 +191,7 @@ record TableBackups(Engine engine, PartitionCommands partitions) {
         backup.copy(data + "/" + directory, table.directory(), staged.get(part));
       }
       table.directory().syncDirectory("");
-      partitions.adopt(table, staged, admit);
+      storage.adopt(staged, admit);
     } finally {
       for (String directory : staged.values()) {
         table.directory().deleteRecursively(directory);

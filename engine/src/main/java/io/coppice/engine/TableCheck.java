@@ -1,6 +1,7 @@
 package io.coppice.engine;
 
 import io.coppice.base.duty.Cancellation;
+import io.coppice.engine.store.PartitionIds;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.parts.inspect.Fault;
 import io.coppice.parts.inspect.InspectionReport;
@@ -33,6 +34,11 @@ public final class TableCheck {
    * @param partition which, all if it is absent
    */
   public static List<Result> of(Table table, Optional<PartitionId> partition) throws IOException {
+    return of(table.storage().state(), partition);
+  }
+
+  private static List<Result> of(TableState table, Optional<PartitionId> partition)
+      throws IOException {
     TableDefinition definition = table.definition();
     if (partition.orElse(null) instanceof PartitionId.Part named) {
       PartitionCommands.partName(table, named.name());
@@ -55,7 +61,7 @@ public final class TableCheck {
     return results;
   }
 
-  private static Result check(Table table, TableDefinition definition, Part held) {
+  private static Result check(TableState table, TableDefinition definition, Part held) {
     PartName part = held.name();
     PartInspector inspector = PartInspector.of(table.directory().within(part.text()), part.text());
     // Patches have columns of their own; parts that an ALTER has yet to reach have the old ones.
@@ -64,7 +70,7 @@ public final class TableCheck {
         (asTable ? inspector.table(definition) : inspector.granularityOf(definition))
             .inspect(table.allocator(), Cancellation.current()::check);
     if (!report.faults().isEmpty()) {
-      table.replica().ifPresent(replica -> replica.check(part));
+      table.hooks().damaged(part);
     }
     return new Result(
         part,

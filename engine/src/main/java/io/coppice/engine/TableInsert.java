@@ -22,7 +22,7 @@ import org.apache.arrow.vector.dictionary.DictionaryProvider;
  * <p>Confined to one thread; whoever began it closes it. Closing without {@link #finish} leaves
  * nothing behind.
  */
-public final class TableInsert implements AutoCloseable {
+public final class TableInsert implements StorageInsert {
   private final Disk directory;
   private final String temporary;
   private final Commit commit;
@@ -78,6 +78,7 @@ public final class TableInsert implements AutoCloseable {
   }
 
   /** Adds the rows of a batch, which is borrowed for the call, as a block of the input. */
+  @Override
   public void add(VectorSchemaRoot batch) throws IOException {
     builder.add(batch);
   }
@@ -88,6 +89,7 @@ public final class TableInsert implements AutoCloseable {
    * @param batch borrowed for the call
    * @param ends whether the block ends behind them
    */
+  @Override
   public void add(VectorSchemaRoot batch, boolean ends) throws IOException {
     builder.add(batch, ends);
   }
@@ -101,6 +103,7 @@ public final class TableInsert implements AutoCloseable {
    * Puts all rows into the table. When this returns they are seen by every scan that begins, and
    * with {@link Durability#DURABLE} they are there after a power cut.
    */
+  @Override
   public InsertResult finish() throws IOException {
     prepare();
     return commit();
@@ -160,6 +163,7 @@ public final class TableInsert implements AutoCloseable {
   }
 
   /** Takes rows that the table has taken before as well; before the first batch. */
+  @Override
   public TableInsert withoutDeduplication() {
     deduplicated = false;
     return this;
@@ -169,6 +173,7 @@ public final class TableInsert implements AutoCloseable {
    * Knows rows again by the values of these columns in this order, as ClickHouse does by those that
    * an INSERT names; before the first batch. Otherwise all count that are not MATERIALIZED.
    */
+  @Override
   public TableInsert ofColumns(List<String> given) {
     if (deduplicated) {
       builder.hashingBlocks(given);
@@ -177,6 +182,7 @@ public final class TableInsert implements AutoCloseable {
   }
 
   /** Knows rows again by this text instead of by their values; before the first batch. */
+  @Override
   public TableInsert withToken(String text) {
     token = Optional.of(text);
     return this;

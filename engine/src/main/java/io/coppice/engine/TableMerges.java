@@ -1,9 +1,16 @@
 package io.coppice.engine;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.check.Check;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
+import io.coppice.engine.background.BackgroundPool;
+import io.coppice.engine.background.BackgroundTask;
+import io.coppice.engine.background.PartBackoff;
+import io.coppice.engine.background.PartReservations;
+import io.coppice.engine.store.Mutations;
+import io.coppice.engine.store.Patches;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.merge.run.GraphiteRollup;
@@ -61,13 +68,15 @@ final class TableMerges {
   private static final String CLEANUP = "allow_experimental_replacing_merge_with_cleanup";
   private static final System.Logger LOG = System.getLogger(TableMerges.class.getName());
 
-  private final Table table;
+  private final TableState table;
+  private final PartLog partLog;
   private final BackgroundPool pool;
+  private final Runnable lookForWork;
   private final TimeSource time;
   private final Map<String, GraphiteRollup> rollups;
   private final SplittableRandom chance = new SplittableRandom();
-  private final PartsInUse inUse = new PartsInUse();
-  private final Backoffs backoffs;
+  private final PartReservations inUse = new PartReservations();
+  private final PartBackoff backoffs;
   private final ReentrantLock choosing = new ReentrantLock();
   private final ReentrantLock lock = new ReentrantLock();
 
@@ -91,15 +100,16 @@ final class TableMerges {
   private String lastFailure = "";
 
   /**
-   * @param rollups that GraphiteMergeTree engines may name
+   * @param lookForWork makes the background pool look at the table soon
    */
-  TableMerges(
-      Table table, BackgroundPool pool, TimeSource time, Map<String, GraphiteRollup> rollups) {
-    this.rollups = rollups;
+  TableMerges(TableState table, PartLog partLog, Runnable lookForWork) {
     this.table = table;
-    this.pool = pool;
-    this.time = time;
-    this.backoffs = new Backoffs(time);
+    this.partLog = partLog;
+    this.lookForWork = lookForWork;
+    this.rollups = table.resources().config().graphiteRollups();
+    this.pool = table.resources().background();
+    this.time = table.resources().config().time();
+    this.backoffs = new PartBackoff(time);
   }
 
   static List<PartName> names(PartRange range) {
@@ -107,7 +117,7 @@ final class TableMerges {
   }
 
   /** Parts that merges and mutations have taken. */
-  PartsInUse inUse() {
+  PartReservations inUse() {
     return inUse;
   }
 
@@ -124,7 +134,7 @@ final class TableMerges {
     if (stop) {
       cancelAll();
     } else {
-      pool.look(table);
+      lookForWork.run();
     }
   }
 
@@ -140,7 +150,7 @@ final class TableMerges {
       lock.unlock();
     }
     if (!stop) {
-      pool.look(table);
+      lookForWork.run();
     }
   }
 
@@ -195,13 +205,13 @@ final class TableMerges {
   // Choosing
 
   /** Begins the next merge if one is due. The caller carries it out and closes it. */
-  Optional<PartWork> next() throws IOException {
+  Optional<BackgroundTask> next() throws IOException {
     if (stopped() || TableProtection.readOnly(table)) {
       return Optional.empty();
     }
     choosing.lock();
     try {
-      Table.Present present = table.present();
+      TableState.Present present = table.presentIfOpen();
       List<PartName> active = active();
       Set<PartName> failed = active.stream().filter(backoffs::waits).collect(Collectors.toSet());
       Set<PartName> away = inUse.among(active);
@@ -220,7 +230,7 @@ final class TableMerges {
 
   /** A merge of patch parts with each other, if one is due. */
   private Optional<MergeDecision> ofPatches(
-      Table.Present present, List<PartName> active, Set<PartName> away) throws IOException {
+      TableState.Present present, List<PartName> active, Set<PartName> away) throws IOException {
     Map<String, Long> counts =
         active.stream()
             .filter(PartName::patch)
@@ -240,7 +250,7 @@ final class TableMerges {
   /**
    * @param why empty if parts wait because a merge of them failed
    */
-  private Optional<PartWork> none(String why) {
+  private Optional<BackgroundTask> none(String why) {
     lock.lock();
     try {
       reason = why.isEmpty() ? lastFailure : why;
@@ -258,7 +268,7 @@ final class TableMerges {
             : "";
   }
 
-  private MergeChooser chooser(Table.Present present) {
+  private MergeChooser chooser(TableState.Present present) {
     return MergeChooser.of(
         MergeSettings.of(present.entry().create().settings()),
         chance,
@@ -274,7 +284,8 @@ final class TableMerges {
    * @param partition the only one that is looked at; without it all are but those of patches
    */
   private MergeSituation situation(
-      Table.Present present, Set<PartName> away, Optional<String> partition) throws IOException {
+      TableState.Present present, Set<PartName> away, Optional<String> partition)
+      throws IOException {
     List<CandidatePart> candidates = new ArrayList<>();
     List<PartName> others = new ArrayList<>();
     long now = time.wallMillis();
@@ -352,7 +363,7 @@ final class TableMerges {
 
   /** Takes the sources and prepares the merge; empty when they went away meanwhile. */
   private Optional<MergeRun> begin(
-      Table.Present present, MergeDecision.Merge merge, OptimizeOptions asked) {
+      TableState.Present present, MergeDecision.Merge merge, OptimizeOptions asked) {
     List<PartName> sources = names(merge.range());
     if (!inUse.take(sources)) {
       return Optional.empty();
@@ -425,7 +436,7 @@ final class TableMerges {
     }
   }
 
-  private Patched patched(Table.Present present, MergeDecision.Merge merge) {
+  private Patched patched(TableState.Present present, MergeDecision.Merge merge) {
     List<Part> active = table.partSet().active();
     List<Part> sources = new ArrayList<>();
     long before = Long.MAX_VALUE;
@@ -438,7 +449,7 @@ final class TableMerges {
     for (Part source : sources) {
       List<Part> own = Patches.of(source.name(), active, before);
       own.forEach(patch -> patches.add(patch.name()));
-      parts.add(table.seen(source, own, present.definition()));
+      parts.add(present.seen(source, own));
     }
     PartName result = merge.resultName();
     long version = patches.stream().mapToLong(PartName::dataVersion).max().orElse(0);
@@ -473,7 +484,7 @@ final class TableMerges {
     String directory = run.task().take();
     boolean taken = false;
     try {
-      table.commitMerge(run, directory);
+      activate(run, directory);
       taken = true;
     } finally {
       if (!taken) {
@@ -483,11 +494,28 @@ final class TableMerges {
     backoffs.keepOnly(active());
   }
 
+  private void activate(MergeRun run, String written) throws IOException {
+    table.commits().readLock().lock();
+    PartName name = run.result();
+    try {
+      table.requireThere(run.sources());
+      long covered =
+          table.partSet().active().stream().filter(part -> name.covers(part.name())).count();
+      Check.invariant(
+          covered <= run.sources().size(), "%s covers parts that it was not made of", name);
+      partLog.merged(run.info(time.monotonicNanos()));
+      table.partSet().add(written, name);
+    } finally {
+      partLog.forget(name);
+      table.commits().readLock().unlock();
+    }
+  }
+
   /** Notes that a merge failed; its sources wait for a while, longer each time. */
   void failed(MergeRun run, Throwable why) {
     boolean cancelled =
         why instanceof EngineException known && known.code().equals(ErrorCode.ABORTED);
-    table.noteFailure(run, why);
+    partLog.noteFailure(run, why);
     if (cancelled) {
       LOG.log(System.Logger.Level.DEBUG, "{0}: {1}", table.name().text(), why.getMessage());
       return;
@@ -519,7 +547,7 @@ final class TableMerges {
     }
     inUse.free(run.sources());
     table.end();
-    pool.look(table);
+    lookForWork.run();
   }
 
   /** Those that are going on. */
@@ -555,7 +583,7 @@ final class TableMerges {
 
   /** Refuses what the settings of the table do not allow. */
   void requireAllowed(OptimizeOptions options) {
-    Literal allowed = table.present().entry().create().settings().get(CLEANUP);
+    Literal allowed = table.presentIfOpen().entry().create().settings().get(CLEANUP);
     if (options.cleanup() && (allowed == null || !new SettingValue(CLEANUP, allowed).flag())) {
       throw EngineException.of(
           ErrorCode.SUPPORT_IS_DISABLED,
@@ -621,7 +649,7 @@ final class TableMerges {
       choosing.lock();
       try {
         used = inUse.among(active()); // what is decided by is what is waited for
-        Table.Present present = table.present();
+        TableState.Present present = table.presentIfOpen();
         decision = choice.of(chooser(present), situation(present, used, options.partition()));
         if (decision.merge().isPresent()) {
           run = begin(present, decision.merge().get(), options);

@@ -5,8 +5,13 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
-import io.coppice.engine.Mutations.Mutation;
 import io.coppice.engine.alter.RowRules;
+import io.coppice.engine.background.BackgroundPool;
+import io.coppice.engine.background.BackgroundTask;
+import io.coppice.engine.background.PartBackoff;
+import io.coppice.engine.store.Mutations;
+import io.coppice.engine.store.Mutations.Mutation;
+import io.coppice.engine.store.Patches;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.PartitionId;
@@ -17,7 +22,6 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
-import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.ZoneOffset;
@@ -46,10 +50,11 @@ final class TableMutations {
   private static final Duration LOOK_AGAIN = Duration.ofSeconds(1);
   private static final System.Logger LOG = System.getLogger(TableMutations.class.getName());
 
-  private final Table table;
+  private final TableState table;
   private final Mutations mutations;
   private final TableMerges merges;
   private final BackgroundPool pool;
+  private final Runnable lookForWork;
   private final TimeSource time;
   private final SplittableRandom chance = new SplittableRandom();
   private final ReentrantLock lock = new ReentrantLock();
@@ -60,22 +65,25 @@ final class TableMutations {
   /** When a part was taken, by the wall clock and by the one that does not jump. */
   private record Start(long millis, long nanos) {}
 
-  private final Backoffs backoffs;
+  private final PartBackoff backoffs;
 
-  TableMutations(
-      Table table, Mutations mutations, TableMerges merges, BackgroundPool pool, TimeSource time) {
+  /**
+   * @param lookForWork makes the background pool look at the table soon
+   */
+  TableMutations(TableState table, TableMerges merges, Runnable lookForWork) {
     this.table = table;
-    this.mutations = mutations;
+    this.mutations = table.mutations();
     this.merges = merges;
-    this.pool = pool;
-    this.time = time;
-    this.backoffs = new Backoffs(time);
+    this.lookForWork = lookForWork;
+    this.pool = table.resources().background();
+    this.time = table.resources().config().time();
+    this.backoffs = new PartBackoff(time);
   }
 
   // Choosing
 
   /** Takes the part that is next, if one can go on. The caller carries the work out. */
-  Optional<PartWork> next() {
+  Optional<BackgroundTask> next() {
     return merges.stopped() || TableProtection.readOnly(table)
         ? Optional.empty()
         : begin(Long.MAX_VALUE, true).map(run -> run);
@@ -191,12 +199,12 @@ final class TableMutations {
   }
 
   private MutationRun run(Due due, List<Long> numbers, PartSnapshot held) {
-    Table.Present present = table.present();
+    TableState.Present present = table.presentIfOpen();
     PartName result = due.result();
     List<Command> commands = new ArrayList<>();
     for (Mutation mutation : due.carriedOut()) {
       for (Command command : mutation.commands().orElseThrow()) {
-        if (concerns(command, due.part(), present.definition())) {
+        if (table.concerns(command, due.part(), present.definition())) {
           commands.add(command);
         }
       }
@@ -212,9 +220,7 @@ final class TableMutations {
         held,
         MutationTask.of(
             new MutationTask.Source(
-                due.patches().isEmpty()
-                    ? loaded
-                    : table.seen(part, due.patches(), present.definition()),
+                due.patches().isEmpty() ? loaded : present.seen(part, due.patches()),
                 due.part().text()),
             result.text(),
             commands,
@@ -224,13 +230,6 @@ final class TableMutations {
             new Surroundings(time, chance, ZoneOffset.UTC),
             table.backgroundAllocator()),
         loaded.sizeBytes());
-  }
-
-  /** Whether a command is for the partition of a part. */
-  boolean concerns(Command command, PartName part, TableDefinition definition) {
-    return partition(command)
-        .map(p -> PartitionIds.meant(definition, p, table.allocator()).test(part))
-        .orElse(true);
   }
 
   /** The partition that a command is for; empty for all. */
@@ -257,7 +256,7 @@ final class TableMutations {
     String directory = run.task().take();
     boolean taken = false;
     try {
-      table.commitMutation(run, directory);
+      activate(run, directory);
       taken = true;
     } finally {
       if (!taken) {
@@ -301,7 +300,7 @@ final class TableMutations {
     }
     merges.inUse().free(List.of(run.source()));
     table.end();
-    pool.look(table);
+    lookForWork.run();
   }
 
   /** Cancels what is going on. */
@@ -397,7 +396,7 @@ final class TableMutations {
   private void awaitFreed(List<PartName> todo) {
     Set<PartName> used = merges.inUse().among(todo);
     if (used.isEmpty()) {
-      requireServed(todo);
+      mutations.requireSupported(todo);
       return;
     }
     try {
@@ -415,21 +414,7 @@ final class TableMutations {
    * @throws EngineException NOT_IMPLEMENTED when a mutation that is not served has to be done first
    */
   void requireServed() {
-    requireServed(parts());
-  }
-
-  void requireServed(List<PartName> todo) {
-    for (PartName part : todo) {
-      Optional<Mutation> first =
-          mutations.pending(part).stream().filter(m -> !m.served()).findFirst();
-      if (first.isPresent()) {
-        throw EngineException.of(
-            ErrorCode.NOT_IMPLEMENTED,
-            "part %s has yet to go through %s, which is not served here; let ClickHouse finish it",
-            part,
-            first.get().file());
-      }
-    }
+    mutations.requireSupported(parts());
   }
 
   private List<Mutation> unfinished() {
@@ -533,7 +518,7 @@ final class TableMutations {
       lock.unlock();
     }
     backoffs.clear(); // what failed may do without it
-    pool.look(table);
+    lookForWork.run();
     return true;
   }
 
@@ -588,5 +573,22 @@ final class TableMutations {
                         failure.atMillis(),
                         failure.reason().code(),
                         failure.reason().getMessage())));
+  }
+
+  private void activate(MutationRun run, String written) throws IOException {
+    table.commits().readLock().lock();
+    try {
+      table.requireThere(List.of(run.source()));
+      if (!mutations.has(run.numbers())) {
+        throw EngineException.of(
+            ErrorCode.ABORTED,
+            "table %s: a mutation was killed while part %s went through it",
+            table.name().text(),
+            run.source());
+      }
+      table.partSet().add(written, run.result());
+    } finally {
+      table.commits().readLock().unlock();
+    }
   }
 }

@@ -2,6 +2,7 @@ package io.coppice.engine;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.store.PartitionIds;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.PartitionId;
@@ -14,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
-import org.apache.arrow.memory.BufferAllocator;
 
 /** The settings that protect a table from changes. Stateless. */
 public final class TableProtection {
@@ -39,13 +39,13 @@ public final class TableProtection {
   private TableProtection() {}
 
   /** Whether a table has {@code table_readonly = 1}. */
-  static boolean readOnly(Table table) {
+  static boolean readOnly(TableState table) {
     Literal value = table.create().settings().get(READ_ONLY);
     return value != null && new SettingValue(READ_ONLY, value).flag();
   }
 
   /** Refuses a change of the data of a table that is {@link #readOnly}. */
-  static void requireWritable(Table table, String what) {
+  static void requireWritable(TableState table, String what) {
     if (readOnly(table)) {
       throw EngineException.of(
           ErrorCode.TABLE_IS_PERMANENTLY_READ_ONLY,
@@ -58,7 +58,7 @@ public final class TableProtection {
   }
 
   /** Checks an ALTER before any of its commands is carried out. */
-  static void checkAlter(Table table, Alter alter, BufferAllocator allocator) {
+  static void checkAlter(TableState table, Alter alter) {
     for (Alter.Command command : alter.commands()) {
       if (!LEAVING_DATA.contains(command.getClass())) {
         requireWritable(table, "alter");
@@ -67,13 +67,13 @@ public final class TableProtection {
         checkSettings(modify.settings(), Replication.of(table.create()));
         requireCompactParts(table, modify.settings());
       } else if (command instanceof Alter.DropPartition drop && !drop.detached()) {
-        requireSmallPartition(table, drop.partition(), alter.settings(), allocator);
+        requireSmallPartition(table, drop.partition(), alter.settings());
       }
     }
   }
 
   /** With granules of a fixed number of rows all parts are Wide, so thresholds would do nothing. */
-  private static void requireCompactParts(Table table, Map<String, Literal> settings) {
+  private static void requireCompactParts(TableState table, Map<String, Literal> settings) {
     for (String name : List.of("min_rows_for_wide_part", "min_bytes_for_wide_part")) {
       if (!table.definition().settings().adaptive() && number(name, settings, "0") > 0) {
         throw EngineException.of(
@@ -109,31 +109,29 @@ public final class TableProtection {
    * @throws EngineException TABLE_SIZE_EXCEEDS_MAX_DROP_SIZE_LIMIT
    */
   public static void requireSmall(Table table, Map<String, Literal> settings) {
-    requireSmall(table, "it has", part -> true, "max_table_size_to_drop", settings);
+    requireSmall(
+        table.storage().state(), "it has", part -> true, "max_table_size_to_drop", settings);
   }
 
   private static void requireSmallPartition(
-      Table table,
-      PartitionId partition,
-      Map<String, Literal> settings,
-      BufferAllocator allocator) {
+      TableState table, PartitionId partition, Map<String, Literal> settings) {
     requireSmall(
         table,
         partition.text() + " has",
-        PartitionIds.meant(table.definition(), partition, allocator),
+        PartitionIds.meant(table.definition(), partition, table.allocator()),
         "max_partition_size_to_drop",
         settings);
   }
 
   private static void requireSmall(
-      Table table,
+      TableState table,
       String subject,
       Predicate<PartName> dropped,
       String setting,
       Map<String, Literal> settings) {
     long most = number(setting, settings, SettingsRegistry.ofQueries().get(setting).defaultValue());
     long sizeBytes =
-        table.activeParts().stream()
+        table.partSet().active().stream()
             .filter(part -> dropped.test(part.name()))
             .flatMap(part -> part.loaded().stream())
             .mapToLong(LoadedPart::sizeBytes)
@@ -158,6 +156,10 @@ public final class TableProtection {
    * @throws EngineException NOT_ENOUGH_SPACE
    */
   public static void requireFreeSpace(Table table, Map<String, Literal> settings) {
+    requireFreeSpace(table.storage().state(), settings);
+  }
+
+  static void requireFreeSpace(TableState table, Map<String, Literal> settings) {
     long least = number(FREE_BYTES, settings, "0");
     try {
       long freeBytes = least == 0 ? 0 : table.directory().freeBytes();
@@ -177,7 +179,7 @@ public final class TableProtection {
   }
 
   /** Refuses another mutation when {@code number_of_mutations_to_throw} are unfinished. */
-  static void requireFewMutations(Table table, Map<String, Literal> settings) {
+  static void requireFewMutations(AbstractMergeTreeStorage table, Map<String, Literal> settings) {
     long most = number(MUTATIONS, settings, "0");
     if (most == 0) {
       String standard = SettingsRegistry.ofTables().get(MUTATIONS).defaultValue();

@@ -6,6 +6,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.engine.alter.SessionZone;
+import io.coppice.engine.store.PartitionIds;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -45,14 +46,16 @@ import java.util.concurrent.locks.ReentrantLock;
  * <p>Thread-safe.
  */
 final class TableUpdates {
-  private final Table table;
+  private final TableState table;
+  private final SnapshotReader reader;
   private final TimeSource time;
   private final SplittableRandom chance = new SplittableRandom();
   private final ReentrantLock turn = new ReentrantLock(true);
 
-  TableUpdates(Table table, TimeSource time) {
+  TableUpdates(TableState table, SnapshotReader reader) {
     this.table = table;
-    this.time = time;
+    this.reader = reader;
+    this.time = table.resources().config().time();
   }
 
   /** Why a table can't have such updates; empty if it can. */
@@ -141,7 +144,12 @@ final class TableUpdates {
     try (PartBuilder builder =
             PartBuilder.open(parts.table(), directory, here, table.allocator()).patching(parts);
         BatchStream found =
-            table.scan().in(here).columns(List.copyOf(read)).where(where).open(table.allocator())) {
+            reader
+                .scan(part -> true)
+                .in(here)
+                .columns(List.copyOf(read))
+                .where(where)
+                .open(table.allocator())) {
       while (found.next()) {
         rows.compute(found.batch(), PatchParts.PLACE, table.allocator(), builder::add);
       }

@@ -306,7 +306,7 @@ final class CrashStory {
         assertThat(table.directory().list(""))
             .as("%s, %s, leftovers in step %d", name, cut, done + 1)
             .noneMatch(entry -> entry.name().startsWith("tmp"));
-        table.partSet().checkInvariants();
+        table.storage().state().partSet().checkInvariants();
       }
       if (repeating && done > 0) {
         steps.get(done).run(engine);

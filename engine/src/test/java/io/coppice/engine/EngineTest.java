@@ -141,7 +141,7 @@ class EngineTest {
   }
 
   private Path store(Table table) throws IOException {
-    String uuid = table.entry().uuid().toString();
+    String uuid = table.uuid().toString();
     return directory.resolve("store").resolve(uuid.substring(0, 3)).resolve(uuid);
   }
 
@@ -252,6 +252,19 @@ class EngineTest {
       assertThat(table.definition().column("d").map(c -> c.type().text()))
           .isEqualTo(Optional.of("UInt16"));
       assertThat(table.create().text()).contains("`n.q` Array(String)");
+    }
+  }
+
+  @Test
+  void aMergeTreeTableIsAlsoAStorage(@TempDir Path directory) {
+    try (Engine engine = Engine.open(directory)) {
+      Table table = engine.createTable("CREATE TABLE t (id UInt64) ENGINE = MergeTree ORDER BY id");
+      Storage storage = engine.storage(table.name());
+      assertThat(storage.table()).containsSame(table);
+      assertThat(storage.create()).isEqualTo(table.create());
+      assertThat(storage.columns()).isEqualTo(table.definition().columns());
+      assertThat(engine.storages()).containsExactly(storage);
+      assertThat(engine.findStorage(TableName.of("default", "other"))).isEmpty();
     }
   }
 }

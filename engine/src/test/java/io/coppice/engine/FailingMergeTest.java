@@ -100,16 +100,16 @@ class FailingMergeTest {
       Table table = create(engine, "old_parts_lifetime = 10");
       merge(engine, table);
       time.advance(Duration.ofSeconds(9));
-      table.clean();
+      table.storage().clean();
       assertThat(table.allParts()).hasSize(3);
       time.advance(Duration.ofSeconds(1));
-      table.clean();
+      table.storage().clean();
       assertThat(table.allParts()).hasSize(1);
 
       engine.alterTable("ALTER TABLE t MODIFY SETTING old_parts_lifetime = 2");
       merge(engine, table);
       time.advance(Duration.ofSeconds(2));
-      table.clean();
+      table.storage().clean();
       assertThat(table.allParts()).hasSize(1);
     }
   }

@@ -131,7 +131,7 @@ class KillTest {
     try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       Table table = engine.table("t");
       engine.runBackgroundWork(); // deletes that were acknowledged and not carried out
-      table.clean();
+      table.storage().clean();
       List<Long> found = new ArrayList<>();
       try (BatchStream batches = table.scan().columns("a").open(engine.allocator())) {
         while (batches.next()) {
@@ -150,7 +150,7 @@ class KillTest {
         rows.removeIf(row -> row % 50 == deleting);
       }
       deleting = -1;
-      table.partSet().checkInvariants(); // no two parts overlap
+      table.storage().state().partSet().checkInvariants(); // no two parts overlap
       assertThat(found).as(when).isEqualTo(List.copyOf(rows));
       assertThat(table.directory().list("").stream().map(Disk.Entry::name))
           .as(when)

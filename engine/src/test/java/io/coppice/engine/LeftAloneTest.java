@@ -64,7 +64,7 @@ class LeftAloneTest {
   }
 
   private Path dataOf(Engine engine, String table) {
-    String uuid = engine.table(table).entry().uuid().toString();
+    String uuid = engine.table(table).uuid().toString();
     return directory.resolve("store").resolve(uuid.substring(0, 3)).resolve(uuid);
   }
 

@@ -8,6 +8,7 @@ import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.SimTime;
+import io.coppice.engine.background.BackgroundTask;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.scan.BatchStream;
 import java.io.IOException;
@@ -101,7 +102,7 @@ class MergesTest {
         .filteredOn(event -> event.kind() == PartEvent.Kind.MERGE_PARTS)
         .isNotEmpty()
         .allSatisfy(event -> assertThat(event.merge().get().reason()).isEqualTo("RegularMerge"));
-    table.partSet().checkInvariants();
+    table.storage().state().partSet().checkInvariants();
   }
 
   @Test
@@ -148,7 +149,7 @@ class MergesTest {
     Table table = table("");
     insert(table, 0);
     insert(table, 10);
-    PartWork merge = begun(table);
+    BackgroundTask merge = begun(table);
     merge.advance();
 
     engine.alterTable("ALTER TABLE t MODIFY SETTING old_parts_lifetime = 1");
@@ -164,7 +165,7 @@ class MergesTest {
     assertThat(table.parts()).hasSize(1);
     assertThat(table.parts().get(0).name().level()).isEqualTo(1);
     assertThat(rows(engine, table)).containsExactly(0L, 10L);
-    table.partSet().checkInvariants();
+    table.storage().state().partSet().checkInvariants();
   }
 
   @Test
@@ -172,7 +173,7 @@ class MergesTest {
     Table table = table("");
     insert(table, 0);
     insert(table, 10);
-    PartWork merge = begun(table);
+    BackgroundTask merge = begun(table);
 
     engine.truncateTable(TableName.of("default", "t"), false);
     assertThatThrownBy(() -> finish(merge))
@@ -190,7 +191,7 @@ class MergesTest {
     Table table = table("");
     insert(table, 0);
     insert(table, 10);
-    PartWork merge = begun(table);
+    BackgroundTask merge = begun(table);
 
     engine.dropTable("t");
     assertThatThrownBy(() -> finish(merge)).isInstanceOf(EngineException.class);
@@ -199,13 +200,13 @@ class MergesTest {
   }
 
   /** A merge of all parts of the only partition, begun as the background does. */
-  private PartWork begun(Table table) throws IOException {
+  private BackgroundTask begun(Table table) throws IOException {
     engine.alterTable("ALTER TABLE t MODIFY SETTING min_age_to_force_merge_seconds = 1");
     time.advance(java.time.Duration.ofSeconds(5));
-    return table.nextWork().orElseThrow();
+    return table.storage().nextWork().orElseThrow();
   }
 
-  private static void finish(PartWork work) throws IOException {
+  private static void finish(BackgroundTask work) throws IOException {
     try (work) {
       while (work.advance()) {}
     }
@@ -298,7 +299,7 @@ class MergesTest {
   @Test
   void anInsertThatIsOvertakenIsNotMergedOver() throws IOException {
     engine.close();
-    Table.Work overtaking =
+    IoAction overtaking =
         () -> {
           for (int i = 3; i <= 20; i++) {
             insert(engine, engine.table("t"), i * 10L);
@@ -316,7 +317,7 @@ class MergesTest {
   }
 
   /** A disk on which something happens just before a part gets its name. */
-  private static Disk beforeRenaming(Disk disk, String part, Table.Work work) {
+  private static Disk beforeRenaming(Disk disk, String part, IoAction work) {
     InvocationHandler calls =
         (self, method, arguments) -> {
           if (method.getName().equals("rename") && arguments[1].equals(part)) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.SimTime;
+import io.coppice.engine.background.BackgroundTask;
 import io.coppice.parts.inspect.PartInspector;
 import io.coppice.parts.scan.BatchStream;
 import java.io.IOException;
@@ -229,7 +230,7 @@ class MutationsTest {
     for (int i = 2; i < 20; i++) {
       insert(i, 1);
     }
-    PartWork merge = table.nextWork().orElseThrow();
+    BackgroundTask merge = table.storage().nextWork().orElseThrow();
     assertThat(table.merges()).extracting(MergeInfo::mutation).containsExactly(false);
     engine.alterTable("ALTER TABLE t UPDATE b = a + 1 WHERE 1" + LATER);
     engine.runBackgroundWork();
@@ -241,14 +242,14 @@ class MutationsTest {
 
     assertThat(mutation("mutation_21.txt").toDo()).isEmpty();
     assertThat(rows()).hasSize(20).allSatisfy((a, b) -> assertThat(b).isEqualTo(a + 1));
-    table.partSet().checkInvariants();
+    table.storage().state().partSet().checkInvariants();
   }
 
   @Test
   void aMutationThatFindsNoRowStopsAtItsNextStep() throws IOException {
     insert(0, 300_000);
     engine.alterTable("ALTER TABLE t DELETE WHERE sin(a) > 2" + LATER);
-    PartWork work = table.nextWork().orElseThrow();
+    BackgroundTask work = table.storage().nextWork().orElseThrow();
     for (int step = 0; step < 3; step++) {
       assertThat(work.advance()).isTrue();
     }
@@ -262,7 +263,7 @@ class MutationsTest {
             EngineException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.ABORTED));
     work.close();
     assertThat(table.directory().list("")).noneMatch(e -> e.name().startsWith("tmp_"));
-    assertThat(table.nextWork()).isEmpty();
+    assertThat(table.storage().nextWork()).isEmpty();
     assertThatThrownBy(() -> engine.alterTable("ALTER TABLE t DELETE WHERE a = 1"))
         .isInstanceOfSatisfying(
             EngineException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.ABORTED))
@@ -358,9 +359,9 @@ class MutationsTest {
     }
     engine.alterTable("ALTER TABLE t DELETE WHERE a = 3");
     time.advance(Duration.ofHours(1));
-    try (PartWork merge = table.nextWork().orElseThrow()) {
-      table.clean(); // the part that the empty one covers
-      table.clean();
+    try (BackgroundTask merge = table.storage().nextWork().orElseThrow()) {
+      table.storage().clean(); // the part that the empty one covers
+      table.storage().clean();
       while (merge.advance()) {}
     }
     assertThat(parts()).containsExactly("all_1_20_1_21");

@@ -45,7 +45,8 @@ public final class FixedRows implements Rows {
   }
 
   /** Rows of texts. */
-  public static FixedRows texts(List<String> names, List<List<String>> rows, BufferAllocator allocator) {
+  public static FixedRows texts(
+      List<String> names, List<List<String>> rows, BufferAllocator allocator) {
     List<OutputColumn> columns =
         names.stream().map(name -> new OutputColumn(name, PlainType.STRING)).toList();
     List<FieldVector> vectors = Batches.vectors(columns, allocator);

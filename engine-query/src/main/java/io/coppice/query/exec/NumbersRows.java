@@ -10,7 +10,8 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** Numbers one after the other: the table function {@code numbers}. */
 public final class NumbersRows implements Rows {
-  public static final List<OutputColumn> COLUMNS = List.of(new OutputColumn("number", PlainType.UINT64));
+  public static final List<OutputColumn> COLUMNS =
+      List.of(new OutputColumn("number", PlainType.UINT64));
 
   private final FieldVector vector;
   private final VectorSchemaRoot batch;

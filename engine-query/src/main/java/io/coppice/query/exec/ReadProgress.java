@@ -1,11 +1,10 @@
 package io.coppice.query.exec;
 
-import io.coppice.query.settings.Settings;
-
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
+import io.coppice.query.settings.Settings;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;

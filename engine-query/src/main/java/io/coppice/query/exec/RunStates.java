@@ -31,8 +31,8 @@ public final class RunStates implements GroupRows.States {
   }
 
   /** The states over a source that has runs; empty when it has none. */
-  public static Optional<RunStates> of(Source source, Supplier<GroupStates> make, ReadProgress counter)
-      throws IOException {
+  public static Optional<RunStates> of(
+      Source source, Supplier<GroupStates> make, ReadProgress counter) throws IOException {
     RunStates states = new RunStates(make, counter);
     Optional<Runs<GroupStates>> runs = source.open(states::sink);
     states.runs = runs.orElse(null);

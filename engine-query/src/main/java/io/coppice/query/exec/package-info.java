@@ -1,2 +1,7 @@
-/** Internal. The operators of a query: each pulls Arrow batches from its input. Start with {@link io.coppice.query.exec.Rows}. */
+/**
+ * The operators of a query: each pulls Arrow batches from its input. Start with {@link
+ * io.coppice.query.exec.Rows}.
+ *
+ * <p>Internal package.
+ */
 package io.coppice.query.exec;

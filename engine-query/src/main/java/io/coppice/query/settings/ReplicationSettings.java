@@ -56,7 +56,8 @@ public final class ReplicationSettings {
    * Whether the rows of a query are known again: by default, if a second run is sure to cut them
    * alike.
    */
-  public static boolean deduplicated(Query.Body query, boolean withToken, Map<String, Literal> settings) {
+  public static boolean deduplicated(
+      Query.Body query, boolean withToken, Map<String, Literal> settings) {
     boolean stable = withToken || (query instanceof Select select && select.orderByAll());
     OfSelect way = choice(settings, OF_SELECT, OfSelect.ENABLE_WHEN_POSSIBLE);
     if (way == OfSelect.FORCE_ENABLE && !stable) {

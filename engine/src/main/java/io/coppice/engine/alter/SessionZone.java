@@ -18,10 +18,10 @@ import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.SimpleAggregateType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.Aliases;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.table.TableDefinition;
-import io.coppice.parts.table.TableDependencies;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
@@ -87,7 +87,7 @@ public final class SessionZone {
   }
 
   private Expression pinned(Expression expression) {
-    return pinned(TableDependencies.of(table).withoutAliases(expression), Set.of());
+    return pinned(Aliases.expand(table, expression), Set.of());
   }
 
   /**

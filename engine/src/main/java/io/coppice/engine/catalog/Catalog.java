@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -58,13 +59,16 @@ public final class Catalog {
   private final Links links;
   private final Supplier<UUID> uuids;
   private final boolean readOnly;
+  private final Predicate<String> supported;
   private final Map<String, DatabaseEntry> databases = new TreeMap<>();
   private final Map<String, Map<String, TableEntry>> tables = new TreeMap<>();
   private final Map<String, Unserved> unservedDatabases = new TreeMap<>();
   private final Map<TableName, Unserved> unservedTables = new LinkedHashMap<>();
   private final DetachedDatabases detached = new DetachedDatabases();
 
-  private Catalog(Disk disk, Links links, Supplier<UUID> uuids, boolean readOnly) {
+  private Catalog(
+      Disk disk, Links links, Supplier<UUID> uuids, boolean readOnly, Predicate<String> supported) {
+    this.supported = supported;
     this.disk = disk;
     this.links = links;
     this.uuids = uuids;
@@ -79,7 +83,18 @@ public final class Catalog {
    */
   public static Catalog load(Disk disk, Links links, Supplier<UUID> uuids, boolean readOnly)
       throws IOException {
-    Catalog catalog = new Catalog(disk, links, uuids, readOnly);
+    return load(disk, links, uuids, readOnly, engine -> MergingKind.ofEngine(engine).isPresent());
+  }
+
+  /**
+   * As {@link #load(Disk, Links, Supplier, boolean)}, for more than the MergeTree engines.
+   *
+   * @param supported tells by its name whether a table engine can be opened
+   */
+  public static Catalog load(
+      Disk disk, Links links, Supplier<UUID> uuids, boolean readOnly, Predicate<String> supported)
+      throws IOException {
+    Catalog catalog = new Catalog(disk, links, uuids, readOnly, supported);
     if (!readOnly) {
       for (String directory : List.of(Layout.METADATA, Layout.DROPPED, Layout.STORE, Layout.DATA)) {
         disk.createDirectories(directory);
@@ -176,7 +191,7 @@ public final class Catalog {
   private TableEntry tableOf(TableName name, String path, String text) throws IOException {
     CreateTable create = Parser.createTable(text);
     String engine = create.engine().map(Definition::name).orElse("none");
-    if (MergingKind.ofEngine(engine).isEmpty()) {
+    if (!supported.test(engine)) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_STORAGE, "a table of engine %s, no MergeTree", engine);
     }

@@ -1,0 +1,369 @@
+package io.coppice.engine;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.alter.Alteration;
+import io.coppice.engine.alter.RowRules;
+import io.coppice.engine.alter.SessionZone;
+import io.coppice.engine.alter.ViewRules;
+import io.coppice.engine.catalog.TableEntry;
+import io.coppice.engine.store.PartitionIds;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.DeleteRows;
+import io.coppice.language.statement.OptimizeTable;
+import io.coppice.language.statement.PartitionId;
+import io.coppice.language.statement.TableName;
+import io.coppice.language.statement.UpdateRows;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.LoadedPart;
+import io.coppice.parts.scan.VirtualColumns;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartSnapshot;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableDefinition;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * What plain and replicated MergeTree tables share: reading, building parts, and the checks of
+ * statements. A subclass commits the changes. Thread-safe.
+ */
+abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipeline.Target {
+  final TableState table;
+  final StorageContext context;
+  final PartLog partLog;
+  final TableMerges merges;
+  final TableMutations mutating;
+  final TableCleaner cleaner;
+  final PartitionCommands partitionCommands;
+  private final SnapshotReader reader;
+  private final InsertPipeline inserts;
+  private final TableUpdates updates;
+  private final Table facade = new Table(this);
+
+  AbstractMergeTreeStorage(TableState table, StorageContext context) {
+    this.table = table;
+    this.context = context;
+    this.partLog = new PartLog(table);
+    this.merges = new TableMerges(table, partLog, this::lookForWork);
+    this.mutating = new TableMutations(table, merges, this::lookForWork);
+    this.cleaner = new TableCleaner(table, merges.inUse());
+    this.partitionCommands = new PartitionCommands(context);
+    this.reader = new SnapshotReader(table);
+    this.inserts = new InsertPipeline(table, merges, context.tables(), this);
+    this.updates = new TableUpdates(table, reader);
+    table.partSet().listener(partLog);
+    table.onRetire(mutating::cancelAll);
+    table.onRetire(merges::cancelAll);
+  }
+
+  // What a subclass commits
+
+  abstract void alterDefinition(List<Alter.Command> commands, Map<String, Literal> settings)
+      throws IOException;
+
+  /**
+   * Starts a mutation of rows.
+   *
+   * @param sync the setting that says what to wait for
+   */
+  abstract void commitMutation(
+      List<Alter.Command> commands, Map<String, Literal> settings, String sync) throws IOException;
+
+  /** Runs a command that changes which parts the table has. */
+  abstract void changeParts(Alter.Command command, Map<String, Literal> settings)
+      throws IOException;
+
+  abstract void dropAllParts(Map<String, Literal> settings) throws IOException;
+
+  /** Adds parts that lie durably in directories of the table, unless a last check throws. */
+  abstract void adopt(Map<PartName, String> parts, Runnable check) throws IOException;
+
+  abstract Optional<String> merge(OptimizeOptions options, Map<String, Literal> settings)
+      throws IOException;
+
+  abstract List<MergeInfo> runningMerges();
+
+  abstract List<MutationInfo> mutations();
+
+  abstract boolean killMutation(MutationInfo mutation) throws IOException;
+
+  /** Writes patch parts into their parts, before those go where patches do not follow. */
+  void writePatches() throws IOException {}
+
+  /** Deletes the files of dropped parts. Those that a scan reads go when it ends. */
+  void deleteDropped() throws IOException {}
+
+  /** Waits for the mutations that would not follow parts to another table. */
+  void awaitMutated(PartitionId partition, Map<String, Literal> settings) {}
+
+  Optional<ReplicatedStorage> replicated() {
+    return Optional.empty();
+  }
+
+  // For all kinds
+
+  TableState state() {
+    return table;
+  }
+
+  SnapshotReader reader() {
+    return reader;
+  }
+
+  InsertPipeline inserts() {
+    return inserts;
+  }
+
+  /** Makes the background pool look at this table soon. */
+  void lookForWork() {
+    context.resources().background().look(this);
+  }
+
+  void stopMerges(boolean stop) {
+    merges.stop(stop);
+    if (stop) {
+      mutating.cancelAll();
+    }
+  }
+
+  @Override
+  public TableName name() {
+    return table.name();
+  }
+
+  @Override
+  public UUID uuid() {
+    return table.uuid();
+  }
+
+  @Override
+  public CreateTable create() {
+    return table.create();
+  }
+
+  @Override
+  public List<ColumnDefinition> columns() {
+    return table.definition().columns();
+  }
+
+  @Override
+  public Optional<Table> table() {
+    return Optional.of(facade);
+  }
+
+  @Override
+  public TableInsert insert(InsertSettings settings) {
+    return inserts.begin(settings);
+  }
+
+  @Override
+  public long rowCount() {
+    return reader.rowCount();
+  }
+
+  @Override
+  public void become(TableEntry entry) {
+    table.become(entry);
+  }
+
+  @Override
+  public void retire(String why, Runnable whenUnused) {
+    table.retire(why, whenUnused);
+  }
+
+  @Override
+  public void truncate(Map<String, Literal> settings) throws IOException {
+    table.refuseIfReadOnly("truncate");
+    dropAllParts(settings);
+    deleteDropped();
+    table.commits().writeLock().lock();
+    try {
+      if (table.partSet().active().isEmpty()) {
+        table.mutations().forgetAll(); // no part is left that could need one
+      }
+    } finally {
+      table.commits().writeLock().unlock();
+    }
+  }
+
+  @Override
+  public Optional<String> optimize(OptimizeTable optimize) throws IOException {
+    return optimize(
+        OptimizeOptions.of(optimize, table.definition(), table.allocator()), optimize.settings());
+  }
+
+  Optional<String> optimize(OptimizeOptions options, Map<String, Literal> settings)
+      throws IOException {
+    table.refuseIfReadOnly("optimize");
+    return merge(options, settings);
+  }
+
+  @Override
+  public void alter(Alter alter) throws IOException {
+    table.refuseIfOpenedReadOnly("alter");
+    TableProtection.checkAlter(table, alter);
+    ViewRules.check(name(), alter.commands(), context.tables().unserved());
+    List<Alter.Command> definition = new ArrayList<>();
+    List<Alter.Command> rows = new ArrayList<>();
+    for (Alter.Command command : alter.commands()) {
+      if (PartitionCommands.serves(command)) {
+        alterParts(command, alter.settings());
+      } else if (RowRules.serves(command)) {
+        rows.add(command);
+      } else {
+        if (RowRules.affecting(table.definition(), List.of(command), rows)
+            .filter(RowRules::waits)
+            .isPresent()) {
+          throw EngineException.of(
+              ErrorCode.BAD_ARGUMENTS,
+              "table %s: %s would be carried out before the command ahead of it that needs the column; send them as two statements",
+              name().text(),
+              command.text());
+        }
+        definition.add(command);
+      }
+    }
+    if (!definition.isEmpty()) {
+      table.using(() -> alterDefinition(definition, alter.settings()));
+    }
+    if (!rows.isEmpty()) {
+      mutate(rows, alter.settings(), "mutations_sync");
+    }
+  }
+
+  private void alterParts(Alter.Command command, Map<String, Literal> settings) throws IOException {
+    writePatches();
+    if (command instanceof Alter.ReplacePartition other) {
+      context.tables().mergeTree(other.from()).writePatches();
+    }
+    if (!partitionCommands.runOnFiles(table, command, settings)) {
+      changeParts(command, settings);
+    }
+    deleteDropped();
+  }
+
+  /** The table that MOVE PARTITION names. It must be of the same kind as this one. */
+  <S extends AbstractMergeTreeStorage> S moveTarget(
+      Alter.MovePartitionToTable move, Class<S> kind) {
+    PartitionCommands.refuseAll(move.partition(), "MOVE");
+    AbstractMergeTreeStorage to = context.tables().mergeTree(move.to());
+    to.table.refuseIfReadOnly("move a partition to");
+    if (!kind.isInstance(to)) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "can't move a partition from %s to %s: only one is replicated; say ATTACH PARTITION FROM, then DROP PARTITION",
+          name().text(),
+          to.name().text());
+    }
+    return kind.cast(to);
+  }
+
+  private void mutate(List<Alter.Command> given, Map<String, Literal> settings, String sync)
+      throws IOException {
+    table.refuseIfReadOnly("change rows of");
+    TableProtection.requireFewMutations(this, settings);
+    commitMutation(
+        given.stream()
+            .map(command -> SessionZone.pin(table.definition(), command, settings))
+            .toList(),
+        settings,
+        sync);
+  }
+
+  @Override
+  public void deleteRows(DeleteRows delete) throws IOException {
+    TableProtection.requireWritable(table, "delete from");
+    Alter.Update update =
+        new Alter.Update(
+            List.of(
+                new CreateTable.Assignment(
+                    VirtualColumns.ROW_EXISTS, Literal.IntegerLiteral.of(0))),
+            delete.partition(),
+            delete.where());
+    if (patches(delete)) {
+      updates.run(update, delete.settings());
+    } else {
+      mutate(List.of(update), delete.settings(), "lightweight_deletes_sync");
+    }
+  }
+
+  /** Whether a DELETE is to leave patch parts instead of a mutation. */
+  private boolean patches(DeleteRows delete) {
+    Literal mode = delete.settings().get("lightweight_delete_mode");
+    switch (mode == null ? "'alter_update'" : mode.text()) {
+      case "'alter_update'":
+        return false;
+      case "'lightweight_update'":
+        return updates.obstacle().isEmpty();
+      case "'lightweight_update_force'":
+        updates
+            .obstacle()
+            .ifPresent(
+                why -> {
+                  throw EngineException.of(ErrorCode.SUPPORT_IS_DISABLED, "%s", why);
+                });
+        return true;
+      default:
+        throw EngineException.of(
+            ErrorCode.BAD_ARGUMENTS,
+            "lightweight_delete_mode = %s, expected 'alter_update', 'lightweight_update' or"
+                + " 'lightweight_update_force'",
+            mode.text());
+    }
+  }
+
+  @Override
+  public void updateRows(UpdateRows update) throws IOException {
+    for (String allowing :
+        List.of("enable_lightweight_update", "allow_experimental_lightweight_update")) {
+      if (!unlessOff(update.settings(), allowing)) {
+        throw EngineException.of(
+            ErrorCode.SUPPORT_IS_DISABLED,
+            "can't update table %s: set %s = 1 to allow lightweight updates",
+            name().text(),
+            allowing);
+      }
+    }
+    TableProtection.requireWritable(table, "update");
+    updates.run(update.update(), update.settings());
+  }
+
+  /** Whether a setting is on that is so unless a statement's settings say no. */
+  static boolean unlessOff(Map<String, Literal> settings, String name) {
+    Literal value = settings.get(name);
+    return value == null || !value.text().replace("'", "").equals("0");
+  }
+
+  /** Refuses commands about rows that could not be carried out. */
+  void checkRows(List<Alter.Command> commands) throws IOException {
+    TableDefinition now = table.definition();
+    RowRules.check(now, commands);
+    for (Alter.Command command : commands) {
+      TableMutations.partition(command)
+          .ifPresent(partition -> PartitionIds.meant(now, partition, table.allocator()));
+    }
+    new AlterPreflight(table).checkMutation(commands);
+  }
+
+  /** Refuses an ALTER that a part could not follow. */
+  void requireConvertible(Alteration alteration) throws IOException {
+    new AlterPreflight(table).checkAlter(alteration, table.definition(alteration.create()));
+  }
+
+  /** Refuses to leave a part without columns. */
+  void requireColumnsLeft(Alteration alteration) {
+    try (PartSnapshot snapshot = table.partSet().snapshot()) {
+      for (Part part : snapshot.parts()) {
+        LoadedPart seen = table.present().seen(part, List.of());
+        alteration.checkPart(part.name().text(), seen.columns());
+      }
+    }
+  }
+}

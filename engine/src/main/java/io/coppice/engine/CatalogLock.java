@@ -1,0 +1,116 @@
+package io.coppice.engine;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.catalog.Catalog;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * Lets one change of the {@link Catalog} run at a time. The lock is held while files change, so
+ * lookups do not take it. Thread-safe.
+ */
+final class CatalogLock {
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Catalog catalog;
+  private final Runnable publish;
+
+  /** Work that a change leaves for when the lock is free, because it waits for the network. */
+  private final List<Runnable> afterwards = new ArrayList<>();
+
+  private boolean closed;
+
+  /** A change with a result. */
+  interface Step<T> {
+    T run() throws IOException;
+  }
+
+  /**
+   * @param publish runs under the lock after each change
+   */
+  CatalogLock(Catalog catalog, Runnable publish) {
+    this.catalog = catalog;
+    this.publish = publish;
+  }
+
+  /** The catalog, for use inside a change. */
+  Catalog get() {
+    return catalog;
+  }
+
+  /** Inside a change: runs a step when the lock is free. */
+  void afterwards(Runnable step) {
+    afterwards.add(step);
+  }
+
+  void change(String what, IoAction action) {
+    changed(
+        what,
+        () -> {
+          action.run();
+          return Optional.empty();
+        });
+  }
+
+  <T> T changed(String what, Step<T> step) {
+    lock.lock();
+    try {
+      if (closed) {
+        throw new IllegalStateException("the engine is closed");
+      }
+      try {
+        return step.run();
+      } finally {
+        publish.run(); // also where it failed half way
+      }
+    } catch (IOException e) {
+      throw new EngineException(
+          ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR, "can't " + what + ": " + e, e);
+    } finally {
+      unlock();
+    }
+  }
+
+  private void unlock() {
+    List<Runnable> left = List.copyOf(afterwards);
+    afterwards.clear();
+    lock.unlock();
+    List<RuntimeException> failures = new ArrayList<>();
+    for (Runnable step : left) {
+      try {
+        step.run();
+      } catch (RuntimeException e) {
+        failures.add(e);
+      }
+    }
+    if (!failures.isEmpty()) {
+      throw failures.get(0);
+    }
+  }
+
+  /** Runs a step under the lock unless the catalog is closed; returns whether it ran. */
+  boolean ifOpen(Runnable step) {
+    lock.lock();
+    try {
+      boolean open = !closed;
+      if (open) {
+        step.run();
+      }
+      return open;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Refuses all later changes after a last step; returns false if it was closed before. */
+  boolean close(Runnable last) {
+    return ifOpen(
+        () -> {
+          closed = true;
+          last.run();
+        });
+  }
+}

@@ -1,0 +1,193 @@
+package io.coppice.engine;
+
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.ReadOnlyDisk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.background.BackgroundPool;
+import io.coppice.engine.background.WorkSource;
+import io.coppice.engine.runtime.BufferPool;
+import io.coppice.engine.runtime.DirectoryLock;
+import io.coppice.parts.scan.MarkCache;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.apache.arrow.memory.BufferAllocator;
+
+/** The memory, threads, caches and directory lock that an engine's tables share. Thread-safe. */
+final class EngineResources {
+  private static final long MARK_CACHE_BYTES = Math.min(64L << 20, Heap.budgetBytes() / 8);
+
+  private final EngineConfig config;
+  private final Disk disk;
+  private final Optional<DirectoryLock> directoryLock;
+
+  /** The whole budget: statements and background work. */
+  private final BufferAllocator memory;
+
+  private final BufferAllocator allocator;
+  private final BufferAllocator backgroundAllocator;
+  private final BufferPool pool;
+  private final MarkCache marks = new MarkCache(MARK_CACHE_BYTES);
+  private final ExecutorService workers;
+  private final ScheduledExecutorService housekeeping;
+  private final EngineStatistics statistics;
+  private final AsyncInserts asyncInserts;
+  private final BackgroundPool background;
+  private final Optional<Replication> replication;
+
+  /**
+   * @param tables the open tables, which the background pool looks at
+   */
+  EngineResources(EngineConfig config, Supplier<? extends Collection<? extends WorkSource>> tables)
+      throws IOException {
+    this.config = config;
+    disk = config.readOnly() ? new ReadOnlyDisk(config.disk()) : config.disk();
+    if (config.readOnly() && !disk.exists("")) {
+      throw EngineException.of(
+          ErrorCode.FILE_DOESNT_EXIST,
+          "the data directory %s does not exist; it is made only when it is opened for writing",
+          disk.describe(""));
+    }
+    statistics = new EngineStatistics(config.time());
+    if (config.path().isPresent() && !config.readOnly()) {
+      Files.createDirectories(config.path().get());
+      directoryLock =
+          Optional.of(
+              DirectoryLock.take(
+                  config.path().get(), Instant.ofEpochMilli(config.time().wallMillis())));
+    } else {
+      directoryLock = Optional.empty();
+    }
+
+    BufferPool.Pooled pooled = BufferPool.allocator(config.memoryBytes());
+    memory = pooled.allocator();
+    allocator = memory.newChildAllocator("statements", 0, config.memoryBytes());
+    backgroundAllocator = memory.newChildAllocator("background", 0, config.memoryBytes());
+    pool = pooled.pool();
+    workers = Executors.newFixedThreadPool(config.threads(), task -> thread(task, "coppice-work"));
+    housekeeping =
+        Executors.newSingleThreadScheduledExecutor(task -> thread(task, "coppice-housekeeping"));
+    asyncInserts =
+        new AsyncInserts(
+            config.time(), workers, task -> thread(task, "coppice-async-inserts"), statistics);
+    background =
+        new BackgroundPool(
+            config.time(),
+            tables,
+            task -> thread(task, "coppice-merges"),
+            config.readOnly() ? 0 : config.backgroundThreads());
+    replication =
+        config
+            .replication()
+            .filter(any -> !config.readOnly())
+            .map(given -> new Replication(given, config));
+  }
+
+  private static Thread thread(Runnable task, String name) {
+    Thread thread = new Thread(task, name);
+    thread.setDaemon(true);
+    return thread;
+  }
+
+  EngineConfig config() {
+    return config;
+  }
+
+  Disk disk() {
+    return disk;
+  }
+
+  BufferAllocator allocator() {
+    return allocator;
+  }
+
+  BufferAllocator backgroundAllocator() {
+    return backgroundAllocator;
+  }
+
+  MarkCache marks() {
+    return marks;
+  }
+
+  ExecutorService workers() {
+    return workers;
+  }
+
+  ScheduledExecutorService housekeeping() {
+    return housekeeping;
+  }
+
+  EngineStatistics statistics() {
+    return statistics;
+  }
+
+  AsyncInserts asyncInserts() {
+    return asyncInserts;
+  }
+
+  BackgroundPool background() {
+    return background;
+  }
+
+  Optional<Replication> replication() {
+    return replication;
+  }
+
+  long takenBytes() {
+    return memory.getAllocatedMemory();
+  }
+
+  Replication requireReplication(String what) {
+    return replication.orElseThrow(
+        () ->
+            EngineException.of(
+                ErrorCode.NO_ZOOKEEPER,
+                "can't %s: the engine has no ZooKeeper; give it one by EngineConfig.withReplication, or --zookeeper",
+                what));
+  }
+
+  /** Stops the threads and frees the memory and the directory. */
+  void close() {
+    replication.ifPresent(Replication::close);
+    background.close();
+    housekeeping.shutdown();
+    workers.shutdown();
+    try {
+      housekeeping.awaitTermination(1, TimeUnit.MINUTES);
+      workers.awaitTermination(1, TimeUnit.MINUTES);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    long heldBytes = memory.getAllocatedMemory();
+    try (memory;
+        backgroundAllocator) {
+      allocator.close();
+    } catch (IllegalStateException e) {
+      throw new IllegalStateException(
+          "the engine was closed while results, scans or batches of it were open ("
+              + heldBytes
+              + " bytes); close them first",
+          e);
+    } finally {
+      pool.close();
+      directoryLock.ifPresent(
+          held -> {
+            try {
+              held.close();
+            } catch (IOException e) {
+              throw new UncheckedIOException(e);
+            }
+          });
+    }
+  }
+}

@@ -1,0 +1,148 @@
+package io.coppice.engine;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.time.TimeSource;
+import io.coppice.engine.catalog.TableEntry;
+import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.write.PartBuilder;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Function;
+
+/** Admits and throttles inserts into a MergeTree table, and builds their parts. Thread-safe. */
+final class InsertPipeline {
+  private final TableState table;
+  private final TableMerges merges;
+  private final TableRegistry tables;
+  private final Target target;
+  private final EngineStatistics statistics;
+  private final TimeSource time;
+
+  /** Where the parts of an insert are committed. */
+  interface Target {
+    /** How many blocks are remembered for deduplication. */
+    long deduplicationWindow();
+
+    /** Why parts are not being merged, for the error about too many parts. */
+    String explainMerges();
+
+    /**
+     * The builder for an insert.
+     *
+     * @param in opens a builder in a directory of the table
+     */
+    PartBuilder builder(Function<String, PartBuilder> in, String temporary);
+
+    /** Commits parts that were built with the definition of {@code begun}. */
+    TableInsert.Commit commit(String temporary, TableState.Present begun, InsertSettings settings);
+  }
+
+  InsertPipeline(TableState table, TableMerges merges, TableRegistry tables, Target target) {
+    this.table = table;
+    this.merges = merges;
+    this.tables = tables;
+    this.target = target;
+    this.statistics = table.resources().statistics();
+    this.time = table.resources().config().time();
+  }
+
+  TableInsert begin(InsertSettings settings) {
+    admit(settings);
+    waitForParts(settings);
+    String temporary = table.temporary();
+    table.begin();
+    boolean begun = false;
+    try {
+      TableState.Present present = table.present();
+      long window = target.deduplicationWindow();
+      TableInsert insert =
+          new TableInsert(
+              table.directory(),
+              temporary,
+              target.commit(temporary, present, settings),
+              target.builder(
+                  in -> builder(present.definition(), in, window, settings, Surroundings.system()),
+                  temporary),
+              table::end,
+              statistics,
+              window > 0);
+      begun = true;
+      return insert;
+    } finally {
+      if (!begun) {
+        table.end();
+      }
+    }
+  }
+
+  /** Throws if the table takes no inserts now. */
+  void admit(InsertSettings settings) {
+    table.refuseIfReadOnly("insert into");
+    TableProtection.requireFreeSpace(table, table.create().settings());
+    List<String> views = settings.withoutViews() ? List.of() : tables.viewsFedBy(table.name());
+    if (!views.isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "insert into %s: its rows are to go into %s, a materialized view, too, which is not done"
+              + " here; insert through ClickHouse, or leave the view without them by"
+              + " materialized_views_ignore_errors = 1",
+          table.name().text(),
+          String.join(", ", views));
+    }
+  }
+
+  void waitForParts(InsertSettings settings) {
+    TableEntry now = table.entry();
+    Duration delay;
+    try {
+      delay =
+          new PartCounts(
+                  now.name().text(),
+                  now.create().settings(),
+                  table.profile(),
+                  settings,
+                  table.partSet(),
+                  target::explainMerges)
+              .delay();
+    } catch (EngineException e) {
+      if (e.code().equals(ErrorCode.TOO_MANY_PARTS)) {
+        statistics.count(Event.REJECTED_INSERTS, 1);
+      }
+      throw e;
+    }
+    if (!delay.isZero()) {
+      statistics.count(Event.DELAYED_INSERTS, 1);
+      statistics.count(Event.DELAYED_INSERTS_MILLISECONDS, delay.toMillis());
+      time.pause(delay);
+    }
+  }
+
+  PartBuilder builder(
+      TableDefinition now,
+      String temporary,
+      long window,
+      InsertSettings settings,
+      Surroundings surroundings) {
+    PartBuilder builder =
+        PartBuilder.open(
+                table.hooks().forWriting(now),
+                table.directory().within(temporary),
+                surroundings,
+                table.allocator())
+            .on(table.resources().workers(), table.resources().config().threads())
+            .blockLimits(settings.blocks())
+            .partitionLimit(settings.partitions());
+    List<String> given =
+        now.storedColumns().stream()
+            .filter(c -> c.defaultKind() != DefaultKind.MATERIALIZED)
+            .map(c -> c.name())
+            .toList();
+    if (settings.folding()) {
+      merges.insertFold(now).ifPresent(builder::folding);
+    }
+    return window > 0 ? builder.hashingBlocks(given) : builder;
+  }
+}

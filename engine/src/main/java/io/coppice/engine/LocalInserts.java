@@ -1,0 +1,170 @@
+package io.coppice.engine;
+
+import io.coppice.engine.store.DeduplicationLog;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Alter;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartSet;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.write.WrittenPart;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Numbers, deduplicates and commits the inserts of a table that is not replicated. Thread-safe. */
+final class LocalInserts {
+  private final TableState table;
+  private final PartSet parts;
+  private final Runnable afterCommit;
+
+  /** Guards itself. */
+  private final DeduplicationLog deduplication;
+
+  /**
+   * @param afterCommit runs after each attempt to commit
+   */
+  LocalInserts(TableState table, Runnable afterCommit) throws IOException {
+    this.table = table;
+    this.parts = table.partSet();
+    this.afterCommit = afterCommit;
+    this.deduplication = new DeduplicationLog(table.directory(), deduplicationWindow());
+  }
+
+  long deduplicationWindow() {
+    Literal window = table.entry().create().settings().get("non_replicated_deduplication_window");
+    return window instanceof Literal.IntegerLiteral number ? number.value().longValue() : 0;
+  }
+
+  /**
+   * Puts parts that were written into the table, all at once.
+   *
+   * @param known the last mutation when the rows' definition was taken: what has changed the
+   *     definition since changes them too
+   */
+  List<PartName> commit(
+      String temporary, List<WrittenPart> written, List<String> blocks, long known)
+      throws IOException {
+    if (blocks.isEmpty()) {
+      return commit(temporary, written, List.of(), known, false);
+    }
+    synchronized (deduplication) {
+      deduplication.window(deduplicationWindow());
+      List<WrittenPart> fresh = new ArrayList<>();
+      List<String> freshBlocks = new ArrayList<>();
+      for (int i = 0; i < written.size(); i++) {
+        if (deduplication.find(blocks.get(i)).isPresent() || freshBlocks.contains(blocks.get(i))) {
+          table.nextBlock(); // as ClickHouse, which finds out with a number in its hand
+        } else {
+          fresh.add(written.get(i));
+          freshBlocks.add(blocks.get(i));
+        }
+      }
+      List<PartName> names = commit(temporary, fresh, freshBlocks, known, true);
+      List<PartName> all = new ArrayList<>();
+      int next = 0;
+      for (WrittenPart part : written) {
+        boolean taken = next < fresh.size() && fresh.get(next).equals(part);
+        all.add(taken ? names.get(next++) : null);
+      }
+      return all;
+    }
+  }
+
+  private List<PartName> commit(
+      String temporary,
+      List<WrittenPart> written,
+      List<String> blocks,
+      long known,
+      boolean recorded)
+      throws IOException {
+    List<Part> prepared = new ArrayList<>();
+    List<PartName> names = new ArrayList<>();
+    table.commits().readLock().lock();
+    try {
+      List<DeduplicationLog.Entry> entries = new ArrayList<>();
+      for (WrittenPart part : written) {
+        names.add(table.arriving().add(() -> numbered(part.name())));
+        if (recorded) {
+          entries.add(new DeduplicationLog.Entry(blocks.get(entries.size()), last(names)));
+        }
+      }
+      boolean committed = false;
+      try {
+        if (recorded) {
+          deduplication.add(entries);
+        }
+        committed = commitAs(temporary, written, names, known, prepared);
+        return names;
+      } finally {
+        if (recorded && !committed) {
+          deduplication.forget(names::contains);
+        }
+      }
+    } finally {
+      prepared.forEach(parts::rollback);
+      table.arriving().remove(names);
+      table.commits().readLock().unlock();
+      afterCommit.run();
+    }
+  }
+
+  private static PartName last(List<PartName> names) {
+    return names.get(names.size() - 1);
+  }
+
+  private boolean commitAs(
+      String temporary,
+      List<WrittenPart> written,
+      List<PartName> names,
+      long known,
+      List<Part> prepared)
+      throws IOException {
+    int next = 0;
+    TableDefinition now = table.definition();
+    for (WrittenPart part : written) {
+      List<Alter.Command> missed = table.mutations().changesSince(known, part.name());
+      String place = part.name().text();
+      if (!missed.isEmpty()) {
+        place =
+            new PartCopier(table)
+                .follow(table.directory().within(temporary), part.name(), missed, now);
+      }
+      prepared.add(parts.prepare(temporary + "/" + place, names.get(next++)));
+    }
+    List<Part> all = List.copyOf(prepared);
+    prepared.clear();
+    parts.replace(all, List.of());
+    return true;
+  }
+
+  private PartName numbered(PartName name) {
+    long block = table.nextBlock();
+    return new PartName(name.partition(), block, block, name.level(), 0, name.days());
+  }
+
+  /** Rows of parts that are not there any more may come again. */
+  void forgetDropped() throws IOException {
+    synchronized (deduplication) {
+      List<Part> active = parts.active();
+      deduplication.forget(
+          name ->
+              active.stream()
+                  .noneMatch(
+                      part ->
+                          part.loaded().orElseThrow().rowCount() > 0
+                              && (part.name().equals(name) || part.name().covers(name))));
+    }
+  }
+
+  void close() {
+    synchronized (deduplication) {
+      try {
+        deduplication.close();
+      } catch (IOException e) {
+        System.getLogger(LocalInserts.class.getName())
+            .log(System.Logger.Level.WARNING, "deduplication log of " + table.name().text(), e);
+      }
+    }
+  }
+}

@@ -1,0 +1,92 @@
+package io.coppice.engine;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.background.WorkSource;
+import io.coppice.engine.catalog.TableEntry;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.DeleteRows;
+import io.coppice.language.statement.OptimizeTable;
+import io.coppice.language.statement.UpdateRows;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * What the engine calls on a table of any kind: statements, and the steps of its life cycle. A new
+ * table engine implements this and adds its {@link StorageFactory} to {@link TableRegistry}.
+ *
+ * <p>Thread-safe. A method that runs under the {@link CatalogLock} must not wait for the network.
+ */
+interface ManagedStorage extends Storage, WorkSource {
+
+  // Statements. The engine has checked that it may write. No lock is held.
+
+  void alter(Alter alter) throws IOException;
+
+  void truncate(Map<String, Literal> settings) throws IOException;
+
+  /** Returns why nothing was merged; empty if all was done. */
+  default Optional<String> optimize(OptimizeTable optimize) throws IOException {
+    throw unsupported("OPTIMIZE");
+  }
+
+  default void deleteRows(DeleteRows delete) throws IOException {
+    throw unsupported("DELETE");
+  }
+
+  default void updateRows(UpdateRows update) throws IOException {
+    throw unsupported("UPDATE");
+  }
+
+  /** The error for a statement that this kind of table does not support. */
+  default EngineException unsupported(String what) {
+    return EngineException.of(
+        ErrorCode.NOT_IMPLEMENTED,
+        "table %s has engine %s, which does not support %s",
+        name().text(),
+        create().engine().orElseThrow().name(),
+        what);
+  }
+
+  /** The rows that dropping the table would lose. */
+  long rowCount();
+
+  // Life cycle
+
+  /** Takes the entry that the catalog now has, for example after a rename. Under the lock. */
+  void become(TableEntry entry);
+
+  /** Starts background work and does not wait for it. Under the lock. */
+  default void start() {}
+
+  /** Starts background work if need be, and waits until the table is usable. No lock is held. */
+  default void awaitStart() {}
+
+  /** Deletes files that are due. Called about once a second. */
+  default void clean() {}
+
+  /** Throws if the table cannot be dropped now. No lock is held. */
+  default void checkDrop() {}
+
+  /**
+   * Called under the lock before {@link #retire}, when the table is dropped or replaced.
+   *
+   * @return the work that follows when the lock is free
+   */
+  default Runnable beginDrop() {
+    return this::shutdown;
+  }
+
+  /**
+   * Refuses all new work. Under the lock.
+   *
+   * @param why the end of a sentence that begins with the table's name
+   * @param whenUnused runs when the last running insert or scan has ended
+   */
+  void retire(String why, Runnable whenUnused);
+
+  /** Ends background work after {@link #retire}; the files stay. No lock is held. */
+  default void shutdown() {}
+}

@@ -1,0 +1,70 @@
+package io.coppice.engine;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.engine.catalog.TableEntry;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.TableName;
+import io.coppice.merge.run.GraphiteRollup;
+import io.coppice.parts.create.CreateCheck;
+import io.coppice.parts.table.MergingKind;
+import io.coppice.parts.table.SettingsRegistry;
+import io.coppice.parts.table.TableDefinition;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/** Checks and opens MergeTree tables. Thread-safe. */
+class MergeTreeFactory implements StorageFactory {
+  private static final System.Logger LOG = System.getLogger(MergeTreeFactory.class.getName());
+
+  @Override
+  public boolean supports(String engine) {
+    return MergingKind.ofEngine(engine).isPresent();
+  }
+
+  @Override
+  public CreateTable define(
+      CreateTable create, TableName name, Map<String, Literal> allowing, StorageContext context) {
+    EngineConfig config = context.resources().config();
+    CreateTable complete = complete(create, name, context);
+    if (!create.attach()) {
+      Map<String, Literal> settings = new LinkedHashMap<>(allowing);
+      settings.putAll(partSettings(complete));
+      TableDefinition definition = TableDefinition.of(complete.with(settings), config.profile());
+      CreateCheck.check(definition);
+      if (definition.kind() == MergingKind.GRAPHITE) {
+        GraphiteRollup.of(definition, config.graphiteRollups()); // refuses one that is missing
+      }
+    }
+    return complete;
+  }
+
+  CreateTable complete(CreateTable create, TableName name, StorageContext context) {
+    return NewTable.complete(
+        create,
+        other -> context.tables().storage(other).create(),
+        context.resources().config().profile());
+  }
+
+  /** The settings that {@link TableDefinition} checks. */
+  Map<String, Literal> partSettings(CreateTable create) {
+    return create.settings();
+  }
+
+  @Override
+  public ManagedStorage open(TableEntry entry, Disk directory, StorageContext context)
+      throws IOException {
+    SettingsRegistry.warnings(entry.name().text(), entry.create().settings())
+        .forEach(warning -> LOG.log(System.Logger.Level.WARNING, warning));
+    return storage(entry, directory, context);
+  }
+
+  ManagedStorage storage(TableEntry entry, Disk directory, StorageContext context)
+      throws IOException {
+    boolean readOnly = context.resources().config().readOnly();
+    return new MergeTreeStorage(
+        new TableState(entry, directory, Optional.empty(), readOnly, context), context);
+  }
+}

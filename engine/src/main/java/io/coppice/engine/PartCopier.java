@@ -1,0 +1,94 @@
+package io.coppice.engine;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.SecondNames;
+import io.coppice.engine.catalog.Layout;
+import io.coppice.language.statement.Alter;
+import io.coppice.merge.mutate.MutationOptions;
+import io.coppice.merge.mutate.MutationTask;
+import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.LoadedPart;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartSetSettings;
+import io.coppice.parts.table.TableDefinition;
+import java.io.IOException;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/** Copies parts and applies the changes that they have missed. Thread-safe. */
+final class PartCopier {
+  private final TableState table;
+
+  PartCopier(TableState table) {
+    this.table = table;
+  }
+
+  /** The commands that a copy of a part needs: mutations do not follow it out of the table. */
+  List<Alter.Command> pending(Part part) {
+    TableState.Present present = table.present();
+    if (present.history().isPresent()) {
+      return present.changes(part);
+    }
+    present.mutations().requireSupported(List.of(part.name()));
+    return present.mutations().pending(part.name()).stream()
+        .flatMap(mutation -> mutation.commands().orElseThrow().stream())
+        .filter(command -> table.concerns(command, part.name(), present.definition()))
+        .toList();
+  }
+
+  /**
+   * Copies a part that the caller holds to a path below the engine's root, with its pending
+   * mutations applied. Unchanged files are hard-linked.
+   */
+  void copy(Part part, Disk root, String to) throws IOException {
+    String from = Layout.store(table.uuid()) + "/" + part.name();
+    List<Alter.Command> changes = pending(part);
+    if (changes.isEmpty()) {
+      SecondNames.ofDirectory(root, from, to);
+      return;
+    }
+    String place = Layout.store(table.uuid()) + "/" + table.temporary();
+    try {
+      SecondNames.ofDirectory(root, from, place + "/" + part.name());
+      SecondNames.ofDirectory(
+          root,
+          place
+              + "/"
+              + follow(
+                  root.within(place),
+                  part.name(),
+                  changes,
+                  table.hooks().forWriting(table.definition())),
+          to);
+    } finally {
+      root.deleteRecursively(place);
+    }
+  }
+
+  /** Rewrites a part below {@code place} by some changes; returns the new directory's name. */
+  String follow(Disk place, PartName name, List<Alter.Command> changes, TableDefinition now)
+      throws IOException {
+    LoadedPart loaded =
+        LoadedPart.open(
+            place.within(name.text()),
+            name.text(),
+            PartSetSettings.of(now).hints(),
+            table.allocator());
+    try (MutationTask task =
+        MutationTask.of(
+            new MutationTask.Source(loaded, name.text()),
+            name.text(),
+            changes,
+            now,
+            MutationOptions.of(table.create().settings()),
+            place,
+            new Surroundings(
+                table.resources().config().time(), new SplittableRandom(), ZoneOffset.UTC),
+            table.allocator())) {
+      while (task.advance()) {}
+      return task.take();
+    }
+  }
+}

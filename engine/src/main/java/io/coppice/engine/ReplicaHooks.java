@@ -1,0 +1,20 @@
+package io.coppice.engine;
+
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.table.TableDefinition;
+
+/** What reading and writing parts ask of a replica. The defaults suit a table without one. */
+interface ReplicaHooks {
+  /** The definition to write parts with, so that all replicas can read them. */
+  default TableDefinition forWriting(TableDefinition definition) {
+    return definition;
+  }
+
+  /** Whether an unfinished SYSTEM RESTORE REPLICA has taken rows out. */
+  default boolean restoring() {
+    return false;
+  }
+
+  /** Reports a part that looks damaged. */
+  default void damaged(PartName part) {}
+}

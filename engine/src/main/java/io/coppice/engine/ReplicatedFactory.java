@@ -1,0 +1,70 @@
+package io.coppice.engine;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.engine.catalog.TableEntry;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.TableName;
+import io.coppice.replicated.replica.SchemaHistory;
+import io.coppice.replicated.restore.RestorePhase;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Optional;
+
+/** Checks, registers and opens tables of the Replicated engines. Thread-safe. */
+final class ReplicatedFactory extends MergeTreeFactory {
+
+  @Override
+  public boolean supports(String engine) {
+    return engine.startsWith(Replication.ENGINE_PREFIX) && super.supports(engine);
+  }
+
+  @Override
+  CreateTable complete(CreateTable create, TableName name, StorageContext context) {
+    return Replication.withPath(super.complete(create, name, context), name);
+  }
+
+  @Override
+  Map<String, Literal> partSettings(CreateTable create) {
+    return Replication.judged(create.settings());
+  }
+
+  /** The znodes come first: the next attempt takes over those of a replica that never started. */
+  @Override
+  public CreateTable register(TableEntry entry, StorageContext context) {
+    return context
+        .resources()
+        .requireReplication("create table " + entry.name().text())
+        .join(entry);
+  }
+
+  @Override
+  public void unregister(TableEntry entry, StorageContext context) {
+    context.resources().replication().ifPresent(shared -> shared.leave(entry));
+  }
+
+  /** Without ZooKeeper, or in the old syntax, the parts are read as those of a plain table. */
+  @Override
+  ManagedStorage storage(TableEntry entry, Disk directory, StorageContext context)
+      throws IOException {
+    Optional<Replication> replication = context.resources().replication();
+    boolean readOnly =
+        replication.isEmpty()
+            || TableState.definition(entry, context.resources().config()).oldSyntax();
+    TableState table =
+        new TableState(
+            entry, directory, Optional.of(SchemaHistory.read(directory)), readOnly, context);
+    if (!readOnly) {
+      return new ReplicatedStorage(table, context, replication.orElseThrow());
+    }
+    boolean halfRestored = RestorePhase.read(directory).hidesRows();
+    table.hooks(
+        new ReplicaHooks() {
+          @Override
+          public boolean restoring() {
+            return halfRestored;
+          }
+        });
+    return new MergeTreeStorage(table, context);
+  }
+}

@@ -1,0 +1,215 @@
+package io.coppice.engine;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.hash.Hash128;
+import io.coppice.engine.store.ReplicaSchema;
+import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.write.BlockLimits;
+import io.coppice.parts.write.PartBuilder;
+import io.coppice.parts.write.WrittenPart;
+import io.coppice.replicated.insert.DedupIds;
+import io.coppice.replicated.insert.InsertCommit;
+import io.coppice.replicated.insert.NewPart;
+import io.coppice.replicated.znode.PartHeader;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.arrow.vector.VectorSchemaRoot;
+
+/**
+ * Asynchronous inserts into a replicated table that share parts and keep their own ids. A part has
+ * the ids of all inserts with rows in it; if some are there already, it is written again without
+ * the rows of these. Confined to one thread, used once.
+ */
+final class ReplicatedInsertBatch {
+  private static final BlockLimits ONE_BLOCK =
+      new BlockLimits(Integer.MAX_VALUE, Long.MAX_VALUE, Integer.MAX_VALUE, 0, false);
+
+  private final AsyncInsertBatch.Key key;
+  private final TableState table;
+  private final ReplicatedStorage replica;
+  private final ReplicaSchema shape;
+
+  /** One moment for all attempts, so that rows with {@code now()} stay in their partitions. */
+  private final Surroundings surroundings = Surroundings.system().atThisMoment();
+
+  private final List<Member> members = new ArrayList<>();
+
+  /** For each partition that is not committed, the inserts whose rows it has already. */
+  private final Map<String, Set<Member>> open = new LinkedHashMap<>();
+
+  private final Set<String> ids = new HashSet<>();
+  private final List<PartName> parts = new ArrayList<>();
+  private long sizeBytes;
+  private int roundTrips;
+
+  /** One insert: its ids and how many rows it has, by partition. */
+  private static final class Member {
+    final AsyncInsertBatch.Entry entry;
+    final Map<String, List<String>> ids = new LinkedHashMap<>();
+    Map<String, Integer> rows = Map.of();
+    long duplicateRows;
+
+    Member(AsyncInsertBatch.Entry entry) {
+      this.entry = entry;
+    }
+  }
+
+  ReplicatedInsertBatch(AsyncInsertBatch.Key key, ReplicatedStorage replica) {
+    this.key = key;
+    this.table = replica.state();
+    this.replica = replica;
+    this.shape = table.present().shape();
+  }
+
+  private PartBuilder builder(String temporary) {
+    return replica
+        .inserts()
+        .builder(
+            shape.definition(), temporary, 0, key.settings().withBlocks(ONE_BLOCK), surroundings);
+  }
+
+  /** Takes an insert, or throws what is wrong with its rows. */
+  void add(AsyncInsertBatch.Entry entry) throws IOException {
+    Member member = new Member(entry);
+    try (PartBuilder survey =
+        builder(table.temporary())
+            .hashingBlocks(key.columns())
+            .surveying((hash, rows) -> identify(member, hash, rows))) {
+      for (VectorSchemaRoot batch : entry.batches()) {
+        survey.add(batch, false);
+      }
+      survey.finish();
+    }
+    members.add(member);
+    member.ids.forEach(
+        (partition, own) -> {
+          open.computeIfAbsent(partition, any -> new HashSet<>());
+          if (!ids.addAll(own)) {
+            leaveOut(member, partition);
+          }
+        });
+  }
+
+  private void identify(Member member, Hash128 hash, Map<String, Integer> rows) {
+    member.rows = rows;
+    for (String partition : rows.keySet()) {
+      String unified =
+          TableInsert.blockId(partition, new PartBuilder.Block(0, hash), member.entry.token());
+      String separate =
+          member
+              .entry
+              .token()
+              .map(token -> PartHeader.tokenBlockId(partition, token, 0))
+              .orElse(unified);
+      member.ids.put(
+          partition,
+          DedupIds.of(
+              replica.store().settings(),
+              key.settings().replicated().version(),
+              true,
+              separate,
+              unified));
+    }
+  }
+
+  private void leaveOut(Member member, String partition) {
+    if (open.get(partition).add(member)) {
+      member.duplicateRows += member.rows.get(partition);
+    }
+  }
+
+  /** Writes and commits all that were taken; tells what became of each, in their order. */
+  List<InsertResult> write() throws IOException {
+    Set<String> expected = Set.copyOf(open.keySet());
+    while (!open.isEmpty()) {
+      String temporary = table.temporary();
+      try {
+        write(Set.copyOf(open.values().iterator().next()), expected, temporary);
+      } finally {
+        table.directory().deleteRecursively(temporary);
+      }
+    }
+    return members.stream()
+        .map(
+            member ->
+                new InsertResult(
+                    member.entry.rows() - member.duplicateRows,
+                    parts,
+                    sizeBytes,
+                    member.duplicateRows,
+                    roundTrips))
+        .toList();
+  }
+
+  /** Commits the partitions that are to be without the same inserts. */
+  private void write(Set<Member> without, Set<String> expected, String temporary)
+      throws IOException {
+    List<Member> with = members.stream().filter(member -> !without.contains(member)).toList();
+    Set<String> settled =
+        open.keySet().stream()
+            .filter(partition -> open.get(partition).equals(without))
+            .collect(Collectors.toCollection(HashSet::new));
+    List<WrittenPart> written = new ArrayList<>();
+    List<NewPart> fresh = new ArrayList<>();
+    try (PartBuilder builder = builder(temporary)) {
+      for (Member member : with) {
+        for (VectorSchemaRoot batch : member.entry.batches()) {
+          builder.add(batch, false);
+        }
+      }
+      written.addAll(builder.finish());
+    }
+    Set<String> partitions =
+        written.stream().map(part -> part.name().partition()).collect(Collectors.toSet());
+    if (!expected.containsAll(partitions) || partitions.size() < written.size()) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "table %s: gathered rows are too many for one block, or chance decides their partition; insert them one insert at a time",
+          table.name().text());
+    }
+    written.removeIf(part -> !settled.contains(part.name().partition()));
+    for (WrittenPart part : written) {
+      fresh.add(
+          replica.written(
+              temporary + "/",
+              part,
+              shape.history(),
+              header ->
+                  with.stream()
+                      .flatMap(
+                          member ->
+                              member.ids.getOrDefault(part.name().partition(), List.of()).stream())
+                      .toList()));
+    }
+    InsertCommit.Result result =
+        new InsertCommit(replica.protocol().tenures(), key.settings().replicated()).run(fresh);
+    roundTrips += result.roundTrips();
+    for (int i = 0; i < written.size(); i++) {
+      InsertCommit.Outcome outcome = result.outcomes().get(i);
+      String partition = written.get(i).name().partition();
+      if (outcome.part().isPresent()) {
+        parts.add(outcome.part().get());
+        sizeBytes += written.get(i).sizeBytes();
+        table.resources().statistics().count(Event.INSERTED_ROWS, written.get(i).rowCount());
+        table.resources().statistics().count(Event.INSERTED_BYTES, written.get(i).sizeBytes());
+      } else {
+        settled.remove(partition);
+        with.stream()
+            .filter(
+                member ->
+                    member.ids.getOrDefault(partition, List.of()).stream()
+                        .anyMatch(outcome.known()::containsKey))
+            .forEach(member -> leaveOut(member, partition));
+      }
+    }
+    open.keySet().removeAll(settled);
+  }
+}

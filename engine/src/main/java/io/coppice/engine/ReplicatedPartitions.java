@@ -1,0 +1,294 @@
+package io.coppice.engine;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.SecondNames;
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.duty.Turn;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.catalog.Layout;
+import io.coppice.engine.store.PartitionIds;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.PartitionId;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.LoadedPart;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartSetSettings;
+import io.coppice.parts.set.PartSnapshot;
+import io.coppice.replicated.insert.InsertCommit;
+import io.coppice.replicated.insert.NewPart;
+import io.coppice.replicated.insert.ReplicatedInsert;
+import io.coppice.replicated.log.MutationEntry;
+import io.coppice.replicated.plan.Awaited;
+import io.coppice.replicated.plan.Partitions;
+import io.coppice.replicated.queue.VirtualParts;
+import io.coppice.replicated.replica.PartForms;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.table.MutationStatus;
+import io.coppice.replicated.table.ReplicatedTable;
+import io.coppice.replicated.znode.PartHeader;
+import java.io.Closeable;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/** The commands on partitions and parts of a replicated table. Thread-safe. */
+final class ReplicatedPartitions {
+  private final TableState table;
+  private final Replication replication;
+  private final ReplicaStore store;
+  private final Replica replica;
+  private final ReplicatedTable protocol;
+  private final Turn attaching;
+
+  ReplicatedPartitions(
+      TableState table, Replication replication, ReplicaStore store, ReplicatedTable protocol) {
+    this.table = table;
+    this.replication = replication;
+    this.store = store;
+    this.replica = protocol.tenures().replica();
+    this.protocol = protocol;
+    this.attaching = new Turn(replica.services().scheduler(), "attach parts");
+  }
+
+  String id(PartitionId partition) {
+    if (partition instanceof PartitionId.All || partition instanceof PartitionId.Part) {
+      throw EngineException.of(
+          ErrorCode.SUPPORT_IS_DISABLED,
+          "table %s: expected one partition, found %s",
+          table.name().text(),
+          partition.text());
+    }
+    return PartitionIds.id(table.definition(), partition, table.allocator());
+  }
+
+  List<String> ids(PartitionId partition) {
+    return partition instanceof PartitionId.All
+        ? protocol.partitions().ids()
+        : List.of(id(partition));
+  }
+
+  /** DROP and DETACH of a part, a partition or all. */
+  void drop(PartitionId partition, boolean detach, Awaited awaited) {
+    if (detach) {
+      requireMutated(partition, awaited);
+    }
+    if (partition instanceof PartitionId.Part named) {
+      protocol
+          .partitions()
+          .dropPart(PartitionCommands.partName(table, named.name()), detach, awaited);
+    } else {
+      protocol.partitions().drop(ids(partition), detach, awaited);
+    }
+  }
+
+  /**
+   * Waits for the mutations that change rows of parts which are to leave the table: they would not
+   * follow the parts.
+   *
+   * @throws EngineException BAD_ARGUMENTS if one is not done afterwards
+   */
+  void requireMutated(PartitionId partition, Awaited awaited) {
+    Predicate<PartName> meant =
+        PartitionIds.meant(table.definition(), partition, table.allocator());
+    Predicate<MutationEntry> ofRows =
+        entry ->
+            entry
+                .parsedCommands()
+                .map(
+                    all ->
+                        all.stream()
+                            .anyMatch(c -> c instanceof Alter.Delete || c instanceof Alter.Update))
+                .orElse(true);
+    protocol.alters().finish(ofRows, awaited.limit());
+    for (MutationStatus status : protocol.mutations()) {
+      if (ofRows.test(status.entry()) && status.toDo().stream().anyMatch(meant)) {
+        throw replica.error(
+            ErrorCode.BAD_ARGUMENTS,
+            "mutation %s has yet to change rows of %s; wait for it, or end it by KILL MUTATION",
+            status.id(),
+            partition.text());
+      }
+    }
+  }
+
+  /** FORGET PARTITION. */
+  void forget(PartitionId partition) {
+    protocol.partitions().forget(id(partition));
+  }
+
+  /** FETCH PARTITION and FETCH PART. */
+  void fetch(Alter.FetchPartition fetch) throws IOException {
+    Replication.Place from = replication.place(fetch.from());
+    protocol.fetchToDetached(
+        from.ensemble().session(),
+        from.paths(),
+        PartitionIds.meant(table.definition(), fetch.partition(), table.allocator()));
+  }
+
+  /** Commits directories of detached/ as an insert would; each goes when it is known to be in. */
+  void attach(Listing listing) {
+    attaching.take(
+        () -> {
+          try {
+            protocol.partitions().awaitAttached();
+            attachEach(listing.directories());
+            return listing;
+          } catch (IOException e) {
+            throw replica.typed(e);
+          }
+        });
+  }
+
+  /** Says what is to be attached, when no other statement is attaching. */
+  interface Listing {
+    List<String> directories() throws IOException;
+  }
+
+  /** Commits parts that lie in directories of the table, one after the other. */
+  void adopt(Map<PartName, String> parts) throws IOException {
+    for (Map.Entry<PartName, String> part : parts.entrySet()) {
+      PartName like =
+          new PartName(
+              part.getKey().partition(),
+              0,
+              0,
+              PartitionCommands.attachedLevel(table, part.getKey()));
+      new InsertCommit(protocol.tenures(), ReplicatedInsert.DEFAULT)
+          .run(List.of(taken(part.getValue(), like, false)));
+    }
+  }
+
+  private void attachEach(List<String> directories) throws IOException {
+    for (String detached : directories) {
+      // All replicas would try to fetch it.
+      Optional<String> damage =
+          store.damage(
+              "detached/" + detached,
+              PartitionCommands.detachedPart(table, detached),
+              Cancellation.current()::check);
+      if (damage.isPresent()) {
+        throw replica.error(
+            ErrorCode.CORRUPTED_DATA,
+            "can't attach detached/%s, and nothing was attached: %s",
+            detached,
+            damage.get());
+      }
+    }
+    for (String detached : directories) {
+      PartName old = PartitionCommands.detachedPart(table, detached);
+      // 18.16 leaves the mutation in the name, which is right if there was no other since.
+      boolean kept =
+          store.settings().classic()
+              && old.mutation() == protocol.partitions().mutationVersion(old.partition());
+      PartName like =
+          new PartName(
+              old.partition(),
+              0,
+              0,
+              PartitionCommands.attachedLevel(table, old),
+              kept ? old.mutation() : 0);
+      String directory = replica.registry().temporary("tmp_attach", old);
+      try {
+        if (!new PartAdaptation(table).detached(detached, old, directory)) {
+          SecondNames.ofDirectory(table.directory(), "detached/" + detached, directory);
+        }
+        new InsertCommit(protocol.tenures(), ReplicatedInsert.DEFAULT)
+            .run(List.of(taken(directory, like, true)));
+        table.partSet().dropDetached(detached);
+      } finally {
+        table.directory().deleteRecursively(directory);
+      }
+    }
+  }
+
+  /** A part from elsewhere, as one of this table's version. */
+  private NewPart taken(String directory, PartName like, boolean attached) throws IOException {
+    Disk files = table.directory().within(directory);
+    LoadedPart part =
+        LoadedPart.open(
+            files, like.text(), PartSetSettings.of(table.definition()).hints(), table.allocator());
+    if (part.markFormat().rows() && !table.definition().settings().adaptive()) {
+      throw replica.error(
+          ErrorCode.BAD_ARGUMENTS,
+          "can't take a part of partition %s: it has adaptive granularity, the table has not, and old replicas could not read it; say INSERT SELECT",
+          like.partition());
+    }
+    if (replica.partForms().before(PartForms.of(part))) {
+      replica.log(
+          Level.WARNING,
+          "a part that is attached to partition %s has the forms of ClickHouse %s; replicas of earlier releases may be unable to fetch it",
+          like.partition(),
+          PartForms.of(part).release());
+    }
+    store.history().stamp(files);
+    return new NewPart(directory, like, part.compact(), PartHeader.of(files), List.of(), attached);
+  }
+
+  /** REPLACE and ATTACH PARTITION FROM. */
+  void copy(Disk root, TableState from, Alter.ReplacePartition command, Awaited awaited)
+      throws IOException {
+
+    for (String partition :
+        PartitionCommands.source(from, table, command).stream()
+            .map(part -> part.name().partition())
+            .distinct()
+            .toList()) {
+      try (Copies copies = new Copies(root, from)) {
+        protocol.partitions().copy(partition, from.name(), copies, command.replace(), awaited);
+      }
+    }
+  }
+
+  /** MOVE PARTITION TO TABLE. */
+  void move(Disk root, PartitionId partition, ReplicatedPartitions to, Awaited awaited)
+      throws IOException {
+    String id = id(partition);
+    requireMutated(partition, awaited);
+    try (Copies copies = to.new Copies(root, table)) {
+      protocol.partitions().move(id, to.protocol.partitions(), copies, awaited);
+    }
+  }
+
+  /** Hard links here for the parts of another table; closing deletes those that were not used. */
+  private final class Copies implements Partitions.Copying, Closeable {
+    private final Disk root;
+    private final TableState from;
+    private final List<String> directories = new ArrayList<>();
+
+    Copies(Disk root, TableState from) {
+      this.root = root;
+      this.from = from;
+    }
+
+    @Override
+    public List<NewPart> of(PartName range) throws IOException {
+      List<NewPart> parts = new ArrayList<>();
+      try (PartSnapshot snapshot = from.completeSnapshot()) {
+        PartitionCommands.checkAlike(from, table);
+        for (Part part : snapshot.parts()) {
+          if (VirtualParts.holds(range, part.name())
+              && part.loaded().orElseThrow().rowCount() > 0) {
+            String directory = replica.registry().temporary("tmp_replace_from", part.name());
+            directories.add(directory);
+            new PartCopier(from).copy(part, root, Layout.store(table.uuid()) + "/" + directory);
+            new PartAdaptation(table).copied(from, directory, part.name());
+            parts.add(taken(directory, part.name(), false));
+          }
+        }
+      }
+      return parts;
+    }
+
+    @Override
+    public void close() throws IOException {
+      for (String directory : directories) {
+        table.directory().deleteRecursively(directory);
+      }
+    }
+  }
+}

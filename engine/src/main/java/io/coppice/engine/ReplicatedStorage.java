@@ -1,0 +1,482 @@
+package io.coppice.engine;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.alter.Alteration;
+import io.coppice.engine.alter.RowRules;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.Alter.Command;
+import io.coppice.language.statement.PartitionId;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.table.SettingValue;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.write.PartBuilder;
+import io.coppice.parts.write.WrittenPart;
+import io.coppice.replicated.insert.DedupIds;
+import io.coppice.replicated.insert.InsertCommit;
+import io.coppice.replicated.insert.LoadIds;
+import io.coppice.replicated.insert.NewPart;
+import io.coppice.replicated.insert.ReplicatedInsert;
+import io.coppice.replicated.log.Action;
+import io.coppice.replicated.log.MutationEntry;
+import io.coppice.replicated.plan.Alters;
+import io.coppice.replicated.plan.Awaited;
+import io.coppice.replicated.plan.Optimizing;
+import io.coppice.replicated.queue.Activity;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.ReplicaSettings;
+import io.coppice.replicated.replica.SchemaHistory;
+import io.coppice.replicated.table.MutationStatus;
+import io.coppice.replicated.table.ReplicatedTable;
+import io.coppice.replicated.znode.PartHeader;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+
+/**
+ * Statements on a replicated table: checked and prepared here as for any table, and committed
+ * through the coordinator. No lock is held while that is waited for. Thread-safe.
+ */
+final class ReplicatedStorage extends AbstractMergeTreeStorage implements ReplicaHooks {
+  private final Replication replication;
+  private final ReplicaStore store;
+  private final Replica replica;
+  private final ReplicatedTable protocol;
+  private final ReplicatedPartitions partitions;
+
+  ReplicatedStorage(TableState table, StorageContext context, Replication replication) {
+    super(table, context);
+    this.replication = replication;
+    this.store = new ReplicaStore(this, replication.config().seed());
+    this.replica = replication.replica(table.entry(), store);
+    this.protocol = new ReplicatedTable(replica);
+    this.partitions = new ReplicatedPartitions(table, replication, store, protocol);
+    table.hooks(this);
+    table.onRetire(protocol::halt);
+  }
+
+  ReplicatedTable protocol() {
+    return protocol;
+  }
+
+  ReplicaStore store() {
+    return store;
+  }
+
+  /** Whom a statement waits for, by one of its settings. */
+  private static Awaited awaited(Map<String, Literal> settings, String name) {
+    Function<String, Optional<SettingValue>> value =
+        key ->
+            Optional.ofNullable(settings.get(key)).map(literal -> new SettingValue(key, literal));
+    long who =
+        value
+            .apply(name)
+            .or(
+                () ->
+                    value
+                        .apply("replication_alter_partitions_sync")
+                        .filter(alias -> name.equals("alter_sync")))
+            .map(SettingValue::whole)
+            .orElse(1L);
+    Duration limit =
+        value
+            .apply("replication_wait_for_inactive_replica_timeout")
+            .map(SettingValue::signed)
+            .map(
+                seconds ->
+                    Duration.ofSeconds(
+                        seconds < 0 ? Integer.MAX_VALUE : Math.min(seconds, Integer.MAX_VALUE)))
+            .orElse(Awaited.DEFAULT.limit());
+    if (who < 0 || who >= Awaited.Who.values().length) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "%s = %d, expected 0 (no waiting), 1 (this replica), 2 (all) or 3 (the active ones)",
+          name,
+          who);
+    }
+    return new Awaited(Awaited.Who.values()[(int) who], limit);
+  }
+
+  // Life cycle
+
+  @Override
+  Optional<ReplicatedStorage> replicated() {
+    return Optional.of(this);
+  }
+
+  @Override
+  public void start() {
+    protocol.start();
+  }
+
+  @Override
+  public void awaitStart() {
+    protocol.awaitStart();
+  }
+
+  @Override
+  public void clean() {
+    cleaner.cleanOutdated();
+  }
+
+  /** Without ZooKeeper the znodes would stay, and other replicas would wait for this one. */
+  @Override
+  public void checkDrop() {
+    replication.place(table.entry()).ensemble().session().sync();
+  }
+
+  @Override
+  public Runnable beginDrop() {
+    boolean held = table.tryBegin(); // the files stay while the queue works on them
+    return () -> {
+      try {
+        protocol.drop();
+      } finally {
+        if (held) {
+          table.end();
+        }
+      }
+    };
+  }
+
+  @Override
+  public void shutdown() {
+    protocol.close();
+  }
+
+  @Override
+  public TableDefinition forWriting(TableDefinition definition) {
+    return store.forWriting(definition);
+  }
+
+  @Override
+  public boolean restoring() {
+    return protocol.restoring();
+  }
+
+  @Override
+  public void damaged(PartName part) {
+    protocol.check(part);
+  }
+
+  // Inserting
+
+  @Override
+  public long deduplicationWindow() {
+    return store.settings().number(ReplicaSettings.DEDUP_WINDOW);
+  }
+
+  @Override
+  public String explainMerges() {
+    return protocol.explainMerges();
+  }
+
+  @Override
+  public PartBuilder builder(Function<String, PartBuilder> in, String temporary) {
+    return in.apply("").staging(temporary + "_");
+  }
+
+  @Override
+  public TableInsert.Commit commit(
+      String temporary, TableState.Present begun, InsertSettings settings) {
+    return (written, blocks) ->
+        insert(
+            temporary + "_", written, blocks, begun.history().orElseThrow(), settings.replicated());
+  }
+
+  /**
+   * Commits the parts of an insert, whose paths begin with {@code temporary} and which are of a
+   * history's version.
+   */
+  private TableInsert.Committed insert(
+      String temporary,
+      List<WrittenPart> written,
+      TableInsert.Blocks blocks,
+      SchemaHistory history,
+      ReplicatedInsert asked)
+      throws IOException {
+    List<NewPart> parts = new ArrayList<>();
+    for (WrittenPart part : written) {
+      int index = parts.size();
+      String partition = part.name().partition();
+      parts.add(
+          written(
+              temporary, part, history, header -> ids(blocks, index, partition, header, asked)));
+    }
+    InsertCommit.Result result = new InsertCommit(protocol.tenures(), asked).run(parts);
+    return new TableInsert.Committed(
+        result.outcomes().stream().map(outcome -> outcome.part().orElse(null)).toList(),
+        result.roundTrips());
+  }
+
+  private List<String> ids(
+      TableInsert.Blocks blocks,
+      int index,
+      String partition,
+      PartHeader header,
+      ReplicatedInsert asked) {
+    if (blocks.ids().isEmpty()) {
+      return List.of();
+    }
+    long number = blocks.blocks().get(index).number();
+    if (protocol.tenures().replica().loader()) {
+      return List.of(LoadIds.of(blocks.token().orElseThrow(), partition, number));
+    }
+    return DedupIds.of(
+        store.settings(),
+        asked.version(),
+        false,
+        blocks
+            .token()
+            .map(token -> PartHeader.tokenBlockId(partition, token, number))
+            .orElseGet(() -> header.blockId(partition)),
+        blocks.ids().get(index));
+  }
+
+  /** A part that an insert has written, ready to be committed. */
+  NewPart written(
+      String temporary,
+      WrittenPart part,
+      SchemaHistory history,
+      Function<PartHeader, List<String>> ids)
+      throws IOException {
+    String directory = temporary + part.name();
+    Disk files = table.directory().within(directory);
+    replica.requireNotRestoredSince(history.version());
+    if (history.version() > 0) {
+      history.stamp(files);
+    }
+    PartHeader header = PartHeader.of(files);
+    return new NewPart(directory, part.name(), part.compact(), header, ids.apply(header), false);
+  }
+
+  // Altering
+
+  private static boolean ofThisReplica(Command command) {
+    return command instanceof Alter.ModifySetting
+        || command instanceof Alter.ResetSetting
+        || command instanceof Alter.ModifyComment;
+  }
+
+  /** Changes the definition: settings and the comment here alone, as in ClickHouse. */
+  @Override
+  void alterDefinition(List<Command> commands, Map<String, Literal> settings) {
+    Awaited awaited = awaited(settings, "alter_sync");
+    List<Command> own = commands.stream().filter(ReplicatedStorage::ofThisReplica).toList();
+    List<Command> shared = commands.stream().filter(command -> !ofThisReplica(command)).toList();
+    if (!own.isEmpty()) {
+      Alteration.of(
+          table.create(), commands, store.profile(), settings); // all or nothing is refused
+      ReplicaSettings before = store.settings();
+      store.adopt(create -> Alteration.of(create, own, store.profile(), settings).create());
+      protocol.reconfigure(before);
+    }
+    if (shared.isEmpty()) {
+      return;
+    }
+    if (shared.stream()
+            .allMatch(
+                command ->
+                    command instanceof Alter.ClearElement clear
+                        && clear.element() == Alter.Element.COLUMN)
+        && protocol.alters().classic()) {
+      for (Command command :
+          Alteration.of(table.create(), shared, store.profile(), settings).mutation()) {
+        Alter.ClearElement clear = (Alter.ClearElement) command;
+        protocol
+            .partitions()
+            .clear(
+                partitions.ids(clear.partition().orElse(new PartitionId.All())),
+                clear.name(),
+                awaited);
+      }
+      return;
+    }
+    // CLEAR takes its turn among the mutations; the rest holds as soon as it is committed.
+    List<Command> atOnce =
+        shared.stream().filter(command -> !(command instanceof Alter.ClearElement)).toList();
+    if (atOnce.stream().anyMatch(RowRules::waits)) {
+      protocol
+          .alters()
+          .finish(
+              mutation ->
+                  RowRules.affecting(
+                          table.definition(), atOnce, mutation.parsedCommands().orElse(List.of()))
+                      .isPresent(),
+              awaited.limit());
+    }
+    protocol
+        .alters()
+        .run(
+            unfinished -> {
+              Alteration alteration =
+                  Alteration.of(table.create(), shared, store.profile(), settings);
+              unfinished.forEach(
+                  (id, mutation) ->
+                      mutating.refuseAffected(
+                          atOnce, id, mutation.parsedCommands().orElse(List.of())));
+              requireConvertible(alteration);
+              requireColumnsLeft(alteration);
+              return new Alters.Change(alteration.create(), alteration.mutation());
+            },
+            awaited);
+  }
+
+  /** Begins a mutation of rows. */
+  @Override
+  void commitMutation(List<Command> commands, Map<String, Literal> settings, String sync) {
+    Awaited awaited = awaited(settings, sync);
+    protocol
+        .alters()
+        .run(
+            unfinished -> {
+              checkRows(commands);
+              return new Alters.Change(table.create(), commands, namedPartitions(commands));
+            },
+            awaited);
+  }
+
+  /** The partitions that commands name with IN PARTITION; empty if one is about the whole table. */
+  private Optional<Set<String>> namedPartitions(List<Command> commands) {
+    Set<String> ids = new TreeSet<>();
+    for (Command command : commands) {
+      Optional<PartitionId> named =
+          TableMutations.partition(command)
+              .filter(one -> !(one instanceof PartitionId.All || one instanceof PartitionId.Part));
+      if (named.isEmpty()) {
+        return Optional.empty();
+      }
+      ids.add(partitions.id(named.get()));
+    }
+    return Optional.of(ids);
+  }
+
+  /** The mutations, as system.mutations tells of them. */
+  @Override
+  List<MutationInfo> mutations() {
+    return protocol.mutations().stream().map(ReplicatedStorage::info).toList();
+  }
+
+  private static MutationInfo info(MutationStatus status) {
+    MutationEntry entry = status.entry();
+    return new MutationInfo(
+        status.id(),
+        entry.blockNumbers(),
+        Instant.ofEpochSecond(entry.createTimeSeconds()),
+        entry
+            .parsedCommands()
+            .map(all -> all.stream().map(command -> "(" + command.text() + ")").toList())
+            .orElse(List.of(entry.commands())),
+        status.inProgress(),
+        status.toDo(),
+        status
+            .failed()
+            .flatMap(
+                failed ->
+                    failed
+                        .failure()
+                        .map(
+                            why ->
+                                new MutationInfo.Failure(
+                                    ((Action.MutatePart) failed.entry().action()).source(),
+                                    failed.failureMillis(),
+                                    why.code(),
+                                    why.getMessage()))));
+  }
+
+  @Override
+  Optional<String> merge(OptimizeOptions options, Map<String, Literal> settings) {
+    Awaited awaited = awaited(settings, "alter_sync");
+    merges.requireAllowed(options);
+    List<String> by = options.deduplicateBy();
+    boolean all = by.size() == table.definition().storedColumns().size();
+    return new Optimizing(
+            options.partition(),
+            options.last(),
+            options.skipMerged(),
+            !by.isEmpty(),
+            all ? List.of() : by,
+            options.cleanup())
+        .run(protocol.tenures(), awaited);
+  }
+
+  @Override
+  void stopMerges(boolean stop) {
+    protocol.stop(Activity.MERGES, stop);
+    super.stopMerges(stop);
+  }
+
+  @Override
+  List<MergeInfo> runningMerges() {
+    return store.running();
+  }
+
+  @Override
+  boolean killMutation(MutationInfo mutation) {
+    return protocol.alters().kill(mutation.id());
+  }
+
+  // Parts
+
+  ReplicatedPartitions partitions() {
+    return partitions;
+  }
+
+  @Override
+  void changeParts(Command command, Map<String, Literal> settings) throws IOException {
+    table.using(() -> changeParts(command, settings, awaited(settings, "alter_sync")));
+  }
+
+  private void changeParts(Command command, Map<String, Literal> settings, Awaited awaited)
+      throws IOException {
+    Disk root = context.resources().disk();
+    if (command instanceof Alter.DropPartition drop) {
+      partitions.drop(drop.partition(), false, awaited);
+    } else if (command instanceof Alter.DetachPartition detach) {
+      partitions.drop(detach.partition(), true, awaited);
+    } else if (command instanceof Alter.AttachPartition attach) {
+      partitions.attach(() -> partitionCommands.attachable(table, attach.partition()));
+    } else if (command instanceof Alter.ReplacePartition replace) {
+      AbstractMergeTreeStorage from = context.tables().mergeTree(replace.from());
+      from.table.using(
+          () -> {
+            from.awaitMutated(replace.partition(), settings);
+            partitions.copy(root, from.table, replace, awaited);
+          });
+    } else if (command instanceof Alter.MovePartitionToTable move) {
+      ReplicatedStorage to = moveTarget(move, ReplicatedStorage.class);
+      if (to != this) {
+        to.table.using(() -> partitions.move(root, move.partition(), to.partitions, awaited));
+      }
+    } else if (command instanceof Alter.FetchPartition fetch) {
+      partitions.fetch(fetch);
+    } else {
+      partitions.forget(((Alter.ForgetPartition) command).partition());
+    }
+  }
+
+  @Override
+  void dropAllParts(Map<String, Literal> settings) throws IOException {
+    changeParts(new Alter.DropPartition(new PartitionId.All(), false), settings);
+  }
+
+  @Override
+  void adopt(Map<PartName, String> parts, Runnable check) throws IOException {
+    check.run();
+    partitions.adopt(parts);
+  }
+
+  @Override
+  void awaitMutated(PartitionId partition, Map<String, Literal> settings) {
+    partitions.requireMutated(partition, awaited(settings, "alter_sync"));
+  }
+}

@@ -1,0 +1,150 @@
+package io.coppice.engine;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.store.Patches;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.LoadedPart;
+import io.coppice.parts.scan.Scan;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartSet;
+import io.coppice.parts.set.PartSnapshot;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/** Reads a MergeTree table: scans and lists of parts, each from one snapshot. Thread-safe. */
+final class SnapshotReader {
+  private final TableState table;
+  private final PartSet parts;
+
+  SnapshotReader(TableState table) {
+    this.table = table;
+    this.parts = table.partSet();
+  }
+
+  /** A scan of the parts that are active and visible when it is opened. */
+  Scan scan(Predicate<PartName> visible) {
+    EngineResources resources = table.resources();
+    TableState.Present present = table.present();
+    return Scan.of(() -> hold(present.dataVersion(), visible))
+        .table(present.definition())
+        .markCache(resources.marks())
+        .on(resources.workers(), resources.config().threads());
+  }
+
+  /** Parts and the definition that they are read with. */
+  private record Seen(TableState.Present present, PartSnapshot snapshot) {}
+
+  /** The active parts, which must still match the definition that a scan was made with. */
+  private Seen seen(long version) {
+    TableState.Present present = table.present();
+    if (version != present.dataVersion()) {
+      throw EngineException.of(
+          ErrorCode.ABORTED,
+          "table %s was altered since this scan was made; make it anew",
+          table.name().text());
+    }
+    return new Seen(present, table.completeSnapshot());
+  }
+
+  private Scan.Source.Held hold(long version, Predicate<PartName> visible) {
+    table.begin();
+    Seen seen;
+    try {
+      seen = table.locked(() -> seen(version));
+    } catch (RuntimeException e) {
+      table.end();
+      throw e;
+    }
+    PartSnapshot snapshot = seen.snapshot();
+    boolean held = false;
+    try {
+      List<LoadedPart> loaded = new ArrayList<>();
+      for (Part part : snapshot.parts()) {
+        if (!part.name().patch()
+            && part.loaded().orElseThrow().rowCount() > 0
+            && visible.test(part.name())) {
+          List<Part> patches = Patches.of(part.name(), snapshot.parts(), Long.MAX_VALUE);
+          LoadedPart read = seen.present().seen(part, patches);
+          read.onDamage(() -> table.hooks().damaged(part.name()));
+          loaded.add(read);
+        }
+      }
+      held = true;
+      return new Scan.Source.Held(loaded, () -> release(snapshot));
+    } finally {
+      if (!held) {
+        release(snapshot);
+      }
+    }
+  }
+
+  private void release(PartSnapshot snapshot) {
+    snapshot.close();
+    table.end();
+  }
+
+  private PartSnapshot snapshot(Supplier<PartSnapshot> taking) {
+    table.begin();
+    try {
+      return taking.get();
+    } finally {
+      table.end();
+    }
+  }
+
+  List<PartInfo> parts() {
+    try (PartSnapshot snapshot = snapshot(parts::snapshot)) {
+      return snapshot.parts().stream().map(SnapshotReader::info).toList();
+    }
+  }
+
+  static PartInfo info(Part part) {
+    LoadedPart loaded = part.loaded().orElseThrow();
+    return new PartInfo(
+        part.name(),
+        loaded.rowCount(),
+        loaded.granuleCount(),
+        loaded.compact(),
+        loaded.sizeBytes());
+  }
+
+  List<Part> activeParts() {
+    table.begin();
+    try {
+      List<Part> active = parts.active();
+      List<Part> patches = active.stream().filter(part -> part.name().patch()).toList();
+      return active.stream().map(part -> asRead(part, patches)).toList();
+    } finally {
+      table.end();
+    }
+  }
+
+  List<Part> allParts() {
+    table.begin();
+    try {
+      return parts.parts();
+    } finally {
+      table.end();
+    }
+  }
+
+  long rowCount() {
+    try (PartSnapshot snapshot = snapshot(table::completeSnapshot)) {
+      return snapshot.parts().stream()
+          .filter(part -> !part.name().patch())
+          .mapToLong(part -> part.loaded().orElseThrow().rowCount())
+          .sum();
+    }
+  }
+
+  private Part asRead(Part part, List<Part> allPatches) {
+    List<Part> patches = Patches.of(part.name(), allPatches, Long.MAX_VALUE);
+    if (part.name().patch() || patches.isEmpty() && table.changes(part).isEmpty()) {
+      return part;
+    }
+    return part.readAs(table.present().seen(part, patches));
+  }
+}

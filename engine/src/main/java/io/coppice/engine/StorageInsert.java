@@ -1,0 +1,37 @@
+package io.coppice.engine;
+
+import java.io.IOException;
+import java.util.List;
+import org.apache.arrow.vector.VectorSchemaRoot;
+
+/**
+ * An insert into a table of any engine. No row is visible before {@link #finish}.
+ *
+ * <p>Confined to one thread. Closing it without {@link #finish} leaves nothing behind.
+ */
+public interface StorageInsert extends AutoCloseable {
+  /** Adds the rows of a batch as one block of the input. The batch is borrowed for the call. */
+  void add(VectorSchemaRoot batch) throws IOException;
+
+  /**
+   * Adds some rows of a block of the input. The batch is borrowed for the call.
+   *
+   * @param ends whether the block ends after these rows
+   */
+  void add(VectorSchemaRoot batch, boolean ends) throws IOException;
+
+  /** Names the columns that the input has. Call it before the first batch. */
+  StorageInsert ofColumns(List<String> given);
+
+  /** Deduplicates by this token instead of by the rows. Call it before the first batch. */
+  StorageInsert withToken(String text);
+
+  /** Accepts rows that the table has accepted before. Call it before the first batch. */
+  StorageInsert withoutDeduplication();
+
+  /** Commits all rows. */
+  InsertResult finish() throws IOException;
+
+  @Override
+  void close() throws IOException;
+}

@@ -1,0 +1,107 @@
+package io.coppice.engine;
+
+import io.coppice.engine.background.PartReservations;
+import io.coppice.language.expression.Literal;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartCleaner;
+import io.coppice.parts.set.PartSet;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/** Removes the outdated, empty and applied patch parts of a MergeTree table. Thread-safe. */
+final class TableCleaner {
+  private static final int MOST_CLEANED = 64;
+
+  private final TableState table;
+  private final PartSet parts;
+  private final PartReservations inUse;
+  private final PartCleaner cleaner;
+
+  TableCleaner(TableState table, PartReservations inUse) {
+    this.table = table;
+    this.parts = table.partSet();
+    this.inUse = inUse;
+    this.cleaner = new PartCleaner(parts, MOST_CLEANED);
+  }
+
+  /** Deletes all that is due, unless the table is closed meanwhile. */
+  void cleanNow() throws IOException {
+    PartCleaner.Cleaned cleaned;
+    do {
+      cleaned = cleanOnce();
+      if (!cleaned.failures().isEmpty()) {
+        throw cleaned.failures().get(0);
+      }
+    } while (cleaned.deleted() == MOST_CLEANED);
+  }
+
+  /** Deletes the outdated parts that are old enough and that no scan reads. */
+  void cleanOutdated() {
+    while (cleanOnce().deleted() == MOST_CLEANED) {
+      // More may be due.
+    }
+  }
+
+  /** Takes out patches that all parts have got. */
+  void removePatches() {
+    table.commits().readLock().lock();
+    try {
+      List<Part> active = parts.active();
+      for (Part patch : active) {
+        Optional<String> partition = patch.name().patchedPartition();
+        long version = patch.name().dataVersion();
+        if (partition.isPresent()
+            && active.stream()
+                .map(Part::name)
+                .filter(name -> name.partition().equals(partition.get()))
+                .allMatch(name -> name.dataVersion() >= version)) {
+          removeUnlessInUse(patch.name());
+        }
+      }
+    } finally {
+      table.commits().readLock().unlock();
+    }
+  }
+
+  /** Takes out parts without rows that no dropped part needs any more to stay dropped. */
+  void removeEmpty() {
+    Literal kept = table.create().settings().get("remove_empty_parts");
+    if (kept != null && kept.text().equals("0")) {
+      return;
+    }
+    table.commits().readLock().lock();
+    try {
+      List<Part> all = parts.parts();
+      for (Part part : parts.active()) {
+        boolean empty = part.loaded().orElseThrow().rowCount() == 0;
+        if (empty && all.stream().noneMatch(p -> !p.equals(part) && part.name().covers(p.name()))) {
+          removeUnlessInUse(part.name());
+        }
+      }
+    } finally {
+      table.commits().readLock().unlock();
+    }
+  }
+
+  /** A merge whose source went away would fail, and the OPTIMIZE that asked for it. */
+  private void removeUnlessInUse(PartName part) {
+    if (inUse.take(List.of(part))) {
+      try {
+        // Another thread may have removed or merged it since it was listed.
+        if (parts.active().stream().anyMatch(active -> active.name().equals(part))) {
+          parts.remove(part);
+        }
+      } finally {
+        inUse.free(List.of(part));
+      }
+    }
+  }
+
+  private PartCleaner.Cleaned cleanOnce() {
+    synchronized (cleaner) {
+      return cleaner.run(table::isOpen);
+    }
+  }
+}

@@ -1,0 +1,579 @@
+package io.coppice.engine;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.catalog.Catalog;
+import io.coppice.engine.catalog.DatabaseEntry;
+import io.coppice.engine.catalog.Layout;
+import io.coppice.engine.catalog.Links;
+import io.coppice.engine.catalog.TableEntry;
+import io.coppice.engine.catalog.Unserved;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.CreateDatabase;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.TableName;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * The open tables of an engine, and the statements that create, drop, attach and rename databases
+ * and tables. Lookups read an immutable view and take no lock. Thread-safe.
+ */
+final class TableRegistry {
+  private static final System.Logger LOG = System.getLogger(Engine.class.getName());
+
+  private final Disk disk;
+  private final CatalogLock lock;
+  private final StorageContext context;
+
+  /** The first one that supports an engine is used. */
+  private final List<StorageFactory> factories;
+
+  // Guarded by the lock.
+  private final Catalog catalog;
+  private final Map<TableName, ManagedStorage> tables = new LinkedHashMap<>();
+  private final Map<TableName, String> broken = new LinkedHashMap<>();
+
+  /** What there was after the last change; null when the engine is closed. */
+  private volatile View view;
+
+  /**
+   * The databases and tables of one moment.
+   *
+   * @param databases in the order of their names
+   * @param tables that are served, by database and name
+   */
+  private record View(
+      List<DatabaseEntry> databases,
+      Map<TableName, ManagedStorage> tables,
+      List<Unserved> unserved) {
+
+    boolean has(String database) {
+      return databases.stream().anyMatch(entry -> entry.name().equals(database));
+    }
+
+    List<String> names() {
+      return databases.stream().map(DatabaseEntry::name).toList();
+    }
+  }
+
+  /** Reads the catalog and opens the tables. Their background work begins with {@link #start}. */
+  TableRegistry(EngineResources resources) throws IOException {
+    EngineConfig config = resources.config();
+    disk = resources.disk();
+    factories = List.of(new ReplicatedFactory(), new MergeTreeFactory());
+    catalog =
+        Catalog.load(
+            disk,
+            config.path().map(Links::below).orElse(Links.NONE),
+            config.uuids(),
+            config.readOnly(),
+            engine -> factory(engine).isPresent());
+    lock = new CatalogLock(catalog, this::publish);
+    context = new StorageContext(resources, lock, this);
+    catalog.databases().forEach(this::openTables);
+    publish();
+  }
+
+  /** Starts the background work of all tables, and waits until they are usable. */
+  void start() {
+    lock.change("start tables", () -> tables.values().forEach(ManagedStorage::start));
+  }
+
+  CatalogLock lock() {
+    return lock;
+  }
+
+  private Optional<StorageFactory> factory(String engine) {
+    return factories.stream().filter(factory -> factory.supports(engine)).findFirst();
+  }
+
+  /**
+   * For a missing or unknown engine it is the MergeTree factory, which has the default and the
+   * error.
+   */
+  private StorageFactory factory(CreateTable create) {
+    return create
+        .engine()
+        .or(
+            () ->
+                create.source().orElse(null) instanceof CreateTable.Source.Like like
+                    ? storage(like.table()).create().engine()
+                    : Optional.empty())
+        .flatMap(engine -> factory(engine.name()))
+        .orElseGet(MergeTreeFactory::new);
+  }
+
+  private void openTables(DatabaseEntry database) {
+    for (TableEntry entry : catalog.tables(database.name())) {
+      if (!entry.detached()) {
+        openTable(entry);
+      }
+    }
+  }
+
+  private void openTable(TableEntry entry) {
+    try {
+      serve(entry.name(), opened(entry));
+      broken.remove(entry.name());
+    } catch (EngineException | IOException e) {
+      LOG.log(
+          System.Logger.Level.ERROR,
+          "table {0} is not served: {1}",
+          entry.name().text(),
+          e.getMessage());
+      LOG.log(System.Logger.Level.DEBUG, "table " + entry.name().text(), e);
+      broken.put(entry.name(), String.valueOf(e.getMessage()));
+    }
+  }
+
+  private ManagedStorage opened(TableEntry entry) throws IOException {
+    return factory(entry.create()).open(entry, disk.within(Layout.store(entry.uuid())), context);
+  }
+
+  /** Registers an open table; returns the one that had its name, or null. */
+  private ManagedStorage serve(TableName name, ManagedStorage table) {
+    lock.afterwards(table::awaitStart);
+    return tables.put(name, table);
+  }
+
+  /** Closes a table whose files stay. */
+  private void detach(ManagedStorage table, String why) {
+    table.retire(why, () -> {});
+    lock.afterwards(table::shutdown);
+  }
+
+  // Lookups
+
+  /** The open tables, by database and name; none when the engine is closed. */
+  Collection<ManagedStorage> open() {
+    View now = view;
+    return now == null ? List.of() : now.tables().values();
+  }
+
+  void requireOpen() {
+    now();
+  }
+
+  List<Storage> storages() {
+    return List.copyOf(now().tables().values());
+  }
+
+  List<DatabaseEntry> databaseEntries() {
+    return now().databases();
+  }
+
+  List<Unserved> unserved() {
+    return now().unserved();
+  }
+
+  private View now() {
+    View now = view;
+    if (now == null) {
+      throw new IllegalStateException("the engine is closed");
+    }
+    return now;
+  }
+
+  private void publish() {
+    List<DatabaseEntry> databases = List.copyOf(catalog.databases());
+    Map<TableName, ManagedStorage> served = new LinkedHashMap<>();
+    for (DatabaseEntry database : databases) {
+      for (TableEntry entry : catalog.tables(database.name())) {
+        Optional.ofNullable(tables.get(entry.name())).ifPresent(t -> served.put(entry.name(), t));
+      }
+    }
+    List<Unserved> unserved = new ArrayList<>(catalog.unserved());
+    broken.forEach((name, reason) -> unserved.add(new Unserved(name.text(), reason)));
+    view =
+        new View(
+            databases, Collections.unmodifiableMap(served), Collections.unmodifiableList(unserved));
+  }
+
+  /** The materialized views that are to get the new rows of a table, and do not here. */
+  List<String> viewsFedBy(TableName table) {
+    return now().unserved().stream()
+        .filter(each -> each.fedBy().equals(Optional.of(table)))
+        .map(Unserved::name)
+        .toList();
+  }
+
+  static TableName inDefault(TableName name) {
+    return name.in(Catalog.DEFAULT_DATABASE);
+  }
+
+  ManagedStorage storage(TableName name) {
+    TableName full = inDefault(name);
+    return find(full)
+        .orElseThrow(
+            () ->
+                unserved().stream()
+                    .filter(there -> there.name().equals(full.text()))
+                    .map(
+                        there ->
+                            EngineException.of(
+                                ErrorCode.NOT_IMPLEMENTED,
+                                "table %s is not served: %s",
+                                full.text(),
+                                there.reason()))
+                    .findFirst()
+                    .orElseGet(
+                        () ->
+                            EngineException.of(
+                                ErrorCode.UNKNOWN_TABLE, "table %s does not exist", full.text())));
+  }
+
+  Optional<ManagedStorage> find(TableName name) {
+    TableName full = inDefault(name);
+    View now = now();
+    String database = full.database().orElseThrow();
+    if (!now.has(database)) {
+      throw Catalog.unknownDatabase(database, now.names());
+    }
+    return Optional.ofNullable(now.tables().get(full));
+  }
+
+  /** A table that must be of a MergeTree engine. */
+  AbstractMergeTreeStorage mergeTree(TableName name) {
+    return mergeTree(storage(name));
+  }
+
+  static AbstractMergeTreeStorage mergeTree(ManagedStorage storage) {
+    return storage
+        .table()
+        .orElseThrow(() -> storage.unsupported("this operation: it needs a MergeTree table"))
+        .storage();
+  }
+
+  // Databases
+
+  void createDatabase(CreateDatabase create) {
+    String engine = create.engine().map(e -> e.name()).orElse("Atomic");
+    if (!engine.equals("Atomic")) {
+      throw EngineException.of(
+          ErrorCode.UNKNOWN_DATABASE_ENGINE,
+          "database %s: engine %s is not served, only Atomic",
+          create.database(),
+          engine);
+    }
+    lock.change(
+        "create database " + create.database(),
+        () -> {
+          if (catalog.database(create.database()).isPresent()) {
+            if (create.ifNotExists()) {
+              return;
+            }
+            throw EngineException.of(
+                ErrorCode.DATABASE_ALREADY_EXISTS, "database %s exists already", create.database());
+          }
+          if (create.attach()) {
+            catalog.attachDatabase(create);
+            openTables(catalog.requireDatabase(create.database()));
+          } else {
+            catalog.createDatabase(create);
+          }
+        });
+  }
+
+  void detachDatabase(String name, boolean ifExists) {
+    lock.change(
+        "detach database " + name,
+        () -> {
+          if (catalog.database(name).isEmpty() && ifExists) {
+            return;
+          }
+          catalog.requireDatabase(name);
+          for (TableEntry entry : catalog.tables(name)) {
+            broken.remove(entry.name());
+            Optional.ofNullable(tables.remove(entry.name()))
+                .ifPresent(table -> detach(table, "was detached with its database"));
+          }
+          catalog.detachDatabase(name);
+        });
+  }
+
+  void dropDatabase(String name, boolean ifExists) {
+    lock.change(
+        "drop database " + name,
+        () -> {
+          if (catalog.database(name).isEmpty() && ifExists) {
+            return;
+          }
+          catalog.requireDatabase(name);
+          List<TableEntry> dropped = catalog.tables(name);
+          catalog.dropDatabase(name);
+          for (TableEntry table : dropped) {
+            forget(table);
+          }
+        });
+  }
+
+  void renameDatabase(String from, String to) {
+    lock.change(
+        "rename database " + from,
+        () -> {
+          catalog.requireDatabase(from);
+          if (catalog.database(to).isPresent()) {
+            throw EngineException.of(
+                ErrorCode.DATABASE_ALREADY_EXISTS, "database %s exists already", to);
+          }
+          Map<TableName, ManagedStorage> moved = new LinkedHashMap<>();
+          for (TableEntry table : catalog.tables(from)) {
+            Optional.ofNullable(tables.remove(table.name()))
+                .ifPresent(t -> moved.put(TableName.of(to, table.name().table()), t));
+          }
+          catalog.renameDatabase(from, to);
+          moved.forEach(
+              (name, table) -> {
+                tables.put(name, table);
+                table.become(catalog.table(name).orElseThrow());
+              });
+        });
+  }
+
+  // Tables
+
+  /** Creates a table; with IF NOT EXISTS it returns the one that exists. */
+  ManagedStorage create(CreateTable create, Map<String, Literal> allowing) {
+    TableName name = inDefault(create.name());
+    String what = "create table " + name.text();
+    Optional<TableEntry> planned =
+        lock.changed(
+            what,
+            () ->
+                wanted(create, name)
+                    ? Optional.of(planned(create, name, allowing))
+                    : Optional.empty());
+    if (planned.isEmpty()) {
+      return storage(name);
+    }
+    TableEntry entry = planned.get();
+    CreateTable complete =
+        create.attach() ? entry.create() : factory(entry.create()).register(entry, context);
+    return lock.changed(
+        what,
+        () ->
+            wanted(create, name)
+                ? made(name, entry.uuid(), complete, create.attach())
+                : storage(name));
+  }
+
+  /** Whether a table is to be made; false if it is there and may be. */
+  private boolean wanted(CreateTable create, TableName name) {
+    catalog.requireDatabase(name.database().orElseThrow());
+    catalog.requireNotUnserved(name);
+    Optional<TableEntry> old = catalog.table(name);
+    if (old.isEmpty() && create.mustExist()) {
+      throw EngineException.of(
+          ErrorCode.UNKNOWN_TABLE,
+          "table %s does not exist; CREATE OR REPLACE TABLE creates it too",
+          name.text());
+    }
+    if (old.isPresent() && create.ifNotExists()) {
+      return false;
+    }
+    if (old.isPresent() && !create.orReplace()) {
+      throw EngineException.of(
+          ErrorCode.TABLE_ALREADY_EXISTS, "table %s exists already", name.text());
+    }
+    return true;
+  }
+
+  /** The complete definition of a new table, checked. */
+  private TableEntry planned(CreateTable create, TableName name, Map<String, Literal> allowing) {
+    CreateTable complete = factory(create).define(create, name, allowing, context);
+    if (create.attach() && create.uuid().isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.INCORRECT_QUERY,
+          "attach table %s with a definition: it needs the UUID of the data; ATTACH TABLE %s"
+              + " brings back a detached table, CREATE TABLE makes a new one",
+          name.text(),
+          name.text());
+    }
+    return new TableEntry(
+        name, create.uuid().map(UUID::fromString).orElseGet(catalog::newUuid), complete, false);
+  }
+
+  private ManagedStorage made(TableName name, UUID uuid, CreateTable complete, boolean attach)
+      throws IOException {
+    Optional<TableEntry> old = catalog.table(name);
+    boolean fresh = catalog.prepareTable(uuid, attach);
+    ManagedStorage made;
+    try {
+      made = opened(new TableEntry(name, uuid, complete, false));
+    } catch (Throwable e) {
+      if (fresh) {
+        disk.deleteRecursively(Layout.store(uuid));
+      }
+      throw e;
+    }
+    made.become(catalog.createTable(name, uuid, complete));
+    ManagedStorage replaced = serve(name, made);
+    if (old.isPresent()) {
+      retire(replaced, old.get(), "was replaced");
+    }
+    return made;
+  }
+
+  void dropTable(TableName name, boolean ifExists, boolean ifEmpty) {
+    TableName full = inDefault(name);
+
+    Optional.ofNullable(now().tables().get(full)).ifPresent(ManagedStorage::checkDrop);
+    lock.change(
+        "drop table " + full.text(),
+        () -> {
+          Optional<TableEntry> entry = known(full, ifExists);
+          ManagedStorage table = tables.get(full);
+          if (entry.isPresent() && ifEmpty && table != null && table.rowCount() > 0) {
+            throw EngineException.of(
+                ErrorCode.TABLE_NOT_EMPTY,
+                "table %s has %d rows and is to be dropped only if it is empty",
+                full.text(),
+                table.rowCount());
+          }
+          if (entry.isPresent()) {
+            drop(entry.get());
+          }
+        });
+  }
+
+  private Optional<TableEntry> known(TableName full, boolean ifExists) {
+    catalog.requireDatabase(full.database().orElseThrow());
+    Optional<TableEntry> entry = catalog.table(full);
+    if (entry.isEmpty() && !ifExists) {
+      storage(full); // says why
+    }
+    return entry;
+  }
+
+  private void drop(TableEntry entry) throws IOException {
+    catalog.dropTable(entry);
+    forget(entry);
+  }
+
+  private void forget(TableEntry entry) throws IOException {
+    broken.remove(entry.name());
+    retire(tables.remove(entry.name()), entry, "was dropped");
+  }
+
+  /** Deletes a table's files when nothing uses them any more. */
+  private void retire(ManagedStorage table, TableEntry entry, String why) throws IOException {
+    if (table == null) {
+      catalog.finishDrop(entry);
+      lock.afterwards(() -> factory(entry.create()).unregister(entry, context));
+      return;
+    }
+    lock.afterwards(table.beginDrop());
+    table.retire(
+        why,
+        () -> {
+          try {
+            catalog.finishDrop(entry);
+          } catch (IOException e) {
+            // The next start deletes what is left.
+            LOG.log(System.Logger.Level.WARNING, "files of dropped " + entry.name().text(), e);
+          }
+        });
+  }
+
+  void detachTable(TableName name, boolean ifExists, boolean permanently) {
+    TableName full = inDefault(name);
+    lock.change(
+        "detach table " + full.text(),
+        () -> {
+          Optional<TableEntry> entry = known(full, ifExists);
+          if (entry.isEmpty() || !tables.containsKey(full)) {
+            if (entry.isPresent() && !ifExists) {
+              throw EngineException.of(
+                  ErrorCode.UNKNOWN_TABLE, "table %s is detached already", full.text());
+            }
+            return;
+          }
+          if (permanently) {
+            catalog.markDetached(entry.get(), true);
+          }
+          detach(tables.remove(full), "was detached");
+        });
+  }
+
+  ManagedStorage attachTable(TableName name, boolean ifNotExists) {
+    TableName full = inDefault(name);
+    return lock.changed(
+        "attach table " + full.text(),
+        () -> {
+          ManagedStorage there = tables.get(full);
+          if (there != null) {
+            if (ifNotExists) {
+              return there;
+            }
+            throw EngineException.of(
+                ErrorCode.TABLE_ALREADY_EXISTS, "table %s is attached already", full.text());
+          }
+          TableEntry entry = known(full, false).orElseThrow();
+          ManagedStorage opened = opened(entry);
+          if (entry.detached()) {
+            opened.become(catalog.markDetached(entry, false));
+          }
+          serve(full, opened);
+          broken.remove(full);
+          return opened;
+        });
+  }
+
+  void move(List<Catalog.Move> moves) {
+    List<TableName> sources = moves.stream().map(Catalog.Move::from).toList();
+    lock.change(
+        "rename table " + sources.get(0).text(),
+        () -> {
+          for (Catalog.Move move : moves) {
+            known(move.from(), false);
+            storage(move.from());
+            catalog.requireDatabase(move.to().database().orElseThrow());
+            catalog.requireNotUnserved(move.to());
+            if (catalog.table(move.to()).isPresent() && !sources.contains(move.to())) {
+              throw EngineException.of(
+                  ErrorCode.TABLE_ALREADY_EXISTS, "table %s exists already", move.to().text());
+            }
+          }
+          catalog.moveTables(moves);
+          List<ManagedStorage> moved = new ArrayList<>();
+          moves.forEach(move -> moved.add(tables.remove(move.from())));
+          for (int i = 0; i < moves.size(); i++) {
+            TableName to = moves.get(i).to();
+            tables.put(to, moved.get(i));
+            moved.get(i).become(catalog.table(to).orElseThrow());
+          }
+        });
+  }
+
+  /** Throws unless the name is that of a table, open or not, or {@code ifExists} is set. */
+  void requireKnown(String what, TableName name, boolean ifExists) {
+    lock.change(what, () -> known(inDefault(name), ifExists));
+  }
+
+  /**
+   * Retires all tables.
+   *
+   * @return those tables, to be shut down; empty if the registry was closed before
+   */
+  Optional<List<ManagedStorage>> close() {
+    List<ManagedStorage> retired = new ArrayList<>();
+    boolean wasOpen =
+        lock.close(
+            () -> {
+              view = null;
+              retired.addAll(tables.values());
+              retired.forEach(table -> table.retire("is of an engine that was closed", () -> {}));
+              tables.clear();
+            });
+    return wasOpen ? Optional.of(retired) : Optional.empty();
+  }
+}

@@ -1,0 +1,565 @@
+package io.coppice.engine;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.catalog.TableEntry;
+import io.coppice.engine.store.CommittingParts;
+import io.coppice.engine.store.Mutations;
+import io.coppice.engine.store.Mutations.Mutation;
+import io.coppice.engine.store.PartitionIds;
+import io.coppice.engine.store.Patches;
+import io.coppice.engine.store.ReplicaSchema;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.Alter.Command;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.LoadedPart;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartSet;
+import io.coppice.parts.set.PartSetSettings;
+import io.coppice.parts.set.PartSnapshot;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableSettings;
+import io.coppice.replicated.replica.SchemaHistory;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.apache.arrow.memory.BufferAllocator;
+
+/**
+ * What all work on a MergeTree table shares: its definition, parts, mutations, block counter, locks
+ * and reference count. Thread-safe.
+ */
+final class TableState {
+  private final Disk directory;
+  private final EngineResources resources;
+  private final CatalogLock catalog;
+  private final boolean readOnly;
+  private final Durability durability;
+  private final TableSettings.Profile profile;
+  private final PartSet parts;
+  private final Mutations mutations;
+  private final CommittingParts arriving = new CommittingParts();
+  private final AtomicLong lastBlock = new AtomicLong();
+  private final AtomicLong inserts = new AtomicLong();
+  private final List<Runnable> onRetire = new CopyOnWriteArrayList<>();
+  private volatile ReplicaHooks hooks = new ReplicaHooks() {};
+
+  /**
+   * Held shared to add parts, and exclusively to change or remove parts. It is taken before {@code
+   * lock} and before the {@link CatalogLock}.
+   */
+  private final ReentrantReadWriteLock commits = new ReentrantReadWriteLock(true);
+
+  private final ReentrantLock lock = new ReentrantLock();
+
+  @GuardedBy("lock")
+  private TableEntry entry;
+
+  @GuardedBy("lock")
+  private TableDefinition definition;
+
+  /** Present if parts follow schema versions, as those of replicas do, instead of mutations. */
+  @GuardedBy("lock")
+  private Optional<SchemaHistory> history;
+
+  /** Counts the changes of the definition that change how parts are read. */
+  @GuardedBy("lock")
+  private long dataVersion;
+
+  @GuardedBy("lock")
+  private int users;
+
+  /** Why new work is refused; null while the table is open. */
+  @GuardedBy("lock")
+  private String gone;
+
+  @GuardedBy("lock")
+  private Runnable whenUnused;
+
+  /**
+   * The definition at one moment.
+   *
+   * @param lastMutation later mutations are not part of this definition
+   */
+  record Present(
+      TableEntry entry,
+      TableDefinition definition,
+      Optional<SchemaHistory> history,
+      long dataVersion,
+      long lastMutation,
+      Mutations mutations) {
+
+    /** Whether a part has yet to be rewritten after the definition changed. */
+    boolean changes(PartName part) {
+      return mutations.changes(part);
+    }
+
+    /** The commands that a part needs to match the definition. */
+    List<Alter.Command> changes(Part part) {
+      return history.isPresent()
+          ? shape().changes(part.loaded().orElseThrow())
+          : mutations.changesSince(part.name().dataVersion(), part.name());
+    }
+
+    /** A part as it is read, with its pending changes and its patch parts applied. */
+    LoadedPart seen(Part part, List<Part> patches) {
+      if (history.isPresent()) {
+        return shape().seen(part, patches);
+      }
+      return Patches.patched(seen(part), patches.stream().map(this::seen).toList(), definition);
+    }
+
+    private LoadedPart seen(Part part) {
+      return mutations.seen(part.loaded().orElseThrow(), part.name(), definition);
+    }
+
+    ReplicaSchema shape() {
+      return new ReplicaSchema(entry.create(), definition, history.orElseThrow());
+    }
+  }
+
+  /** Loads the parts and mutations of a table whose directory exists. */
+  TableState(
+      TableEntry entry,
+      Disk directory,
+      Optional<SchemaHistory> history,
+      boolean readOnly,
+      StorageContext context)
+      throws IOException {
+    EngineConfig config = context.resources().config();
+    this.entry = entry;
+    this.definition = definition(entry, config);
+    this.history = history;
+    this.directory = directory;
+    this.resources = context.resources();
+    this.catalog = context.catalog();
+    this.readOnly = readOnly;
+    this.durability = config.durability();
+    this.profile = definition.settings().profile();
+    this.parts =
+        PartSet.load(
+            directory,
+            PartSetSettings.of(definition)
+                .with(entry.create().settings())
+                .fsyncPartDirectory(durability == Durability.DURABLE)
+                .readOnly(readOnly),
+            resources.allocator(),
+            resources.workers(),
+            config.time(),
+            (loaded, total) -> config.loading().loaded(entry.name(), loaded, total));
+    this.mutations =
+        Mutations.read(directory, (command, part) -> concerns(command, part, definition()));
+    lastBlock.set(mutations.last());
+    for (Part part : parts.parts()) {
+      long block = Math.max(part.name().maxBlock(), part.name().mutation());
+      lastBlock.accumulateAndGet(block, Math::max);
+    }
+  }
+
+  static TableDefinition definition(TableEntry entry, EngineConfig config) {
+    return definition(
+        entry.create(), config.durability(), Replication.profile(entry.create(), config.profile()));
+  }
+
+  /** The definition with what the durability asks for, where the table does not say itself. */
+  static TableDefinition definition(
+      CreateTable create, Durability durability, TableSettings.Profile profile) {
+    // What is there is not judged again by what a CREATE may say.
+    TableDefinition definition = TableDefinition.ofStored(create, profile).existing();
+    if (durability == Durability.FAST) {
+      return definition;
+    }
+    Map<String, Literal> settings = new LinkedHashMap<>();
+    settings.put("fsync_after_insert", Literal.IntegerLiteral.of(1));
+    settings.put("fsync_part_directory", Literal.IntegerLiteral.of(1));
+    settings.putAll(TableSettings.usable(create.settings(), profile));
+    return definition.with(TableSettings.of(settings, profile));
+  }
+
+  /** What the table's definition would be after a change. */
+  TableDefinition definition(CreateTable create) {
+    return definition(create, durability, profile);
+  }
+
+  TableDefinition definition() {
+    lock.lock();
+    try {
+      return definition;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  TableName name() {
+    return entry().name();
+  }
+
+  TableEntry entry() {
+    lock.lock();
+    try {
+      return entry;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  CreateTable create() {
+    TableEntry now = entry();
+    return now.create().named(false, now.name(), Optional.empty());
+  }
+
+  UUID uuid() {
+    return entry().uuid();
+  }
+
+  Disk directory() {
+    return directory;
+  }
+
+  Present present() {
+    lock.lock();
+    try {
+      return new Present(entry, definition, history, dataVersion, mutations.last(), mutations);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** As {@link #present}, but throws UNKNOWN_TABLE when the table is retired. */
+  Present presentIfOpen() {
+    return locked(
+        () -> {
+          requireOpen();
+          return present();
+        });
+  }
+
+  /** Computes something while the definition cannot change. */
+  <T> T locked(Supplier<T> step) {
+    lock.lock();
+    try {
+      return step.get();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  TableSettings.Profile profile() {
+    return profile;
+  }
+
+  EngineResources resources() {
+    return resources;
+  }
+
+  BufferAllocator allocator() {
+    return resources.allocator();
+  }
+
+  BufferAllocator backgroundAllocator() {
+    return resources.backgroundAllocator();
+  }
+
+  boolean readOnly() {
+    return readOnly;
+  }
+
+  Mutations mutations() {
+    return mutations;
+  }
+
+  CommittingParts arriving() {
+    return arriving;
+  }
+
+  ReplicaHooks hooks() {
+    return hooks;
+  }
+
+  /** Called once, before the table is used. */
+  void hooks(ReplicaHooks given) {
+    hooks = given;
+  }
+
+  boolean durable() {
+    return durability == Durability.DURABLE;
+  }
+
+  ReentrantReadWriteLock commits() {
+    return commits;
+  }
+
+  /** The active parts of one moment that no insert can come between any more. */
+  List<Part> settledParts() {
+    return arriving.settled(parts);
+  }
+
+  PartSet partSet() {
+    return parts;
+  }
+
+  long nextBlock() {
+    return lastBlock.incrementAndGet();
+  }
+
+  /** A name for the directory of an insert. */
+  String temporary() {
+    return "tmp_insert_" + inserts.incrementAndGet();
+  }
+
+  /** The active parts for a read of all rows, held until the caller closes the snapshot. */
+  PartSnapshot completeSnapshot() {
+    boolean restoring = hooks.restoring();
+    PartSnapshot snapshot = parts.snapshot();
+    if (restoring || hooks.restoring()) {
+      snapshot.close();
+      throw EngineException.of(
+          ErrorCode.TABLE_IS_READ_ONLY,
+          "can't read table %s: SYSTEM RESTORE REPLICA is unfinished, so rows are missing. It continues while the table has ZooKeeper; see system.replicas and system.replication_queue",
+          name().text());
+    }
+    return snapshot;
+  }
+
+  /** The commands that a part needs to match the definition. */
+  List<Alter.Command> changes(Part part) {
+    return present().changes(part);
+  }
+
+  /** Whether a command is for the partition of a part. */
+  boolean concerns(Command command, PartName part, TableDefinition definition) {
+    return TableMutations.partition(command)
+        .map(p -> PartitionIds.meant(definition, p, allocator()).test(part))
+        .orElse(true);
+  }
+
+  /** Throws ABORTED unless all sources of a merge or mutation are still active. */
+  void requireThere(List<PartName> sources) {
+    Set<PartName> active = new HashSet<>();
+    parts.active().forEach(part -> active.add(part.name()));
+    for (PartName source : sources) {
+      if (!active.contains(source)) {
+        throw EngineException.of(
+            ErrorCode.ABORTED,
+            "table %s: part %s was dropped while it was being merged or mutated",
+            name().text(),
+            source);
+      }
+    }
+  }
+
+  void refuseIfReadOnly(String what) {
+    refuseIfOpenedReadOnly(what);
+    TableProtection.requireWritable(this, what);
+  }
+
+  /** As {@link #refuseIfReadOnly}, for what the setting {@code table_readonly} allows. */
+  void refuseIfOpenedReadOnly(String what) {
+    if (readOnly && present().history().isPresent()) {
+      throw EngineException.of(
+          ErrorCode.TABLE_IS_READ_ONLY,
+          "can't %s %s: it is replicated, and %s",
+          what,
+          name().text(),
+          definition().oldSyntax()
+              ? "has its keys among the engine's arguments"
+              : "the engine only reads or has no ZooKeeper; open it with one");
+    }
+    if (readOnly) {
+      throw EngineException.of(
+          ErrorCode.READONLY,
+          "can't %s %s: the engine was opened to read only",
+          what,
+          name().text());
+    }
+  }
+
+  // Changing the definition
+
+  /** Stores a new definition and files of the table's directory in one atomic step. */
+  void store(CreateTable create, Map<String, String> files, Consumer<TableEntry> then) {
+    catalog.change(
+        "alter table " + name().text(),
+        () -> {
+          if (!isOpen()) {
+            throw EngineException.of(
+                ErrorCode.UNKNOWN_TABLE,
+                "table %s went away while it was being altered",
+                name().text());
+          }
+          then.accept(catalog.get().alterTable(entry(), create, files));
+        });
+  }
+
+  /** Takes a definition that the replicas have agreed on. */
+  void become(TableEntry other, SchemaHistory later) {
+    TableDefinition changed = definition(other.create());
+    lock.lock();
+    try {
+      dataVersion += later.changes().equals(history.orElseThrow().changes()) ? 0 : 1;
+      history = Optional.of(later);
+      adopt(other, changed);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  void become(TableEntry other) {
+    TableDefinition changed = definition(other.create());
+    lock.lock();
+    try {
+      adopt(other, changed);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  @GuardedBy("lock")
+  private void adopt(TableEntry other, TableDefinition changed) {
+    entry = other;
+    definition = changed;
+    parts.oldPartsLifetime(
+        PartSetSettings.of(changed).with(other.create().settings()).oldPartsLifetime());
+  }
+
+  /** Takes a definition together with the mutation that was stored with it. */
+  void become(TableEntry altered, Mutation mutation) {
+    TableDefinition after = definition(altered.create());
+    lock.lock();
+    try {
+      adopt(altered, after);
+      if (!mutation.ofDefinition().isEmpty()) {
+        dataVersion++;
+      }
+      mutations.add(mutation);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  // Reference counting
+
+  /** Runs work during which the table's files stay. */
+  void using(IoAction work) throws IOException {
+    begin();
+    try {
+      work.run();
+    } finally {
+      end();
+    }
+  }
+
+  /** Runs work while no other thread adds, changes or removes parts. */
+  void exclusively(IoAction work) throws IOException {
+    using(
+        () -> {
+          commits.writeLock().lock();
+          try {
+            work.run();
+          } finally {
+            commits.writeLock().unlock();
+          }
+        });
+  }
+
+  boolean isOpen() {
+    lock.lock();
+    try {
+      return gone == null;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Counts a user of the table's files, who calls {@link #end}. */
+  void begin() {
+    lock.lock();
+    try {
+      requireOpen();
+      users++;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void requireOpen() {
+    lock.lock();
+    try {
+      if (gone != null) {
+        throw EngineException.of(ErrorCode.UNKNOWN_TABLE, "table %s %s", entry.name().text(), gone);
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Counts a user of the table's files, who calls {@link #end}; not if it is gone. */
+  boolean tryBegin() {
+    lock.lock();
+    try {
+      if (gone == null) {
+        users++;
+      }
+      return gone == null;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  void end() {
+    Runnable last = null;
+    lock.lock();
+    try {
+      users--;
+      if (users == 0) {
+        last = whenUnused;
+        whenUnused = null;
+      }
+    } finally {
+      lock.unlock();
+    }
+    if (last != null) {
+      last.run();
+    }
+  }
+
+  /** Adds a step that stops background work. Steps added later run first. */
+  void onRetire(Runnable step) {
+    onRetire.add(0, step);
+  }
+
+  /** See {@link ManagedStorage#retire}. */
+  void retire(String why, Runnable then) {
+    onRetire.forEach(Runnable::run);
+    boolean unused;
+    lock.lock();
+    try {
+      gone = why;
+      unused = users == 0;
+      if (!unused) {
+        whenUnused = then;
+      }
+    } finally {
+      lock.unlock();
+    }
+    if (unused) {
+      then.run();
+    }
+  }
+}

@@ -1,0 +1,345 @@
+package io.coppice.engine.background;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.time.TimeSource;
+import io.coppice.merge.select.MergePool;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * What an engine does by itself to the parts of its tables. Few threads share many works by turns,
+ * a short time each, so that small merges do not wait for long ones.
+ *
+ * <p>Tables are looked at when their parts have changed, and now and then, for parts grow old.
+ *
+ * <p>Thread-safe. Without threads nothing happens by itself: {@link #runUntilIdle} does all there
+ * is to do.
+ */
+public final class BackgroundPool implements AutoCloseable {
+  /** Works at a time, as with ClickHouse's background_pool_size of 16 and two works for each. */
+  static final int PLACES = 32;
+
+  private static final long TURN_NANOS = Duration.ofMillis(20).toNanos();
+  private static final long LOOK_NANOS = Duration.ofSeconds(5).toNanos();
+  private static final System.Logger LOG = System.getLogger(BackgroundPool.class.getName());
+
+  private final TimeSource time;
+  private final Supplier<? extends Collection<? extends WorkSource>> tables;
+  private final List<Thread> threads = new ArrayList<>();
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Condition changed = lock.newCondition();
+
+  /** Works whose turn it is not. */
+  @GuardedBy("lock")
+  private final Deque<BackgroundTask> waiting = new ArrayDeque<>();
+
+  /** All works, those too whose turn it is and those that others carry out. */
+  @GuardedBy("lock")
+  private final Set<BackgroundTask> works = new HashSet<>();
+
+  /** Tables that may have work to do. */
+  @GuardedBy("lock")
+  private final Set<WorkSource> toLookAt = new LinkedHashSet<>();
+
+  @GuardedBy("lock")
+  private long nextLookNanos;
+
+  /** Threads that are at something. */
+  @GuardedBy("lock")
+  private int busy;
+
+  @GuardedBy("lock")
+  private boolean closed;
+
+  /**
+   * @param tables all that there are now
+   * @param thread makes threads, which are started with the first table that has parts
+   * @param count how many
+   */
+  public BackgroundPool(
+      TimeSource time,
+      Supplier<? extends Collection<? extends WorkSource>> tables,
+      Function<Runnable, Thread> thread,
+      int count) {
+    this.time = time;
+    this.tables = tables;
+    for (int i = 0; i < count; i++) {
+      threads.add(thread.apply(this::work));
+    }
+  }
+
+  /** Looks at a table soon, because its parts have changed or it may do again what it might not. */
+  public void look(WorkSource table) {
+    lock.lock();
+    try {
+      if (closed) {
+        return;
+      }
+      toLookAt.add(table);
+      for (Thread thread : threads) {
+        if (thread.getState() == Thread.State.NEW) {
+          nextLookNanos = time.monotonicNanos() + LOOK_NANOS;
+          thread.start();
+        }
+      }
+      changed.signal();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** How busy it is. */
+  public MergePool state() {
+    lock.lock();
+    try {
+      int ttl = (int) works.stream().filter(BackgroundTask::forTtl).count();
+      int count = Math.min(PLACES, works.size());
+      return new MergePool(PLACES, count, Math.min(ttl, count));
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Bytes of the disk that works keep free for themselves. */
+  public long reservedBytes() {
+    lock.lock();
+    try {
+      return works.stream().mapToLong(BackgroundTask::reservedBytes).sum();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Carries a work out in the calling thread, whose statement ends it, and closes it. */
+  public void run(BackgroundTask work) throws IOException {
+    lock.lock();
+    try {
+      if (closed) {
+        work.cancel();
+      }
+      works.add(work);
+    } finally {
+      lock.unlock();
+    }
+    Cancellation statement = Cancellation.current();
+    try {
+      while (work.advance()) {
+        if (Thread.currentThread().isInterrupted() || statement.ended()) {
+          work.cancel();
+        }
+      }
+    } catch (IOException | RuntimeException | Error e) {
+      work.failed(e);
+      statement.check();
+      throw e;
+    } finally {
+      end(work);
+    }
+  }
+
+  private void end(BackgroundTask work) {
+    try {
+      work.close();
+    } finally {
+      lock.lock();
+      try {
+        works.remove(work);
+        changed.signalAll();
+      } finally {
+        lock.unlock();
+      }
+    }
+  }
+
+  /**
+   * Does all that there is to do at this moment, in the calling thread beside those of the pool,
+   * and returns when none of it is left.
+   */
+  public void runUntilIdle() {
+    lock.lock();
+    try {
+      toLookAt.addAll(tables.get());
+    } finally {
+      lock.unlock();
+    }
+    do {
+      while (turn()) {}
+    } while (othersWork());
+  }
+
+  /** Waits while others are at the last works; whether there may be something to do again. */
+  @SuppressWarnings("WaitNotInLoop") // the loop is the caller's
+  private boolean othersWork() {
+    lock.lock();
+    try {
+      if (works.isEmpty() && busy == 0 && toLookAt.isEmpty()) {
+        return false;
+      }
+      if (waiting.isEmpty() && toLookAt.isEmpty()) {
+        changed.awaitUninterruptibly();
+      }
+      return !closed;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void work() {
+    while (true) {
+      lock.lock();
+      try {
+        while (!closed && waiting.isEmpty() && toLookAt.isEmpty()) {
+          if (time.monotonicNanos() >= nextLookNanos) {
+            nextLookNanos = time.monotonicNanos() + LOOK_NANOS;
+            toLookAt.addAll(tables.get());
+          } else {
+            time.await(lock, changed, nextLookNanos);
+          }
+        }
+        if (closed && waiting.isEmpty()) {
+          return;
+        }
+      } catch (InterruptedException e) {
+        return; // nobody does so; what waits is cancelled when the pool is closed
+      } finally {
+        lock.unlock();
+      }
+      turn();
+    }
+  }
+
+  /** Looks at a table or lets a work have its turn; whether there was any. */
+  private boolean turn() {
+    Optional<WorkSource> table = Optional.empty();
+    Optional<BackgroundTask> work = Optional.empty();
+    lock.lock();
+    try {
+      if (!closed && works.size() < PLACES && !toLookAt.isEmpty()) {
+        table = Optional.of(toLookAt.iterator().next());
+        toLookAt.remove(table.get());
+      } else {
+        work = Optional.ofNullable(waiting.pollFirst());
+      }
+      busy++;
+    } finally {
+      lock.unlock();
+    }
+    try {
+      table.ifPresent(this::begin);
+      work.ifPresent(this::letWork);
+    } finally {
+      lock.lock();
+      try {
+        busy--;
+        changed.signalAll();
+      } finally {
+        lock.unlock();
+      }
+    }
+    return table.isPresent() || work.isPresent();
+  }
+
+  private void begin(WorkSource table) {
+    Optional<BackgroundTask> found;
+    try {
+      found = table.nextWork();
+    } catch (RuntimeException | IOException e) {
+      LOG.log(System.Logger.Level.WARNING, "looking for merges of " + table.name().text(), e);
+      return;
+    }
+    if (found.isEmpty()) {
+      return;
+    }
+    lock.lock();
+    try {
+      works.add(found.get());
+      waiting.addLast(found.get());
+      if (closed) {
+        found.get().cancel();
+      } else {
+        toLookAt.add(table); // there may be more
+      }
+      changed.signalAll();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void letWork(BackgroundTask work) {
+    boolean more = false;
+    long end = time.monotonicNanos() + TURN_NANOS;
+    try {
+      do {
+        more = work.advance();
+      } while (more && time.monotonicNanos() < end);
+    } catch (IOException | RuntimeException | Error e) {
+      more = false;
+      work.failed(e);
+    } finally {
+      if (more) {
+        lock.lock();
+        try {
+          waiting.addLast(work);
+        } finally {
+          lock.unlock();
+        }
+      } else {
+        end(work);
+      }
+    }
+  }
+
+  /** Cancels all works, and returns when they have ended. */
+  @Override
+  public void close() {
+    boolean interrupted = false;
+    lock.lock();
+    try {
+      closed = true;
+      toLookAt.clear();
+      works.forEach(BackgroundTask::cancel);
+      changed.signalAll();
+    } finally {
+      lock.unlock();
+    }
+    while (turn()) {}
+    lock.lock();
+    try {
+      while (!works.isEmpty() || busy > 0) {
+        try {
+          changed.await();
+        } catch (InterruptedException e) {
+          interrupted = true;
+        }
+      }
+    } finally {
+      lock.unlock();
+    }
+    for (Thread thread : threads) {
+      while (thread.isAlive()) {
+        try {
+          thread.join();
+        } catch (InterruptedException e) {
+          interrupted = true;
+        }
+      }
+    }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

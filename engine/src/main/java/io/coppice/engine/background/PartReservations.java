@@ -1,0 +1,97 @@
+package io.coppice.engine.background;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.time.TimeSource;
+import io.coppice.engine.store.Mutations;
+import io.coppice.parts.name.PartName;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * The parts of a table that merges and mutations have taken for themselves: no two works write the
+ * same rows. A part is taken with what mutations make of it meanwhile. Thread-safe.
+ */
+public final class PartReservations {
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Condition freed = lock.newCondition();
+
+  /** Names as before any mutation. */
+  @GuardedBy("lock")
+  private final Set<PartName> names = new HashSet<>();
+
+  private static PartName unmutated(PartName name) {
+    return Mutations.through(name, 0);
+  }
+
+  /** Takes all of some parts, or none if any is taken already. */
+  public boolean take(Collection<PartName> wanted) {
+    List<PartName> plain = wanted.stream().map(PartReservations::unmutated).toList();
+    lock.lock();
+    try {
+      if (!Collections.disjoint(names, plain)) {
+        return false;
+      }
+      names.addAll(plain);
+      return true;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Gives parts back that were taken. */
+  public void free(Collection<PartName> taken) {
+    lock.lock();
+    try {
+      taken.forEach(name -> names.remove(unmutated(name)));
+      freed.signalAll();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Those of some parts that are taken now. */
+  public Set<PartName> among(Collection<PartName> some) {
+    lock.lock();
+    try {
+      Set<PartName> taken = new HashSet<>();
+      for (PartName name : some) {
+        if (names.contains(unmutated(name))) {
+          taken.add(name);
+        }
+      }
+      return taken;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Waits until one of these parts, which were taken, is given back.
+   *
+   * @return false when that takes longer than {@code most}
+   */
+  public boolean awaitFreed(Set<PartName> taken, Duration most, TimeSource time)
+      throws InterruptedException {
+    long until = time.monotonicNanos() + most.toNanos();
+    List<PartName> plain = taken.stream().map(PartReservations::unmutated).toList();
+    lock.lock();
+    try {
+      while (names.containsAll(plain)) {
+        if (time.monotonicNanos() >= until) {
+          return false;
+        }
+        Cancellation.current().await(time, lock, freed, until);
+      }
+      return true;
+    } finally {
+      lock.unlock();
+    }
+  }
+}

@@ -1,0 +1,15 @@
+package io.coppice.engine.background;
+
+import io.coppice.language.statement.TableName;
+import java.io.IOException;
+import java.util.Optional;
+
+/** A table that may have merges or mutations for the {@link BackgroundPool}. Thread-safe. */
+public interface WorkSource {
+  TableName name();
+
+  /** The next task; empty if there is none now. The caller runs and closes it. */
+  default Optional<BackgroundTask> nextWork() throws IOException {
+    return Optional.empty();
+  }
+}

@@ -1,0 +1,50 @@
+package io.coppice.engine.runtime;
+
+import io.coppice.parts.column.Gather;
+import io.coppice.parts.column.Vectors;
+import io.coppice.parts.stream.DirectMemory;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.memory.OutOfMemoryException;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.Field;
+
+/** Copies of batches that must last longer than those they are of. Stateless. */
+public final class BatchCopy {
+  private BatchCopy() {}
+
+  /** A copy, which the caller closes. */
+  public static VectorSchemaRoot of(VectorSchemaRoot batch, BufferAllocator allocator) {
+    List<FieldVector> vectors = new ArrayList<>();
+    int rows = batch.getRowCount();
+    boolean done = false;
+    try {
+      for (FieldVector vector : batch.getFieldVectors()) {
+        // The schema has the names: a vector of a result may be named after its expression.
+        Field field = vector.getField();
+        String name = batch.getSchema().getFields().get(vectors.size()).getName();
+        FieldVector copy =
+            new Field(name, field.getFieldType(), field.getChildren()).createVector(allocator);
+        vectors.add(copy);
+        Gather.appendRange(vector, 0, rows, copy, 0);
+        Vectors.finish(copy, rows);
+      }
+      done = true;
+    } catch (OutOfMemoryException e) {
+      throw DirectMemory.lacking(e, "a copy of rows to insert");
+    } finally {
+      if (!done) {
+        Vectors.close(vectors);
+      }
+    }
+    return new VectorSchemaRoot(
+        vectors.stream().map(FieldVector::getField).toList(), vectors, rows);
+  }
+
+  /** Bytes in memory. */
+  public static long sizeBytes(VectorSchemaRoot batch) {
+    return batch.getFieldVectors().stream().mapToLong(FieldVector::getBufferSize).sum();
+  }
+}

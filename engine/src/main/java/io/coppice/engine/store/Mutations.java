@@ -1,0 +1,355 @@
+package io.coppice.engine.store;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.Alter.Command;
+import io.coppice.merge.mutate.MutationTask;
+import io.coppice.parts.format.MutationFile;
+import io.coppice.parts.name.MutationName;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.LoadedPart;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.write.PartChange;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiPredicate;
+import java.util.stream.Collectors;
+
+/**
+ * The mutations of a table as their files say what they are, and what became of them. A part goes
+ * through those whose numbers are above its data's. Thread-safe.
+ */
+public final class Mutations {
+  /** So many stay when they are done, as with ClickHouse's finished_mutations_to_keep. */
+  private static final int KEPT = 100;
+
+  /**
+   * A mutation.
+   *
+   * @param number parts whose data is older go through it
+   * @param created in whole seconds
+   * @param text of its commands, as its file has it
+   * @param commands none where they are not understood
+   */
+  public record Mutation(
+      long number, Instant created, String text, Optional<List<Command>> commands) {
+    public static Mutation of(long number, Instant created, List<Command> commands) {
+      String text =
+          commands.stream().map(c -> "(" + c.text() + ")").collect(Collectors.joining(", "));
+      return new Mutation(number, created, text, Optional.of(List.copyOf(commands)));
+    }
+
+    public boolean served() {
+      return commands.isPresent() && commands.get().stream().allMatch(MutationTask::serves);
+    }
+
+    /** Commands by which the table's definition has changed too: reading heeds them at once. */
+    public List<Command> ofDefinition() {
+      return commands.orElse(List.of()).stream().filter(PartChange::serves).toList();
+    }
+
+    public String file() {
+      return new MutationName(number).text();
+    }
+
+    /** The content of its file. */
+    public String content() {
+      return new String(new MutationFile(created, text).write(), StandardCharsets.UTF_8);
+    }
+  }
+
+  /**
+   * Why a part could not be mutated.
+   *
+   * @param atMillis wall clock
+   */
+  public record Failure(PartName part, long atMillis, EngineException reason) {}
+
+  private final Disk directory;
+
+  /** Whether a command is for the partition of a part. Not asked under the lock. */
+  private final BiPredicate<Command, PartName> concerns;
+
+  private final ReentrantLock lock = new ReentrantLock();
+
+  @GuardedBy("lock")
+  private final NavigableMap<Long, Mutation> known = new TreeMap<>();
+
+  /**
+   * Those that the definition has changed by since the table was opened, long done or not: an
+   * insert that began before has yet to follow them.
+   */
+  @GuardedBy("lock")
+  private final NavigableMap<Long, Mutation> ofDefinition = new TreeMap<>();
+
+  /** The last failure of each mutation that has yet to succeed. */
+  @GuardedBy("lock")
+  private final Map<Long, Failure> failures = new TreeMap<>();
+
+  public Mutations(Disk directory, BiPredicate<Command, PartName> concerns) {
+    this.concerns = concerns;
+    this.directory = directory;
+  }
+
+  /** Reads what the table's directory says. */
+  public static Mutations read(Disk directory, BiPredicate<Command, PartName> concerns)
+      throws IOException {
+    Mutations mutations = new Mutations(directory, concerns);
+    TreeSet<Long> numbers = new TreeSet<>();
+    // Of a hundred thousand parts only the names are looked at.
+    for (Disk.Entry entry : directory.list("", name -> name.startsWith("mutation_"))) {
+      if (!entry.directory()) {
+        MutationName.tryParse(entry.name()).ifPresent(name -> numbers.add(name.number()));
+      }
+    }
+    for (long number : numbers) {
+      String file = new MutationName(number).text();
+      MutationFile read =
+          MutationFile.read(
+              directory.readAll(file, MutationFile.LIMIT_BYTES), directory.describe(file));
+      mutations.add(
+          new Mutation(number, read.createTime(), read.commands(), commands(read.commands())));
+    }
+    return mutations;
+  }
+
+  private static Optional<List<Command>> commands(String text) {
+    try {
+      return Parser.statement("ALTER TABLE t " + text) instanceof Alter alter
+          ? Optional.of(alter.commands())
+          : Optional.empty();
+    } catch (EngineException e) {
+      System.getLogger(Mutations.class.getName())
+          .log(System.Logger.Level.WARNING, "a mutation that is not understood: " + text, e);
+      return Optional.empty();
+    }
+  }
+
+  /** The highest number that a mutation has; 0 when there is none. */
+  public long last() {
+    lock.lock();
+    try {
+      // Also of those that TRUNCATE has forgotten: an insert that begins now has not missed them.
+      return Math.max(
+          known.isEmpty() ? 0 : known.lastKey(),
+          ofDefinition.isEmpty() ? 0 : ofDefinition.lastKey());
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** The numbers of all. */
+  public List<Long> numbers() {
+    lock.lock();
+    try {
+      return List.copyOf(known.keySet());
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  public List<Mutation> all() {
+    lock.lock();
+    try {
+      return List.copyOf(known.values());
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Those with higher numbers, in their order. */
+  public List<Mutation> since(long number) {
+    lock.lock();
+    try {
+      return known.isEmpty() || known.lastKey() <= number
+          ? List.of()
+          : List.copyOf(known.tailMap(number, false).values());
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** What commands of mutations with higher numbers have made of the definition. */
+  public List<Command> changesSince(long number, PartName part) {
+    return changesSince(number).stream().filter(command -> concerns.test(command, part)).toList();
+  }
+
+  private List<Command> changesSince(long number) {
+    lock.lock();
+    try {
+      return ofDefinition.tailMap(number, false).values().stream()
+          .flatMap(mutation -> mutation.ofDefinition().stream())
+          .toList();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  public void add(Mutation mutation) {
+    lock.lock();
+    try {
+      known.put(mutation.number(), mutation);
+      if (!mutation.ofDefinition().isEmpty()) {
+        ofDefinition.put(mutation.number(), mutation);
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Whether all of these are there still: none was killed. */
+  public boolean has(Collection<Long> numbers) {
+    lock.lock();
+    try {
+      return known.keySet().containsAll(numbers);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Those that a part has yet to go through. */
+  public List<Mutation> pending(PartName part) {
+    return since(part.dataVersion());
+  }
+
+  /** The number of the first mutation that a part has yet to go through; the highest if none. */
+  public long next(PartName part) {
+    List<Mutation> pending = pending(part);
+    return pending.isEmpty() ? Long.MAX_VALUE : pending.get(0).number();
+  }
+
+  /** Those that a part can go through now: up to the first that is not served. */
+  public List<Mutation> due(PartName part) {
+    return pending(part).stream().takeWhile(Mutation::served).toList();
+  }
+
+  /** Whether a part is other than the table's definition says. */
+  public boolean changes(PartName part) {
+    return pending(part).stream().anyMatch(mutation -> !mutation.ofDefinition().isEmpty());
+  }
+
+  /** A part as it reads now: the table's definition may have changed since it was written. */
+  public LoadedPart seen(LoadedPart part, PartName name, TableDefinition table) {
+    PartChange change = PartChange.none(part.columns());
+    boolean changed = false;
+    for (Mutation mutation : pending(name)) {
+      for (Command command : mutation.ofDefinition()) {
+        if (concerns.test(command, name)) {
+          change = change.then(command);
+          changed = true;
+        }
+      }
+    }
+    return changed ? change.seen(part, table) : part;
+  }
+
+  /** The name of a part that has gone through a mutation. */
+  public static PartName through(PartName part, long number) {
+    return new PartName(
+        part.partition(), part.minBlock(), part.maxBlock(), part.level(), number, part.days());
+  }
+
+  // Failing, and being killed
+
+  public void failed(Collection<Long> numbers, Failure failure) {
+    lock.lock();
+    try {
+      for (long number : numbers) {
+        if (known.containsKey(number)) {
+          failures.put(number, failure);
+        }
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** What was wrong with a part is not any more. */
+  public void succeeded(PartName part) {
+    lock.lock();
+    try {
+      failures.values().removeIf(failure -> failure.part().equals(part));
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  public Optional<Failure> failure(long number) {
+    lock.lock();
+    try {
+      return Optional.ofNullable(failures.get(number));
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Forgets a mutation for good: after a crash too it is not there. */
+  public void kill(long number) throws IOException {
+    lock.lock();
+    try {
+      Mutation mutation = known.get(number);
+      if (mutation != null) {
+        directory.delete(mutation.file());
+        directory.syncDirectory("");
+        known.remove(number);
+        failures.remove(number);
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Deletes the files of all mutations of a table that has no part left for them. */
+  public void forgetAll() throws IOException {
+    forget(Long.MAX_VALUE, 0);
+  }
+
+  /**
+   * Deletes the files of mutations that have long been done.
+   *
+   * @param done all parts have gone through those up to here
+   */
+  public void forgetOld(long done) throws IOException {
+    forget(done, KEPT);
+  }
+
+  private void forget(long upTo, int kept) throws IOException {
+    lock.lock();
+    try {
+      while (known.size() > kept && known.firstKey() <= upTo) {
+        directory.delete(known.firstEntry().getValue().file());
+        failures.remove(known.firstKey());
+        known.pollFirstEntry();
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Throws NOT_IMPLEMENTED if one of the parts waits for a mutation that cannot run here. */
+  public void requireSupported(List<PartName> todo) {
+    for (PartName part : todo) {
+      Optional<Mutation> first = pending(part).stream().filter(m -> !m.served()).findFirst();
+      if (first.isPresent()) {
+        throw EngineException.of(
+            ErrorCode.NOT_IMPLEMENTED,
+            "part %s has yet to go through %s, which is not served here; let ClickHouse finish it",
+            part,
+            first.get().file());
+      }
+    }
+  }
+}

@@ -1,0 +1,66 @@
+package io.coppice.engine.store;
+
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.LoadedPart;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * The patch parts that lightweight UPDATEs have left: which a part has yet to get. Merges and
+ * mutations write them into the part, whose version is theirs then. Stateless.
+ */
+public final class Patches {
+  private Patches() {}
+
+  /**
+   * Those that are newer than a part's data, the oldest first.
+   *
+   * @param before only those that are older than this mutation, which the part waits for
+   */
+  public static List<Part> of(PartName part, Collection<Part> active, long before) {
+    List<Part> patches = new ArrayList<>();
+    for (Part other : active) {
+      PartName name = other.name();
+      boolean newer = name.dataVersion() > part.dataVersion() && name.dataVersion() < before;
+      if (newer && name.patchedPartition().filter(part.partition()::equals).isPresent()) {
+        patches.add(other);
+      }
+    }
+    patches.sort(Comparator.comparing(patch -> patch.name().dataVersion()));
+    return patches;
+  }
+
+  /**
+   * The versions that a merge of patches may begin with but not reach across: ClickHouse wants a
+   * part to have got all of a patch or nothing.
+   *
+   * @param patch any of their partition
+   * @param busy parts that are being written anew, to a version that may be any patch's
+   */
+  public static List<Long> borders(PartName patch, List<PartName> active, Set<PartName> busy) {
+    String patched = patch.patchedPartition().orElseThrow();
+    boolean any = busy.stream().anyMatch(part -> part.partition().equals(patched));
+    return active.stream()
+        .filter(part -> part.partition().equals(any ? patch.partition() : patched))
+        .map(part -> part.dataVersion() + 1)
+        .toList();
+  }
+
+  /** A part as it reads with patches. */
+  public static LoadedPart patched(
+      LoadedPart part, List<LoadedPart> patches, TableDefinition table) {
+    if (patches.isEmpty()) {
+      return part;
+    }
+    Set<String> updated = new TreeSet<>();
+    patches.forEach(patch -> updated.addAll(patch.columns().keySet()));
+    return part.patched(patches, TableDependencies.of(table).indexesOver(updated, part::holds));
+  }
+}
