@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -114,7 +115,12 @@ class NativeClientPeerTest {
                   ? "SET allow_experimental_low_cardinality_type = 1"
                   : RandomSchemas.sessionSettings()));
       for (int i = 0; i < 12; i++) {
-        RandomSchemas.Table table = schemas.next(8);
+        // 18.16 makes several columns of an array of tuples.
+        RandomSchemas.Table table =
+            Stream.generate(() -> schemas.next(8))
+                .filter(one -> !old || !one.createSql("t").contains("Array(Tuple("))
+                .findFirst()
+                .orElseThrow();
         String name = "random" + i;
         client.execute(
             QueryPacket.of(table.createSql(name).replaceFirst("(?s)ENGINE.*", "ENGINE = Memory")));
