@@ -120,6 +120,27 @@ final class RecordInput {
     return -1;
   }
 
+  /** The place of the next byte that is one of two, from {@code place} on; else the input's end. */
+  int find(int place, char one, char other) throws IOException {
+    int i = place;
+    do {
+      for (int last = end - start - Long.BYTES; i <= last; i += Long.BYTES) {
+        long word = Memory.getLong(buffer, start + i);
+        long found = EightBytes.equal(word, one) | EightBytes.equal(word, other);
+        if (found != 0) {
+          return i + (Long.numberOfTrailingZeros(found) >>> 3);
+        }
+      }
+      for (; i < end - start; i++) {
+        int b = buffer[start + i] & 0xFF;
+        if (b == one || b == other) {
+          return i;
+        }
+      }
+    } while (available(i));
+    return i;
+  }
+
   static boolean space(int b) {
     return b == ' ' || b == '\t' || b == '\n' || b == '\r';
   }

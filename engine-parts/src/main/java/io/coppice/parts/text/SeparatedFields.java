@@ -123,7 +123,7 @@ final class SeparatedFields {
     }
     from = i;
     quoted = false;
-    to = endOfUnquoted(i);
+    to = input.find(i, (char) separator, (char) newline);
     end(to);
     dropCarriageReturns();
     byte[] bytes = input.bytes();
@@ -133,36 +133,21 @@ final class SeparatedFields {
     }
   }
 
-  private int endOfUnquoted(int place) throws IOException {
-    int i = place;
-    do {
-      byte[] bytes = input.bytes();
-      int start = input.start();
-      for (int size = input.size(); i < size; i++) {
-        if (bytes[start + i] == separator || bytes[start + i] == newline) {
-          return i;
-        }
-      }
-    } while (input.available(i));
-    return i;
-  }
-
   private void quotedField(int place) throws IOException {
     int i = place + 1;
     from = place;
     unquotedSize = 0;
-    for (; ; i++) {
-      int b = input.at(i);
-      if (b < 0) {
+    while (true) {
+      int quote = input.find(i, '"', '"');
+      if (!input.available(quote)) {
         throw at(place, "expected a closing double quote, found the end");
       }
-      if (b == '"' && input.at(++i) != '"') {
+      boolean doubled = input.at(quote + 1) == '"';
+      keep(i, doubled ? quote + 1 : quote);
+      i = quote + (doubled ? 2 : 1);
+      if (!doubled) {
         break;
       }
-      if (unquotedSize == unquoted.length) {
-        unquoted = Heap.copyOf(unquoted, unquoted.length * 2);
-      }
-      unquoted[unquotedSize++] = (byte) b;
     }
     to = i;
     quoted = true;
@@ -178,6 +163,16 @@ final class SeparatedFields {
               + " or the end of the line behind a quoted field; a quote inside a field is written twice");
     }
     end(i);
+  }
+
+  /** Appends the bytes between two places to the text of a quoted field. */
+  private void keep(int first, int end) {
+    int size = unquotedSize + end - first;
+    if (size > unquoted.length) {
+      unquoted = Heap.copyOf(unquoted, Math.max(size, unquoted.length * 2));
+    }
+    System.arraycopy(input.bytes(), input.start() + first, unquoted, unquotedSize, end - first);
+    unquotedSize = size;
   }
 
   private void end(int place) throws IOException {
