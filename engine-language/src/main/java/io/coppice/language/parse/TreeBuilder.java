@@ -68,8 +68,12 @@ final class TreeBuilder {
 
   private final String text;
 
+  /** Whether every character is one code point, so that token positions are indexes of the text. */
+  private final boolean singleChars;
+
   TreeBuilder(String text) {
     this.text = text;
+    this.singleChars = text.codePointCount(0, text.length()) == text.length();
   }
 
   CreateTable createTable(ClickHouseParser.CreateTableContext tree) {
@@ -738,9 +742,9 @@ final class TreeBuilder {
 
   /** The text a node was made from, as written. */
   String source(ParserRuleContext node) {
-    // Token positions count code points, the text's are UTF-16.
-    int from = text.offsetByCodePoints(0, node.getStart().getStartIndex());
-    int to = text.offsetByCodePoints(from, length(node));
+    int start = node.getStart().getStartIndex();
+    int from = singleChars ? start : text.offsetByCodePoints(0, start);
+    int to = singleChars ? from + length(node) : text.offsetByCodePoints(from, length(node));
     return text.substring(from, to);
   }
 
