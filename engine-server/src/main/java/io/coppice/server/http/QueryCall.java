@@ -44,6 +44,7 @@ final class QueryCall {
   private final long begunNanos;
   private final Caller caller;
   private final Optional<ProgressHeaders> progress;
+  private final InputNotes notes = new InputNotes();
   private final Cancellation cancellation = new Cancellation();
   private volatile Optional<HangUp> hangUp = Optional.empty();
   private volatile Optional<ProcessList.Running> listed = Optional.empty();
@@ -73,6 +74,7 @@ final class QueryCall {
             asked.queryId(),
             this::progressed);
     this.session = lasting.copyFor(caller);
+    session.onNote(notes);
     this.progress = asked.progress();
     this.begunNanos = engine.config().time().monotonicNanos();
   }
@@ -264,6 +266,7 @@ final class QueryCall {
 
   /** What is known when the first byte is sent, which for all but long results is all. */
   private void summarize(QueryResult result) {
+    notes.send(response);
     response
         .getHeaders()
         .put("X-ClickHouse-Summary", summary())
