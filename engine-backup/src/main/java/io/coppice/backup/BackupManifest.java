@@ -90,7 +90,7 @@ final class BackupManifest {
             case "use_base", "encrypted_by_disk" ->
                 throw EngineException.of(
                     ErrorCode.NOT_IMPLEMENTED,
-                    "%s has %s: only whole backups that are not encrypted are served",
+                    "%s has %s: only full, unencrypted backups are supported",
                     backup.describe(NAME),
                     xml.getLocalName());
             default -> {}
@@ -103,7 +103,7 @@ final class BackupManifest {
     } catch (XMLStreamException | IllegalArgumentException e) {
       throw new EngineException(
           ErrorCode.BACKUP_DAMAGED,
-          backup.describe(NAME) + " is no manifest: " + e.getMessage(),
+          backup.describe(NAME) + " is not a manifest: " + e.getMessage(),
           e);
     }
     if (!version.matches("[12]")) {

@@ -32,7 +32,7 @@ public final class BackupReader {
     if (!backup.exists(BackupManifest.NAME)) {
       throw EngineException.of(
           ErrorCode.BACKUP_NOT_FOUND,
-          "there is no %s: it is no backup, or one that was not finished",
+          "there is no %s: this is not a backup, or the backup is unfinished",
           backup.describe(BackupManifest.NAME));
     }
     this.backup = backup;
@@ -91,7 +91,7 @@ public final class BackupReader {
     if (file == null) {
       throw EngineException.of(
           ErrorCode.BACKUP_ENTRY_NOT_FOUND,
-          "backup %s has no %s, but %s",
+          "backup %s has no %s; it has %s",
           backup.describe(""),
           name,
           files("metadata").stream().map(BackupFile::name).limit(20).toList());

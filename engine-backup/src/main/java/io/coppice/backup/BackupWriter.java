@@ -56,7 +56,7 @@ public final class BackupWriter implements Closeable {
     if (backup.list("").size() != count) {
       throw EngineException.of(
           ErrorCode.BACKUP_ALREADY_EXISTS,
-          "can't make a backup in %s, which is not empty; name another place",
+          "can't write a backup to %s, which is not empty; choose another directory",
           backup.describe(""));
     }
   }

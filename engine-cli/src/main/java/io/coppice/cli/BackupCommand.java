@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "backup",
     description =
-        "Works on backups, Coppice's and ClickHouse's. BACKUP TABLE and RESTORE TABLE are statements.",
+        "Checks backups of Coppice and ClickHouse. BACKUP TABLE and RESTORE TABLE are statements.",
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "COMMAND")
 final class BackupCommand {

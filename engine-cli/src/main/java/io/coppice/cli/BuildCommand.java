@@ -44,9 +44,8 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "build",
     description = {
-      "Builds ready parts from rows: split by partition, sorted, written as ClickHouse writes"
-          + " them.",
-      "Reads as much at once as one part holds, however large the input."
+      "Builds parts from rows: split by partition, sorted, written as ClickHouse writes" + " them.",
+      "Holds one part's rows in memory at a time, however large the input."
     },
     mixinStandardHelpOptions = true)
 final class BuildCommand implements Callable<Integer> {
@@ -69,33 +68,33 @@ final class BuildCommand implements Callable<Integer> {
       names = "--input",
       required = true,
       paramLabel = "FILE|-",
-      description = "Files with rows, also with .gz behind their names; - is the standard input.")
+      description = "Input files, compressed or not; - is the standard input.")
   private List<String> inputs;
 
   @Option(
       names = "--setting",
       paramLabel = "NAME=VALUE",
-      description = "Of formats, as input_format_allow_errors_num=10; also several.")
+      description = "A format setting, such as input_format_allow_errors_num=10; repeatable.")
   private Map<String, String> settings = new LinkedHashMap<>();
 
   @Option(
       names = "--input-format",
       paramLabel = "FORMAT",
       description =
-          "TSV, CSV, JSONEachRow and their kin, Values, RowBinary, Native, Arrow, ArrowStream or"
-              + " Parquet. Default: as the name of the file tells.")
+          "TSV, CSV, JSONEachRow and their variants, Values, RowBinary, Native, Arrow, ArrowStream or"
+              + " Parquet. Default: by the file's extension.")
   private String inputFormat;
 
   @Option(
       names = "--skip-unknown",
-      description = "Passes over columns of the input that the table does not have.")
+      description = "Skips columns of the input that the table does not have.")
   private boolean skipUnknown;
 
   @Option(
       names = "--out",
       required = true,
       paramLabel = "DIR",
-      description = "Where the parts are put; made if need be.")
+      description = "The output directory; created if missing.")
   private Path out;
 
   @Option(
@@ -115,7 +114,7 @@ final class BuildCommand implements Callable<Integer> {
       names = "--max-block-rows",
       paramLabel = "N",
       description =
-          "Most rows of a part. Without it a part has what an INSERT would have put into it:"
+          "Maximum rows per part. Default: what an INSERT puts into one part,"
               + " batches until there are 1,048,449 rows or 256 MiB.")
   private Integer maxBlockRows;
 
@@ -123,7 +122,7 @@ final class BuildCommand implements Callable<Integer> {
       names = "--timezone",
       paramLabel = "ZONE",
       converter = PartOptions.Zone.class,
-      description = "Zone of times in the input that name none. Default: UTC.")
+      description = "Time zone of input times that have none. Default: UTC.")
   private java.time.ZoneId zone = java.time.ZoneOffset.UTC;
 
   private Surroundings surroundings;
@@ -185,7 +184,7 @@ final class BuildCommand implements Callable<Integer> {
             : DataFormat.named(inputFormat);
       }
       if (input.equals("-")) {
-        throw usage("the standard input has no name to tell its format; give --input-format");
+        throw usage("the format of the standard input is unknown; give --input-format");
       }
       String name = input.endsWith(".gz") ? input.substring(0, input.length() - 3) : input;
       String extension = name.substring(name.lastIndexOf('.') + 1).toLowerCase(Locale.ROOT);
@@ -390,7 +389,7 @@ final class BuildCommand implements Callable<Integer> {
                   () ->
                       EngineException.of(
                           ErrorCode.UNKNOWN_SETTING,
-                          "--setting %s is no setting of formats; docs/formats.md lists them",
+                          "--setting %s is not a format setting; docs/formats.md lists them",
                           given.getKey()));
       if (setting == FormatSetting.SKIP_UNKNOWN_FIELDS) {
         throw EngineException.of(

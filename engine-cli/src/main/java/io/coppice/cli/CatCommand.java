@@ -40,13 +40,16 @@ final class CatCommand implements Callable<Integer> {
   @Spec private CommandSpec spec;
   @Mixin private PartOptions options;
 
-  @Parameters(arity = "1..*", paramLabel = "PART", description = "Parts, or what holds them.")
+  @Parameters(
+      arity = "1..*",
+      paramLabel = "PART",
+      description = "Parts, or directories or archives with parts.")
   private List<Path> parts;
 
   @Option(
       names = "--columns",
       paramLabel = "A,B",
-      description = "The columns wanted, in that order; names with commas in backquotes.")
+      description = "The columns to print, in that order; names with commas in backquotes.")
   private String columns;
 
   @Option(
@@ -55,7 +58,7 @@ final class CatCommand implements Callable<Integer> {
       description = "Prints rows for which this is true.")
   private String where;
 
-  @Option(names = "--limit", paramLabel = "N", description = "Stops after so many rows.")
+  @Option(names = "--limit", paramLabel = "N", description = "Stops after this many rows.")
   private Long limit;
 
   @Option(
@@ -66,7 +69,7 @@ final class CatCommand implements Callable<Integer> {
               + " or ArrowStream.")
   private String format = "TSV";
 
-  @Option(names = "--stats", description = "Says on stderr what was read and what was left out.")
+  @Option(names = "--stats", description = "Prints to stderr what was read and what was skipped.")
   private boolean stats;
 
   CatCommand(Shell shell) {

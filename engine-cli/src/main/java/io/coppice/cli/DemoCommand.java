@@ -81,7 +81,7 @@ final class DemoCommand implements Callable<Integer> {
   @Option(
       names = "--rows",
       paramLabel = "N",
-      description = "So many flights only. Default: all 3,000,000.")
+      description = "Number of flights to load. Default: all 3,000,000.")
   private long rows = Flights.ROW_COUNT;
 
   @Option(

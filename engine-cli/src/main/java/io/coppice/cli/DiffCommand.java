@@ -33,7 +33,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "diff",
     description = {
-      "Says what differs between two parts: file by file, then in their rows.",
+      "Compares two parts: file by file, then row by row.",
       "Exit status 1 if anything differs."
     },
     mixinStandardHelpOptions = true)

@@ -43,7 +43,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "info",
     description =
-        "Tells what parts are: rows, columns with codec and sizes, marks, index, the three hashes.",
+        "Describes parts: rows, columns with codec and sizes, marks, index, the three hashes.",
     mixinStandardHelpOptions = true)
 final class InfoCommand implements Callable<Integer> {
   private static final ObjectMapper JSON =
@@ -53,7 +53,10 @@ final class InfoCommand implements Callable<Integer> {
 
   @Mixin private PartOptions options;
 
-  @Parameters(arity = "1..*", paramLabel = "PART", description = "Parts, or what holds them.")
+  @Parameters(
+      arity = "1..*",
+      paramLabel = "PART",
+      description = "Parts, or directories or archives with parts.")
   private List<Path> parts;
 
   @Option(names = "--json", description = "As JSON: an array with an object per part.")

@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "load",
     description =
-        "Builds parts of files here, and has the servers of a replicated table fetch them. The same load again, within a week, adds only what is missing.",
+        "Builds parts from files locally and has the servers of a replicated table fetch them. Repeating a load within a week adds only what is missing.",
     mixinStandardHelpOptions = true)
 final class LoadCommand implements Callable<Integer> {
   private static final int LEAVING_SECONDS = 30;
@@ -53,38 +53,37 @@ final class LoadCommand implements Callable<Integer> {
   @Option(
       names = "--replica",
       paramLabel = "NAME",
-      description = "The loader's name among the replicas; loader unless said.")
+      description = "The loader's name among the replicas. Default: loader.")
   private String replica = "loader";
 
   @Option(
       names = "--quorum",
       paramLabel = "N",
-      description = "How many other replicas must have each part; 1 unless said.")
+      description = "How many other replicas must have each part. Default: 1.")
   private int quorum = 1;
 
   @Option(
       names = "--format",
       paramLabel = "NAME",
-      description = "Of the files, unless their names tell it.")
+      description = "The input format. Default: by the file's extension.")
   private String format;
 
   @Option(
       names = "--schema",
       paramLabel = "FILE",
-      description = "The table's CREATE, for settings and for what ZooKeeper does not tell.")
+      description = "The table's CREATE, for settings and for what ZooKeeper does not store.")
   private Path schema;
 
   @Option(
       names = "--setting",
       paramLabel = "NAME=VALUE",
-      description =
-          "Of formats and inserts, as format_csv_delimiter=; or insert_quorum_timeout=60000; also several.")
+      description = "A format or insert setting, such as insert_quorum_timeout=60000; repeatable.")
   private Map<String, String> settings = new LinkedHashMap<>();
 
   @Option(
       names = "--reload",
       description =
-          "Brings parts of an earlier load again that are not in the table any more. Without it that is an error, unless their partition is empty.")
+          "Reloads parts of an earlier load that are no longer in the table. Without it that is an error, unless their partition is empty.")
   private boolean reload;
 
   LoadCommand(Shell shell) {
@@ -101,9 +100,7 @@ final class LoadCommand implements Callable<Integer> {
     for (Path file : files) {
       if (!Files.isReadable(file) || Files.isDirectory(file)) {
         throw EngineException.of(
-            ErrorCode.FILE_DOESNT_EXIST,
-            "%s is no file that can be read; nothing was loaded",
-            file);
+            ErrorCode.FILE_DOESNT_EXIST, "%s is not a readable file; nothing was loaded", file);
       }
     }
     Cancellation cancellation = new Cancellation();
@@ -133,7 +130,7 @@ final class LoadCommand implements Callable<Integer> {
           (left.await(LEAVING_SECONDS, TimeUnit.SECONDS)
                   ? "stopped"
                   : "stopped, and the replica " + replica + " may be left")
-              + "; the same load again adds what is missing");
+              + "; repeat the load to add what is missing");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -147,7 +144,7 @@ final class LoadCommand implements Callable<Integer> {
       for (Path file : files) {
         InsertResult result = load.add(file, named, reload);
         shell.line(
-            "%s: %s in %s, %s there already"
+            "%s: %s in %s, %s already loaded"
                 .formatted(
                     file,
                     Amounts.count(result.rows(), "row"),

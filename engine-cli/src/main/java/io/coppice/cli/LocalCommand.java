@@ -14,8 +14,8 @@ import picocli.CommandLine.Unmatched;
 @Command(
     name = "local",
     description =
-        "Carries out statements over a data directory, as clickhouse-local does. Without a query,"
-            + " statements come from stdin, or are asked for on a terminal.",
+        "Runs statements on a data directory, as clickhouse-local does. Without a query,"
+            + " statements come from stdin, or from a prompt on a terminal.",
     footer = {
       "",
       "Any setting may be given as an option: --session_timezone=Europe/Berlin.",

@@ -13,7 +13,7 @@ final class LocalOptions {
   @Option(
       names = "--path",
       paramLabel = "DIR",
-      description = "The data directory. Without it, one that is gone afterwards.")
+      description = "The data directory. Default: a temporary one.")
   Path path;
 
   @Option(
@@ -25,37 +25,38 @@ final class LocalOptions {
   @Option(
       names = "--queries-file",
       paramLabel = "FILE",
-      description = "A file of statements, carried out behind those of --query; also several.")
+      description = "A file of statements, run after those of --query; repeatable.")
   List<Path> files = new ArrayList<>();
 
   @Option(
       names = {"--format", "--output-format"},
       paramLabel = "FORMAT",
-      description = "Of results whose statement names none: else TSV, on a terminal PrettyCompact.")
+      description =
+          "The format of results without FORMAT. Default: TSV, or PrettyCompact on a terminal.")
   String format;
 
   @Option(
       names = {"-d", "--database"},
       paramLabel = "NAME",
-      description = "The database that is current at first.")
+      description = "The initial database.")
   String database = "default";
 
   @Option(
       names = {"-S", "--structure"},
       paramLabel = "COLUMNS",
-      description = "Columns of the table that stdin or --file is, as 'a Int64, b String'.")
+      description = "Columns of the input table (stdin or --file), such as 'a Int64, b String'.")
   String structure;
 
   @Option(
       names = "--input-format",
       paramLabel = "FORMAT",
-      description = "Format of that table: else what the file's name says, or TSV.")
+      description = "Format of that table. Default: by the file's extension, or TSV.")
   String inputFormat;
 
   @Option(
       names = {"-f", "--file"},
       paramLabel = "FILE",
-      description = "The file that is a table; - for stdin.")
+      description = "The file to read as a table; - for stdin.")
   String file;
 
   @Option(
@@ -64,22 +65,24 @@ final class LocalOptions {
       description = "Name of that table. Default: table.")
   String table = "table";
 
-  @Option(names = "--progress", description = "Says on stderr what was read and written.")
+  @Option(names = "--progress", description = "Prints to stderr what was read and written.")
   boolean progress;
 
   @Option(
       names = {"-t", "--time"},
-      description = "Says on stderr how long each statement took, in seconds.")
+      description = "Prints to stderr how long each statement took, in seconds.")
   boolean time;
 
-  @Option(names = "--readonly", description = "Changes nothing; a writer may have it open as well.")
+  @Option(
+      names = "--readonly",
+      description = "Opens the directory read-only, even while a writer has it open.")
   boolean readOnly;
 
   @picocli.CommandLine.Mixin ReplicaOptions replica = new ReplicaOptions();
 
   @Option(
       names = {"-n", "--multiquery"},
-      description = "Allowed for the sake of scripts: there may be several statements anyway.")
+      description = "Accepted for compatibility: several statements are always allowed.")
   boolean multiquery;
 
   /** All else, in the order in which it was given: names and values of settings. */

@@ -62,7 +62,7 @@ final class Locales {
   static String refusal() {
     return String.format(
         Locale.ROOT,
-        "the arguments have letters that this locale (%s) does not know: %s",
+        "the arguments have characters that this locale (%s) cannot encode: %s",
         System.getProperty("sun.jnu.encoding"),
         ADVICE);
   }

@@ -16,6 +16,6 @@ final class PartCommand implements Runnable {
   @Override
   public void run() {
     throw new ParameterException(
-        spec.commandLine(), "say what to do: info, cat, verify, build or diff");
+        spec.commandLine(), "missing command: info, cat, verify, build or diff");
   }
 }

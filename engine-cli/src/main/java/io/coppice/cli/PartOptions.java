@@ -23,7 +23,7 @@ final class PartOptions {
       paramLabel = "FILE.sql",
       description =
           "The table's CREATE TABLE: what a part does not hold (keys, defaults, granularity of old"
-              + " parts). Metadata beside the part is used by itself.")
+              + " parts). Metadata beside the part is used automatically.")
   private Path schema;
 
   /** What is in that file, which may be a pipe and can be read once only. */
@@ -33,7 +33,7 @@ final class PartOptions {
       names = "--timezone",
       paramLabel = "ZONE",
       converter = Zone.class,
-      description = "Zone of times that name none. Default: UTC.")
+      description = "Time zone of times that have none. Default: UTC.")
   private ZoneId zone;
 
   /** Reads the name of a zone. */

@@ -112,7 +112,7 @@ final class PartPaths implements Closeable {
     if (found.isEmpty()) {
       throw EngineException.of(
           ErrorCode.NO_SUCH_DATA_PART,
-          "%s is no part and holds none: a part has a file %s",
+          "%s is not a part and contains no parts: a part has a file %s",
           argument,
           ColumnsFile.NAME);
     }
@@ -152,10 +152,10 @@ final class PartPaths implements Closeable {
         wanted.add(other);
       } else if (other.equals(DETACHED)) {
         if (holdsDirectories(tree.disk(), path)) {
-          leftOut.add(DETACHED + " (parts that do not count)");
+          leftOut.add(DETACHED + " (inactive parts)");
         }
       } else if (part(tree.disk(), path, other)) {
-        leftOut.add(other + " (no part's name)");
+        leftOut.add(other + " (not a part name)");
       } else {
         wanted.add(other);
       }
@@ -193,7 +193,7 @@ final class PartPaths implements Closeable {
               + String.join(", ", leftOut.subList(0, Math.min(MOST_NAMED, leftOut.size())))
               + (more > 0 ? " and " + more + " more" : "")
               + (any ? "" : ", and nothing else is there")
-              + "; to have one of them, name it: "
+              + "; to include one, pass its path: "
               + tree.labelOf(below(directory, leftOut.get(0).replaceFirst(" \\(.*", ""))));
     }
   }
@@ -253,7 +253,7 @@ final class PartPaths implements Closeable {
       if (Files.exists(at) && !Files.isDirectory(at)) {
         throw EngineException.of(
             ErrorCode.NO_SUCH_DATA_PART,
-            "%s is a pipe, socket or device: a part is a directory, or lies in a .tar or .tar.gz",
+            "%s is a pipe, socket or device: a part is a directory, or is inside a .tar or .tar.gz",
             at);
       }
     }
@@ -266,7 +266,7 @@ final class PartPaths implements Closeable {
     if (!compressed && !file.endsWith(".tar")) {
       throw EngineException.of(
           ErrorCode.NO_SUCH_DATA_PART,
-          "%s is a file: a part is a directory, or lies in a .tar or .tar.gz",
+          "%s is a file: a part is a directory, or is inside a .tar or .tar.gz",
           archive);
     }
     TarDisk whole = tar(archive, compressed);

@@ -94,7 +94,7 @@ final class PictureCommand implements Callable<Integer> {
                     () ->
                         EngineException.of(
                             ErrorCode.BAD_DATA_PART_NAME,
-                            "%s: the directory has no part's name",
+                            "%s: the directory's name is not a part name",
                             found.label()));
         parts.add(drawn(name, part.rowCount(), PartSizes.of(part).onDisk()));
       }

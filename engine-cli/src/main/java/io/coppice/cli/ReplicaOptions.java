@@ -28,19 +28,20 @@ final class ReplicaOptions {
   @Option(
       names = "--macro",
       paramLabel = "NAME=VALUE",
-      description = "What {NAME} stands for in the path and name of a replica; also several.")
+      description = "The value of {NAME} in the path and name of a replica; repeatable.")
   List<String> macros = new ArrayList<>();
 
   @Option(
       names = "--interserver-host",
       paramLabel = "HOST",
-      description = "By which other replicas reach this one; 127.0.0.1 unless said.")
+      description = "The host name by which other replicas reach this one. Default: 127.0.0.1.")
   String host;
 
   @Option(
       names = "--interserver-port",
       paramLabel = "PORT",
-      description = "Where they fetch parts; 9009 for a server, else any that is free.")
+      description =
+          "The port from which they fetch parts. Default: 9009 for a server, else a free port.")
   String port;
 
   /** What file and options say. */

@@ -9,13 +9,13 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "coppice",
     description =
-        "Tables over ClickHouse's data directory, and its data parts read, checked and built.",
+        "Runs SQL on a ClickHouse data directory, and reads, checks and builds its parts.",
     mixinStandardHelpOptions = true,
     versionProvider = RootCommand.Version.class,
     synopsisSubcommandLabel = "COMMAND",
     footer = {
       "",
-      "Exit status: 0 all is fine, 1 the thing is wrong, 2 wrong usage.",
+      "Exit status: 0 success, 1 failure, 2 usage error.",
       "--debug after any command prints where an error came from."
     })
 final class RootCommand implements Runnable {
@@ -37,6 +37,6 @@ final class RootCommand implements Runnable {
   public void run() {
     throw new ParameterException(
         spec.commandLine(),
-        "say what to do: local, server, load, table, part, backup, demo or completion");
+        "missing command: local, server, load, table, part, backup, demo or completion");
   }
 }

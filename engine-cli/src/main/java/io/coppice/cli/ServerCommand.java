@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "server",
     description =
-        "Serves a data directory by ClickHouse's HTTP interface and, with a ZooKeeper, as a replica among others, until it is told to stop (SIGTERM, Ctrl-C).",
+        "Serves a data directory over ClickHouse's HTTP interface until SIGTERM or Ctrl-C. With ZooKeeper it is also a replica.",
     mixinStandardHelpOptions = true)
 final class ServerCommand implements Callable<Integer> {
   private final Shell shell;
@@ -24,19 +24,19 @@ final class ServerCommand implements Callable<Integer> {
   @Option(
       names = "--path",
       paramLabel = "DIR",
-      description = "The data directory; made if it is not there.")
+      description = "The data directory; created if missing.")
   private Path path;
 
   @Option(
       names = "--listen-host",
       paramLabel = "HOST",
-      description = "Where ports are opened; 127.0.0.1 unless said.")
+      description = "The address to listen on. Default: 127.0.0.1.")
   private String host;
 
   @Option(
       names = "--http-port",
       paramLabel = "PORT",
-      description = "8123 unless said; 0 for any that is free.")
+      description = "Default: 8123; 0 picks a free port.")
   private Integer port;
 
   ServerCommand(Shell shell) {

@@ -15,6 +15,6 @@ final class TableCommand implements Runnable {
 
   @Override
   public void run() {
-    throw new ParameterException(spec.commandLine(), "say what to do: picture");
+    throw new ParameterException(spec.commandLine(), "missing command: picture");
   }
 }

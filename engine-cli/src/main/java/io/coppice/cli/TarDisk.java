@@ -110,11 +110,11 @@ final class TarDisk implements Disk, Closeable {
       return new TarDisk(label, channel, "", files, directories);
     } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
       throw new EngineException(
-          ErrorCode.INCORRECT_DATA, label + ": no tar archive: " + e.getMessage(), e);
+          ErrorCode.INCORRECT_DATA, label + ": not a tar archive: " + e.getMessage(), e);
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.CANNOT_READ_ALL_DATA,
-          label + ": no tar archive, or one that is cut off or damaged: " + Words.of(e),
+          label + ": not a tar archive, or truncated or damaged: " + Words.of(e),
           e);
     } finally {
       if (!done) {
@@ -141,7 +141,7 @@ final class TarDisk implements Disk, Closeable {
     if (!zeros) {
       throw EngineException.of(
           ErrorCode.CANNOT_READ_ALL_DATA,
-          "%s: the archive is cut off or no tar archive: %d bytes, expected the two blocks of zeros"
+          "%s: the archive is truncated or not a tar archive: %d bytes, expected the two blocks of zeros"
               + " that end an archive at %d",
           label,
           channel.size(),
@@ -205,7 +205,7 @@ final class TarDisk implements Disk, Closeable {
     Content content = content(path);
     if (content.offset() < 0) {
       throw new FileSystemException(
-          describe(path), null, "is no regular file but a pipe or device");
+          describe(path), null, "is not a regular file but a pipe or device");
     }
     return new ReadableFile() {
       private volatile boolean closed;

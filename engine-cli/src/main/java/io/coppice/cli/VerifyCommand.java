@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "verify",
     description = {
-      "Looks through parts: every checksum, mark and count, the files against each other, and with the"
+      "Checks parts: every checksum, mark and count, the files against each other, and with the"
           + " table known the index, order and partition against the rows.",
       "Names each fault with its file and offset; exit status 1 if there is any."
     },
@@ -32,12 +32,15 @@ final class VerifyCommand implements Callable<Integer> {
 
   @Mixin private PartOptions options;
 
-  @Parameters(arity = "1..*", paramLabel = "PART", description = "Parts, or what holds them.")
+  @Parameters(
+      arity = "1..*",
+      paramLabel = "PART",
+      description = "Parts, or directories or archives with parts.")
   private List<Path> parts;
 
   @Option(
       names = {"-q", "--quiet"},
-      description = "Says nothing of parts that are fine.")
+      description = "Prints nothing for intact parts.")
   private boolean quiet;
 
   VerifyCommand(Shell shell) {

@@ -33,7 +33,7 @@ final class Words {
     String said = e.getMessage() == null ? "in " + e.getClass().getSimpleName() : e.getMessage();
     return "unexpected: "
         + said
-        + "; this is a fault of coppice, please report it with what --debug prints";
+        + "; this is a bug in coppice; please report it with the output of --debug";
   }
 
   private static String ofIo(IOException e) {
@@ -54,7 +54,7 @@ final class Words {
       return "not empty: " + message;
     }
     if (e instanceof FileSystemLoopException) {
-      return "symbolic links in a circle: " + message;
+      return "a loop of symbolic links: " + message;
     }
     if (e instanceof InterruptedIOException) {
       return "interrupted";

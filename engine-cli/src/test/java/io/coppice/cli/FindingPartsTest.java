@@ -95,7 +95,7 @@ class FindingPartsTest {
       assertThat(cat.err())
           .contains("all_1_1_0 (covered by all_1_2_1)", "all_2_2_0 (covered by all_1_2_1)")
           .contains("tmp_merge_all_1_2_2 (left by", "delete_tmp_all_9_9_0 (being deleted)")
-          .contains("to have one of them, name it: " + holder);
+          .contains("to include one, pass its path: " + holder);
       assertThat(cat.err().lines()).hasSize(1);
       Cli.Result verify = Cli.run("part", "verify", holder);
       assertThat(verify.status()).as(verify.text() + verify.err()).isZero();
@@ -127,9 +127,9 @@ class FindingPartsTest {
       assertThat(cat.status()).as(cat.err()).isZero();
       assertThat(cat.text()).as("%s", holder).isEqualTo("1\n2\n3\n");
       assertThat(cat.err())
-          .contains("all_1_2_1 copy (no part's name)")
-          .contains("broken-on-start_all_1_2_1 (no part's name)")
-          .contains("detached (parts that do not count)");
+          .contains("all_1_2_1 copy (not a part name)")
+          .contains("broken-on-start_all_1_2_1 (not a part name)")
+          .contains("detached (inactive parts)");
     }
     // Where there is no table a part may be called as its owner likes.
     copy(table.resolve("all_1_2_1"), directory.resolve("mine/first of all"));
@@ -184,7 +184,7 @@ class FindingPartsTest {
       Cli.Result verify = Cli.run("part", "verify", part);
       assertThat(verify.status()).isEqualTo(1);
       assertThat(verify.text())
-          .contains("1 fault ", file + ": cannot be read: is no regular file but a pipe");
+          .contains("1 fault ", file + ": cannot be read: is not a regular file but a pipe");
       if (!file.equals("new")) {
         Cli.Result cat = Cli.run("part", "cat", part);
         assertThat(cat.status()).as(file).isEqualTo(1);
@@ -226,7 +226,7 @@ class FindingPartsTest {
       for (String command : List.of("verify", "info", "cat")) {
         Cli.Result result = Cli.run("part", command, cut);
         assertThat(result.status()).as("%s, %d bytes", command, size).isEqualTo(1);
-        assertThat(result.err()).startsWith("coppice: " + cut).contains("cut off");
+        assertThat(result.err()).startsWith("coppice: " + cut).contains("truncated");
       }
       cuts++;
     }

@@ -94,7 +94,7 @@ class KilledLoadPeerTest {
           if (gently) {
             loader.destroy();
             assertThat(loader.waitFor()).as(said()).isEqualTo(143);
-            assertThat(said()).endsWith("stopped; the same load again adds what is missing\n");
+            assertThat(said()).endsWith("stopped; repeat the load to add what is missing\n");
             assertThat(looking.session().children("/t/replicas")).containsExactly("r1");
             assertThat(temporary)
                 .as("nor what the killed one had")

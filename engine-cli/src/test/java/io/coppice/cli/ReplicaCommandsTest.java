@@ -59,9 +59,9 @@ class ReplicaCommandsTest {
       assertThat(Cli.run("load", hosts, "--table-path=/t", cut).err())
           .contains("cut.csv.gz is cut");
       assertThat(Cli.run("load", hosts, "--table-path=/t", rows).text())
-          .contains("2 rows in 2 parts, 0 rows there already");
+          .contains("2 rows in 2 parts, 0 rows already loaded");
       assertThat(Cli.run("load", hosts, "--table-path=/t", rows).text())
-          .contains("0 rows in 0 parts, 2 rows there already");
+          .contains("0 rows in 0 parts, 2 rows already loaded");
       assertThat(
               Cli.run("load", hosts, "--table-path=/t", "--setting=insert_deduplicate=0", rows)
                   .text())
@@ -74,7 +74,7 @@ class ReplicaCommandsTest {
         Files.copy(rows, pipe);
       }
       assertThat(piped.inputReader().lines())
-          .anyMatch(line -> line.endsWith("2 rows there already"));
+          .anyMatch(line -> line.endsWith("2 rows already loaded"));
       assertThat(
               Cli.run(
                       "local",

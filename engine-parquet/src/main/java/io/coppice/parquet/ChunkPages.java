@@ -86,7 +86,7 @@ final class ChunkPages implements PageReader {
     }
     byte[] bytes = in.readNBytes(size);
     if (bytes.length != size) {
-      throw Damage.broken("a page of %d bytes breaks off behind %d", size, bytes.length);
+      throw Damage.broken("a page of %d bytes is truncated after %d", size, bytes.length);
     }
     if (header.isSetCrc()) {
       CRC32 crc = new CRC32();

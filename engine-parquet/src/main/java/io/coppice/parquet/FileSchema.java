@@ -46,7 +46,7 @@ final class FileSchema {
 
   private SchemaElement take() throws IOException {
     if (next >= elements.size()) {
-      throw Damage.broken("its schema breaks off behind %d elements", next);
+      throw Damage.broken("its schema is truncated after %d elements", next);
     }
     return elements.get(next++);
   }

@@ -138,7 +138,7 @@ interface ValueSetter {
       if (unscaled.bitLength() >= (type.precision() <= 38 ? 128 : 256)) {
         throw EngineException.of(
             ErrorCode.DECIMAL_OVERFLOW,
-            "column %s: a value of %d bits is no %s",
+            "column %s: a value of %d bits is not a %s",
             element.getName(),
             unscaled.bitLength() + 1,
             type.text());

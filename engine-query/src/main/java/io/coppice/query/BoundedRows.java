@@ -79,7 +79,7 @@ final class BoundedRows implements Rows {
   private static EngineException tooLarge(String limit) {
     return EngineException.of(
         ErrorCode.TOO_MANY_ROWS_OR_BYTES,
-        "the result has more than %s; add a LIMIT, or say result_overflow_mode = 'break'",
+        "the result has more than %s; add a LIMIT, or use result_overflow_mode = 'break'",
         limit);
   }
 

@@ -47,7 +47,7 @@ record Context(
     if (client.isPresent()) {
       throw EngineException.of(
           ErrorCode.DATABASE_ACCESS_DENIED,
-          "the files of the server are not for its clients; send and take rows by the request");
+          "clients may not access the server's files; send and receive rows in the request");
     }
   }
 

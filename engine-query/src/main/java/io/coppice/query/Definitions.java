@@ -42,7 +42,7 @@ final class Definitions {
   /**
    * Carries out a statement.
    *
-   * @throws EngineException NOT_IMPLEMENTED for those that are not served
+   * @throws EngineException NOT_IMPLEMENTED for those that are not supported
    */
   void run(Statement statement) {
     if (statement instanceof CreateTable create) {
@@ -83,7 +83,7 @@ final class Definitions {
       String text = statement.text();
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "the statement %s is not served yet",
+          "the statement %s is not supported yet",
           text.length() <= 200 ? text : text.substring(0, 200) + "…");
     }
   }
@@ -184,7 +184,7 @@ final class Definitions {
     for (TableName name : drop.names()) {
       if (drop.database() && drop.ifEmpty()) {
         throw EngineException.of(
-            ErrorCode.NOT_IMPLEMENTED, "DROP DATABASE … IF EMPTY is not served");
+            ErrorCode.NOT_IMPLEMENTED, "DROP DATABASE … IF EMPTY is not supported");
       }
       if (drop.database()) {
         engine.dropDatabase(name.table(), drop.ifExists());

@@ -53,7 +53,7 @@ final class Explanations {
   }
 
   private static EngineException refused(String what) {
-    return EngineException.of(ErrorCode.NOT_IMPLEMENTED, "%s: this is not served", what);
+    return EngineException.of(ErrorCode.NOT_IMPLEMENTED, "%s: this is not supported", what);
   }
 
   private static void onlySettings(Map<String, Literal> settings, List<String> served) {
@@ -61,7 +61,7 @@ final class Explanations {
       if (!served.contains(name)) {
         throw EngineException.of(
             ErrorCode.UNKNOWN_SETTING,
-            "EXPLAIN: option %s is not served here; there is %s",
+            "EXPLAIN: option %s is not supported here; there is %s",
             name,
             served.isEmpty() ? "none" : String.join(", ", served));
       }

@@ -113,7 +113,8 @@ final class Inserts {
       throws IOException {
     if (!insert.columns().isEmpty()) {
       throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED, "INSERT INTO FUNCTION with a list of columns is not served");
+          ErrorCode.NOT_IMPLEMENTED,
+          "INSERT INTO FUNCTION with a list of columns is not supported");
     }
     TableFunctions functions = new TableFunctions(context);
     boolean discard = call.name().equalsIgnoreCase("null");

@@ -184,7 +184,7 @@ final class Names {
     }
     throw EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
-        "%s stands for several columns, which is served only as an item of SELECT",
+        "%s stands for several columns, which is supported only as an item of SELECT",
         expression.text());
   }
 

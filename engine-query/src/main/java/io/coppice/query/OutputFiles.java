@@ -41,7 +41,7 @@ final class OutputFiles {
       if (Files.exists(file) && !outfile.append() && !outfile.truncate()) {
         throw EngineException.of(
             ErrorCode.FILE_ALREADY_EXISTS,
-            "file %s exists; say APPEND or TRUNCATE behind its name",
+            "file %s exists; use APPEND or TRUNCATE after its name",
             outfile.path());
       }
       DataFormat format = query.format().map(DataFormat::named).orElseGet(() -> guessed(file));

@@ -118,10 +118,10 @@ final class QueryPlanner {
         case UNION_ALL, UNION_DISTINCT -> {}
         case UNION ->
             throw EngineException.of(
-                ErrorCode.EXPECTED_ALL_OR_DISTINCT, "UNION needs ALL or DISTINCT behind it");
+                ErrorCode.EXPECTED_ALL_OR_DISTINCT, "UNION needs ALL or DISTINCT after it");
         default ->
             throw EngineException.of(
-                ErrorCode.NOT_IMPLEMENTED, "%s is not served yet", operator.text());
+                ErrorCode.NOT_IMPLEMENTED, "%s is not supported yet", operator.text());
       }
     }
     List<Rows> parts = new ArrayList<>();

@@ -152,7 +152,7 @@ public final class QueryResult implements AutoCloseable {
   public VectorSchemaRoot batch() {
     VectorSchemaRoot batch = rows == null ? null : rows.batch();
     if (batch == null) {
-      throw new IllegalStateException("there is no batch: next() has not said that there is one");
+      throw new IllegalStateException("there is no batch: next() has not returned true");
     }
     return batch;
   }

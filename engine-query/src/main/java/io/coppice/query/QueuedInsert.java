@@ -44,7 +44,7 @@ final class QueuedInsert {
    * Carries it out.
    *
    * @param data all of it
-   * @param token by which the rows are known again
+   * @param token by which the rows are deduplicated
    */
   InsertResult insert(
       Insert insert,

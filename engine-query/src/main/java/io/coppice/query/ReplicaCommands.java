@@ -90,7 +90,7 @@ final class ReplicaCommands {
             && replication.place(table).equals(place)) {
           throw EngineException.of(
               ErrorCode.TABLE_WAS_NOT_DROPPED,
-              "%s: that is the table %s here; say DROP TABLE",
+              "%s: that is the table %s here; use DROP TABLE",
               drop.text(),
               table.name().text());
         }

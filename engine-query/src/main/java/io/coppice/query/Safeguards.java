@@ -49,8 +49,7 @@ final class Safeguards {
   void check(Statement statement) {
     if (DDL.contains(statement.getClass()) && !Settings.flag(context.settings(), "allow_ddl")) {
       throw EngineException.of(
-          ErrorCode.QUERY_IS_PROHIBITED,
-          "statements on definitions are forbidden by allow_ddl = 0");
+          ErrorCode.QUERY_IS_PROHIBITED, "DDL statements are forbidden by allow_ddl = 0");
     }
     if (statement instanceof CreateTable create && !create.attach()) {
       boolean replicated =

@@ -36,7 +36,7 @@ record Sampling(Select.Ratio ratio, Optional<Select.Ratio> offset, Expression ke
     if (sample.ratio().numerator().compareTo(sample.ratio().denominator()) > 0) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "SAMPLE %s: a number of rows is not served yet; say which part of all, as 0.1",
+          "SAMPLE %s: a number of rows is not supported yet; give a fraction, such as 0.1",
           sample.ratio().text());
     }
     return new Sampling(sample.ratio(), sample.offset(), key.get());

@@ -132,7 +132,7 @@ final class SelectPlanner {
 
   private static void refuse(boolean asked, String what) {
     if (asked) {
-      throw EngineException.of(ErrorCode.NOT_IMPLEMENTED, "%s is not served yet", what);
+      throw EngineException.of(ErrorCode.NOT_IMPLEMENTED, "%s is not supported yet", what);
     }
   }
 

@@ -80,7 +80,7 @@ final class Subqueries implements AutoCloseable {
       if (rows.columns().size() != 1) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "subquery %s gives %d columns; as a value it is served with one",
+            "subquery %s gives %d columns; as a value it must give one",
             subquery.text(),
             rows.columns().size());
       }

@@ -46,7 +46,7 @@ final class SystemCommands {
    * Carries out a command.
    *
    * @throws EngineException UNKNOWN_TABLE for a table that is not there; NOT_IMPLEMENTED for a
-   *     command that is not served
+   *     command that is not supported
    */
   void run(SystemCommand system) {
     Optional<Table> table =

@@ -50,7 +50,7 @@ final class TableFunctions {
       default ->
           throw EngineException.of(
               ErrorCode.UNKNOWN_FUNCTION,
-              "table function %s is not served%s",
+              "table function %s is not supported%s",
               call.name(),
               NearNames.hint(call.name(), NAMES) + "; there are " + String.join(", ", NAMES));
     };

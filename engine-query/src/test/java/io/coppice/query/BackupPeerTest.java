@@ -86,7 +86,7 @@ class BackupPeerTest {
       peer.run("ALTER TABLE d.`a/ü` RENAME COLUMN `s &` TO s SETTINGS alter_sync = 0");
       peer.run(backup.formatted("renaming"));
       assertThatThrownBy(() -> session.execute(restore.formatted("renaming")))
-          .hasMessageContaining("still following");
+          .hasMessageContaining("not yet applied");
     }
   }
 }

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * by the hashes of their files, its bytes.
  */
 class GoldenScriptTest {
-  /** Cases that need what is not served, by patterns of their names, with what that is. */
+  /** Cases that need what is not supported, by patterns of their names, with what that is. */
   private static final Map<String, String> NOT_SERVED =
       Map.ofEntries(
           Map.entry("c_.*", "Variant, Dynamic and JSON are not written"),
@@ -106,7 +106,7 @@ class GoldenScriptTest {
       }
     }
     System.out.printf(
-        "golden scripts: %d cases, %d cut short, %d equal, %d equal but for bytes, %d not served%n",
+        "golden scripts: %d cases, %d cut short, %d equal, %d equal but for bytes, %d not supported%n",
         cases.size(), cut, equal, otherBytes.size(), refused.size());
     problems.forEach(System.out::println);
     otherBytes.forEach((name, how) -> System.out.println(name + ": other bytes" + how));
@@ -116,7 +116,7 @@ class GoldenScriptTest {
                 .map(Golden::name)
                 .filter(name -> NOT_SERVED.keySet().stream().anyMatch(name::matches))
                 .filter(name -> !refused.containsKey(name)))
-        .as("cases named as not served that are")
+        .as("cases named as not supported that are")
         .isEmpty();
     assertThat(otherBytes.keySet()).as("%s", otherBytes).isEqualTo(OTHER_BYTES.keySet());
   }

@@ -126,7 +126,7 @@ class ParquetTest {
     Files.writeString(file, "a,b\n1,2\nPAR1PAR1");
     refuses(
         ErrorCode.CANNOT_EXTRACT_TABLE_STRUCTURE,
-        "is no Parquet file, or is damaged: a footer of",
+        "is not a Parquet file, or is damaged: a footer of",
         "SELECT * FROM file('" + file + "')");
     Files.write(file, new byte[0]);
     refuses(

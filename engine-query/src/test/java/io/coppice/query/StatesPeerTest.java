@@ -145,7 +145,7 @@ class StatesPeerTest {
     }
     if (function.matches("quant.*|groupBit.*|sumW.*") && a.matches(".*(128|256).*")
         || function.matches("groupBit.*|sumW.*") && a.matches(".*(Decimal|Float).*")) {
-      return; // These are not served, or refused with another code.
+      return; // These are not supported, or refused with another code.
     }
     if (!ONLY.isEmpty() && !function.matches(ONLY)) {
       return;

@@ -118,7 +118,7 @@ class SystemTablesPeerTest {
 
   private static List<String> tables() {
     // A server makes its logs when it first writes to them, and chDB has no tables of ZooKeeper.
-    // Of processes the four aliases of subcolumns, as Settings.Names, are not served.
+    // Of processes the four aliases of subcolumns, as Settings.Names, are not supported.
     return io.coppice.query.system.SystemTables.all().stream()
         .map(table -> table.name())
         .filter(name -> !name.matches("(part|query)_log|zookeeper.*|processes"))

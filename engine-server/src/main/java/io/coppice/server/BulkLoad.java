@@ -222,7 +222,7 @@ public final class BulkLoad implements AutoCloseable {
     if (servers.size() < target.copies()) {
       throw EngineException.of(
           ErrorCode.TOO_FEW_LIVE_REPLICAS,
-          "%d replicas of %s are to have each part, and %d are active; start more, or lower the quorum",
+          "%d replicas of %s must have each part, and %d are active; start more, or lower the quorum",
           target.copies(),
           target.path(),
           servers.size());
@@ -319,7 +319,7 @@ public final class BulkLoad implements AutoCloseable {
     if (!shaping.getOrDefault("insert_deduplicate", "1").matches("0|false")) {
       awaitCleared(
           ErrorCode.UNKNOWN_STATUS_OF_INSERT,
-          "load again when the queues of the replicas are worked off",
+          "load again when the queues of the replicas are empty",
           () -> ids().settle(token, reload));
     }
     session.execute(new SetSettings(Map.of(TOKEN, new Literal.StringLiteral(token)))).close();

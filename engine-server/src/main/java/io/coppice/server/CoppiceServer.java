@@ -164,7 +164,7 @@ public final class CoppiceServer implements AutoCloseable {
                           ? config.wrong(key + "password_sha256_hex", "64 hexadecimal digits")
                           : EngineException.of(
                               ErrorCode.INVALID_CONFIG_PARAMETER,
-                              "user %s has neither password nor password_sha256_hex; for none say password: ''",
+                              "user %s has neither password nor password_sha256_hex; for none write password: ''",
                               name));
       String profile = config.text(key + "profile").orElse(DEFAULT);
       if (!profile.equals(DEFAULT) && !config.names("profiles").contains(profile)) {

@@ -75,7 +75,7 @@ public record ServerConfig(SortedMap<String, String> values) {
       if (!KEYS.matcher(key).matches()) {
         throw EngineException.of(
             ErrorCode.UNKNOWN_ELEMENT_IN_CONFIG,
-            "the configuration has %s, which is not served; docs/operations.md has the keys",
+            "the configuration has %s, which is not supported; docs/operations.md has the keys",
             key);
       }
     }

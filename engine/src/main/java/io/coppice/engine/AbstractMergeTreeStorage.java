@@ -223,7 +223,7 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
             .isPresent()) {
           throw EngineException.of(
               ErrorCode.BAD_ARGUMENTS,
-              "table %s: %s would be carried out before the command ahead of it that needs the column; send them as two statements",
+              "table %s: %s would run before the command ahead of it that needs the column; send them as two statements",
               name().text(),
               command.text());
         }
@@ -258,7 +258,7 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
     if (!kind.isInstance(to)) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "can't move a partition from %s to %s: only one is replicated; say ATTACH PARTITION FROM, then DROP PARTITION",
+          "can't move a partition from %s to %s: only one is replicated; use ATTACH PARTITION FROM, then DROP PARTITION",
           name().text(),
           to.name().text());
     }

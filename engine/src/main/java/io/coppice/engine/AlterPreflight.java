@@ -127,7 +127,7 @@ final class AlterPreflight {
           && !old.equals(after.column(name).flatMap(ColumnDefinition::expression))) {
         throw EngineException.of(
             ErrorCode.ALTER_OF_COLUMN_IS_FORBIDDEN,
-            "column %s is of the sorting key and part %s does not store it yet: another default would leave its rows out of order; run OPTIMIZE TABLE … FINAL first",
+            "column %s is used in the sorting key and part %s does not store it yet: another default would leave its rows out of order; run OPTIMIZE TABLE … FINAL first",
             name,
             part.name());
       }

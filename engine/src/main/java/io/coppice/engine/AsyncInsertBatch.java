@@ -104,7 +104,7 @@ final class AsyncInsertBatch {
       EngineException lost =
           EngineException.of(
               ErrorCode.ABORTED,
-              "writing asynchronous inserts into table %s was broken off",
+              "writing asynchronous inserts into table %s was interrupted",
               key.table().name().text());
       entries.forEach(entry -> entry.result().completeExceptionally(lost)); // if nothing else did
       written.complete(null);

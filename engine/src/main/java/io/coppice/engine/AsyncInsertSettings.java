@@ -11,8 +11,8 @@ import java.time.Duration;
  * @param minWait the least that the first of them waits, {@code async_insert_busy_timeout_min_ms}
  * @param maxWait the most, {@code async_insert_busy_timeout_max_ms}
  * @param adaptive whether it waits longer where inserts come often, and {@code maxWait} otherwise
- * @param deduplicate whether rows are known again, in tables that do so; each insert then has parts
- *     of its own
+ * @param deduplicate whether rows are deduplicated, in tables that do so; each insert then has
+ *     parts of its own
  */
 public record AsyncInsertSettings(
     long maxBytes,
@@ -29,7 +29,7 @@ public record AsyncInsertSettings(
   public AsyncInsertSettings {
     Check.argument(
         maxBytes > 0 && maxInserts > 0 && !minWait.isNegative() && !maxWait.isNegative(),
-        "gathering %d bytes, %d inserts, %s to %s",
+        "batching %d bytes, %d inserts, %s to %s",
         maxBytes,
         maxInserts,
         minWait,
@@ -46,7 +46,7 @@ public record AsyncInsertSettings(
     return new AsyncInsertSettings(bytes, inserts, minWait, maxWait, adaptive, deduplicate);
   }
 
-  /** Whether rows are known again. */
+  /** Whether rows are deduplicated. */
   public AsyncInsertSettings withDeduplication(boolean other) {
     return new AsyncInsertSettings(maxBytes, maxInserts, minWait, maxWait, adaptive, other);
   }

@@ -98,7 +98,7 @@ public final class AsyncInserts {
    *
    * @param rows batches of the engine's memory, which are taken over whatever happens
    * @param sizeBytes of the data, which counts for how much is gathered
-   * @param token by which the rows are known again, if they are, instead of by their values
+   * @param token by which the rows are deduplicated, if they are, instead of by their values
    * @return what becomes of the rows: done when they are durable, or failed by what is wrong with
    *     them. It tells the insert's own rows; parts and bytes are those of all that were written
    *     together
@@ -124,7 +124,7 @@ public final class AsyncInserts {
         entry.close();
         throw EngineException.of(
             ErrorCode.ABORTED,
-            "rows for table %s are not taken: the engine is closed",
+            "rows for table %s are refused: the engine is closed",
             table.name().text());
       }
       startWatch();

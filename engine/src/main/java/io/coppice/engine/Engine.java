@@ -221,7 +221,7 @@ public final class Engine implements AutoCloseable {
     return registry.storages();
   }
 
-  /** What lies in the directory and is not served, each with its reason. */
+  /** What lies in the directory and is not supported, each with its reason. */
   public List<Unserved> unserved() {
     return registry.unserved();
   }
@@ -417,7 +417,7 @@ public final class Engine implements AutoCloseable {
 
   /**
    * Merges parts of a table as OPTIMIZE TABLE says, in the calling thread. The statement's settings
-   * {@code optimize_throw_if_noop} and {@code optimize_skip_merged_partitions} are heeded.
+   * {@code optimize_throw_if_noop} and {@code optimize_skip_merged_partitions} are honoured.
    *
    * @return why nothing was merged, or not in all partitions; empty if all was done
    * @throws EngineException CANNOT_ASSIGN_OPTIMIZE instead of that if the settings say so; ABORTED
@@ -485,7 +485,7 @@ public final class Engine implements AutoCloseable {
    * they began with.
    *
    * @throws EngineException with ClickHouse's code for what it would refuse; nothing is changed
-   *     then. NOT_IMPLEMENTED for commands that are not served
+   *     then. NOT_IMPLEMENTED for commands that are not supported
    */
   public void alterTable(Alter alter) {
     write("alter table", alter.table(), table -> table.alter(alter));
@@ -557,7 +557,7 @@ public final class Engine implements AutoCloseable {
   private void refuseIfReadOnly(String what) {
     if (config.readOnly()) {
       throw EngineException.of(
-          ErrorCode.READONLY, "can't %s: the engine was opened to read only", what);
+          ErrorCode.READONLY, "can't %s: the engine was opened read-only", what);
     }
   }
 

@@ -55,7 +55,7 @@ final class EngineResources {
     if (config.readOnly() && !disk.exists("")) {
       throw EngineException.of(
           ErrorCode.FILE_DOESNT_EXIST,
-          "the data directory %s does not exist; it is made only when it is opened for writing",
+          "the data directory %s does not exist; it is created only when it is opened for writing",
           disk.describe(""));
     }
     statistics = new EngineStatistics(config.time());

@@ -86,7 +86,7 @@ final class InsertPipeline {
     if (!views.isEmpty()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "insert into %s: its rows are to go into %s, a materialized view, too, which is not done"
+          "insert into %s: its rows must also go into %s, a materialized view, which is not supported"
               + " here; insert through ClickHouse, or leave the view without them by"
               + " materialized_views_ignore_errors = 1",
           table.name().text(),

@@ -181,7 +181,7 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
     } finally {
       if (!committed) {
         // What is on the disk is not known: opening the table finds out.
-        retire("could not be altered and is to be opened anew", () -> {});
+        retire("could not be altered and must be reopened", () -> {});
       }
     }
   }
@@ -205,7 +205,7 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
     } else {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "%s is for replicated tables, and %s is none",
+          "%s is for replicated tables, and %s is not replicated",
           command.text(),
           name().text());
     }

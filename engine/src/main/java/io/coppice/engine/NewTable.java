@@ -47,7 +47,7 @@ final class NewTable {
     } else if (create.source().isPresent()) {
       throw EngineException.of(
           ErrorCode.LOGICAL_ERROR,
-          "table %s: the columns of its query are to be found out first",
+          "table %s: the columns of its query must be determined first",
           create.table());
     }
     if (whole.engine().isEmpty()) {
@@ -157,7 +157,7 @@ final class NewTable {
             () ->
                 EngineException.of(
                     ErrorCode.SYNTAX_ERROR,
-                    "column %s of table %s has neither a type nor an expression that says it",
+                    "column %s of table %s has neither a type nor an expression that determines it",
                     column.name(),
                     table));
   }

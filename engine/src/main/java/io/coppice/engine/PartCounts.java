@@ -27,7 +27,7 @@ import java.util.function.Supplier;
  */
 final class PartCounts {
   private static final String ADVICE =
-      "insert more rows at once, or let async_insert = 1 gather small inserts";
+      "insert more rows at once, or let async_insert = 1 batch small inserts";
 
   private final String table;
   private final Map<String, Literal> settings;

@@ -228,7 +228,7 @@ final class PartitionCommands {
           for (TableState table : of) {
             if (!table.isOpen()) {
               throw EngineException.of(
-                  ErrorCode.UNKNOWN_TABLE, "table %s went away meanwhile", table.name().text());
+                  ErrorCode.UNKNOWN_TABLE, "table %s was removed meanwhile", table.name().text());
             }
           }
           boolean done = false;
@@ -241,7 +241,8 @@ final class PartitionCommands {
               // What is on the disk is not known: opening the directory finds out, and finishes it.
               of.forEach(
                   table ->
-                      table.retire("is to be opened anew: its parts changed half way", () -> {}));
+                      table.retire(
+                          "must be reopened: a change of its parts was interrupted", () -> {}));
             }
           }
         });
@@ -343,7 +344,9 @@ final class PartitionCommands {
     Optional<PartName> name =
         table.definition().oldSyntax() ? PartName.tryParseWithDays(text) : PartName.tryParse(text);
     return name.orElseThrow(
-        () -> EngineException.of(ErrorCode.BAD_DATA_PART_NAME, "'%s' is no name of a part", text));
+        () ->
+            EngineException.of(
+                ErrorCode.BAD_DATA_PART_NAME, "'%s' is not a valid part name", text));
   }
 
   void drop(TableState table, PartitionId partition, boolean detach) throws IOException {
@@ -419,7 +422,7 @@ final class PartitionCommands {
         .orElseThrow(
             () ->
                 EngineException.of(
-                    ErrorCode.BAD_DATA_PART_NAME, "'%s' is no name of a part", directory))
+                    ErrorCode.BAD_DATA_PART_NAME, "'%s' is not a valid part name", directory))
         .part();
   }
 
@@ -463,7 +466,7 @@ final class PartitionCommands {
     if (allowed == null || !allowed.text().equals("1") && !allowed.text().equals("true")) {
       throw EngineException.of(
           ErrorCode.SUPPORT_IS_DISABLED,
-          "DROP DETACHED deletes for good; say SETTINGS allow_drop_detached = 1 to do so");
+          "DROP DETACHED deletes permanently; add SETTINGS allow_drop_detached = 1 to do so");
     }
     table.exclusively(
         () -> {
@@ -494,7 +497,7 @@ final class PartitionCommands {
     if (replace.replace() && source.isEmpty()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "table %s has no %s: replacing would only drop what %s has; say DROP to do so",
+          "table %s has no %s: replacing would only drop what %s has; use DROP to do so",
           from.name().text(),
           replace.partition().text(),
           table.name().text());

@@ -440,7 +440,7 @@ final class ReplicaStore implements LocalTable {
                       () -> {}))) {
         throw EngineException.of(
             ErrorCode.PART_IS_TEMPORARILY_LOCKED,
-            "part %s has yet to follow an ALTER, and is being read; try again",
+            "part %s has an ALTER pending, and is being read; try again",
             part.name());
       }
     }

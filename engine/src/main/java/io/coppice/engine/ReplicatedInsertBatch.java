@@ -172,7 +172,7 @@ final class ReplicatedInsertBatch {
     if (!expected.containsAll(partitions) || partitions.size() < written.size()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "table %s: gathered rows are too many for one block, or chance decides their partition; insert them one insert at a time",
+          "table %s: the batched rows are too many for one block, or their partition is not deterministic; insert them one insert at a time",
           table.name().text());
     }
     written.removeIf(part -> !settled.contains(part.name().partition()));

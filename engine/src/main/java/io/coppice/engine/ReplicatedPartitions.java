@@ -109,7 +109,7 @@ final class ReplicatedPartitions {
       if (ofRows.test(status.entry()) && status.toDo().stream().anyMatch(meant)) {
         throw replica.error(
             ErrorCode.BAD_ARGUMENTS,
-            "mutation %s has yet to change rows of %s; wait for it, or end it by KILL MUTATION",
+            "mutation %s has not yet changed rows of %s; wait for it, or stop it with KILL MUTATION",
             status.id(),
             partition.text());
       }
@@ -215,7 +215,7 @@ final class ReplicatedPartitions {
     if (part.markFormat().rows() && !table.definition().settings().adaptive()) {
       throw replica.error(
           ErrorCode.BAD_ARGUMENTS,
-          "can't take a part of partition %s: it has adaptive granularity, the table has not, and old replicas could not read it; say INSERT SELECT",
+          "can't take a part of partition %s: it has adaptive granularity, the table has not, and old replicas could not read it; use INSERT SELECT",
           like.partition());
     }
     if (replica.partForms().before(PartForms.of(part))) {

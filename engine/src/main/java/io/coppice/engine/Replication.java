@@ -126,7 +126,7 @@ public final class Replication {
         || !Stream.of(root.substring(1).split("/")).allMatch(Replication::nodeName)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "'%s' is no path in ZooKeeper, expected one like /clickhouse/tables/01/hits",
+          "'%s' is not a valid ZooKeeper path, expected one like /clickhouse/tables/01/hits",
           text);
     }
     if (!ensembles.containsKey(name)) {
@@ -179,7 +179,7 @@ public final class Replication {
     if (!nodeName(name)) {
       throw EngineException.of(
           name.isEmpty() ? ErrorCode.NO_REPLICA_NAME_GIVEN : ErrorCode.BAD_ARGUMENTS,
-          "table %s: '%s' is no name of a replica, expected one like r1 or {replica}",
+          "table %s: '%s' is not a valid replica name, expected one like r1 or {replica}",
           table.name().text(),
           name);
     }
@@ -218,7 +218,7 @@ public final class Replication {
     if (TableDefinition.ofStored(table.create(), profile).oldSyntax()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "table %s: keys among the engine's arguments are not replicated; say PARTITION BY and ORDER BY",
+          "table %s: keys among the engine's arguments are not replicated; use PARTITION BY and ORDER BY",
           table.name().text());
     }
     Coordinator session = place.ensemble().session();

@@ -43,7 +43,7 @@ final class SnapshotReader {
     if (version != present.dataVersion()) {
       throw EngineException.of(
           ErrorCode.ABORTED,
-          "table %s was altered since this scan was made; make it anew",
+          "table %s was altered since this scan was created; create a new scan",
           table.name().text());
     }
     return new Seen(present, table.completeSnapshot());

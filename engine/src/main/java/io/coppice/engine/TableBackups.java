@@ -57,7 +57,7 @@ record TableBackups(Engine engine) {
           || behind.stream().anyMatch(part -> !written(part, snapshot))) {
         throw EngineException.of(
             ErrorCode.INCONSISTENT_METADATA_FOR_BACKUP,
-            "can't back up table %s while its parts follow an ALTER or UPDATE; wait for system.mutations, or OPTIMIZE it",
+            "can't back up table %s while an ALTER or UPDATE is pending; wait for system.mutations, or OPTIMIZE it",
             table.name().text());
       }
       writer.add(
@@ -106,7 +106,7 @@ record TableBackups(Engine engine) {
           .matches("(?s).*(RENAME|DROP|MODIFY) COLUMN.*")) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "can't restore %s: its parts were still following the ALTER in %s; make the backup when that is done",
+            "can't restore %s: its parts had not yet applied the ALTER in %s; make the backup when that is done",
             name.text(),
             mutation.name());
       }
@@ -114,7 +114,7 @@ record TableBackups(Engine engine) {
     if (Replication.of(create) && engine.findTable(as).isEmpty()) {
       throw EngineException.of(
           ErrorCode.CANNOT_RESTORE_TABLE,
-          "table %s is not made by RESTORE, as it would join the replicas that the backup is of; create it first, with a path of its own if those are to stay as they are: %s",
+          "table %s is not created by RESTORE, because it would join the replicas that the backup is of; create it first, with a path of its own if those are to stay as they are: %s",
           as.text(),
           create.text());
     }
@@ -158,7 +158,7 @@ record TableBackups(Engine engine) {
           if (!structure(table.create()).equals(structure(create))) {
             throw EngineException.of(
                 ErrorCode.CANNOT_RESTORE_TABLE,
-                "can't restore into %s: the backup has %s; say AS and another name",
+                "can't restore into %s: the backup has %s; use AS and another name",
                 table.create().text(),
                 create.text());
           }

@@ -39,9 +39,9 @@ public final class TableInsert implements StorageInsert {
   }
 
   /**
-   * What rows are known again by.
+   * What rows are deduplicated by.
    *
-   * @param ids of each part's block, none if blocks are not to be known again
+   * @param ids of each part's block, none if blocks are not to be deduplicated
    * @param blocks that each part is of
    */
   record Blocks(List<String> ids, List<PartBuilder.Block> blocks, Optional<String> token) {}

@@ -94,7 +94,7 @@ final class TableMerges {
 
   /** Why the last choice was none, for who asks why there are so many parts. */
   @GuardedBy("lock")
-  private String reason = "no merge was looked for yet";
+  private String reason = "no merge selection has run yet";
 
   @GuardedBy("lock")
   private String lastFailure = "";
@@ -530,7 +530,7 @@ final class TableMerges {
     }
     LOG.log(
         System.Logger.Level.WARNING,
-        "{0}: merge of {1} failed, it is tried again in {2}: {3}",
+        "{0}: merge of {1} failed, it is retried in {2}: {3}",
         table.name().text(),
         run.merge().range(),
         wait,
@@ -566,7 +566,7 @@ final class TableMerges {
     lock.lock();
     try {
       if (stopped) {
-        return "merges are stopped, SYSTEM START MERGES lets them go on";
+        return "merges are stopped, SYSTEM START MERGES resumes them";
       }
       if (running.isEmpty()) {
         return "no merge is running: " + reason;
@@ -640,7 +640,7 @@ final class TableMerges {
       if (stopped()) {
         throw EngineException.of(
             ErrorCode.ABORTED,
-            "merges of table %s are stopped; SYSTEM START MERGES lets them go on",
+            "merges of table %s are stopped; SYSTEM START MERGES resumes them",
             table.name().text());
       }
       Optional<MergeRun> run = Optional.empty();

@@ -282,7 +282,7 @@ final class TableMutations {
     Duration wait = backoffs.failed(List.of(part));
     LOG.log(
         System.Logger.Level.WARNING,
-        "{0}: part {1} could not go through mutations {2}, it is tried again in {3}: {4}",
+        "{0}: part {1} failed in mutations {2}, it is retried in {3}: {4}",
         table.name().text(),
         part,
         numbers,
@@ -386,10 +386,10 @@ final class TableMutations {
             .toList();
     return new EngineException(
         ErrorCode.UNFINISHED,
-        "part %s could not go through %s: %s. It is tried again; KILL MUTATION WHERE mutation_id ="
+        "part %s failed in %s: %s. It is retried; KILL MUTATION WHERE mutation_id ="
                 .formatted(failure.part(), mutation.file(), failure.reason().getMessage())
             + " '%s' ends that".formatted(mutation.file())
-            + (others.isEmpty() ? "" : ", unless the fault is of one of " + others),
+            + (others.isEmpty() ? "" : ", unless the cause is one of " + others),
         failure.reason());
   }
 
@@ -404,14 +404,17 @@ final class TableMutations {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new EngineException(
-          ErrorCode.QUERY_WAS_CANCELLED, "waiting for a mutation was interrupted; it goes on", e);
+          ErrorCode.QUERY_WAS_CANCELLED,
+          "waiting for a mutation was interrupted; the mutation continues",
+          e);
     }
   }
 
   /**
    * Refuses to begin what would wait for ever.
    *
-   * @throws EngineException NOT_IMPLEMENTED when a mutation that is not served has to be done first
+   * @throws EngineException NOT_IMPLEMENTED when a mutation that is not supported has to be done
+   *     first
    */
   void requireServed() {
     mutations.requireSupported(parts());
@@ -453,7 +456,7 @@ final class TableMutations {
     if (command.isPresent()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s: %s needs it and is not finished yet; wait for it, or end it by KILL MUTATION"
+          "%s: %s needs it and is not finished yet; wait for it, or stop it with KILL MUTATION"
               + " WHERE mutation_id = '%s'",
           command.get().text(),
           id,
@@ -484,7 +487,7 @@ final class TableMutations {
       } else if (merges.inUse().among(patched).isEmpty() && ++failures == MOST_ATTEMPTS) {
         throw EngineException.of(
             ErrorCode.ABORTED,
-            "table %s: what lightweight UPDATEs say of part %s can't be written into it",
+            "table %s: the lightweight UPDATEs of part %s can't be written into it",
             table.name().text(),
             patched.get(0));
       } else {
@@ -582,7 +585,7 @@ final class TableMutations {
       if (!mutations.has(run.numbers())) {
         throw EngineException.of(
             ErrorCode.ABORTED,
-            "table %s: a mutation was killed while part %s went through it",
+            "table %s: a mutation was killed while it was applied to part %s",
             table.name().text(),
             run.source());
       }

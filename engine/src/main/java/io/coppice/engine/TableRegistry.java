@@ -127,7 +127,7 @@ final class TableRegistry {
     } catch (EngineException | IOException e) {
       LOG.log(
           System.Logger.Level.ERROR,
-          "table {0} is not served: {1}",
+          "table {0} is not available: {1}",
           entry.name().text(),
           e.getMessage());
       LOG.log(System.Logger.Level.DEBUG, "table " + entry.name().text(), e);
@@ -221,7 +221,7 @@ final class TableRegistry {
                         there ->
                             EngineException.of(
                                 ErrorCode.NOT_IMPLEMENTED,
-                                "table %s is not served: %s",
+                                "table %s is not available: %s",
                                 full.text(),
                                 there.reason()))
                     .findFirst()
@@ -260,7 +260,7 @@ final class TableRegistry {
     if (!engine.equals("Atomic")) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_DATABASE_ENGINE,
-          "database %s: engine %s is not served, only Atomic",
+          "database %s: engine %s is not supported, only Atomic",
           create.database(),
           engine);
     }
@@ -272,7 +272,7 @@ final class TableRegistry {
               return;
             }
             throw EngineException.of(
-                ErrorCode.DATABASE_ALREADY_EXISTS, "database %s exists already", create.database());
+                ErrorCode.DATABASE_ALREADY_EXISTS, "database %s already exists", create.database());
           }
           if (create.attach()) {
             catalog.attachDatabase(create);
@@ -323,7 +323,7 @@ final class TableRegistry {
           catalog.requireDatabase(from);
           if (catalog.database(to).isPresent()) {
             throw EngineException.of(
-                ErrorCode.DATABASE_ALREADY_EXISTS, "database %s exists already", to);
+                ErrorCode.DATABASE_ALREADY_EXISTS, "database %s already exists", to);
           }
           Map<TableName, ManagedStorage> moved = new LinkedHashMap<>();
           for (TableEntry table : catalog.tables(from)) {
@@ -382,7 +382,7 @@ final class TableRegistry {
     }
     if (old.isPresent() && !create.orReplace()) {
       throw EngineException.of(
-          ErrorCode.TABLE_ALREADY_EXISTS, "table %s exists already", name.text());
+          ErrorCode.TABLE_ALREADY_EXISTS, "table %s already exists", name.text());
     }
     return true;
   }
@@ -435,7 +435,7 @@ final class TableRegistry {
           if (entry.isPresent() && ifEmpty && table != null && table.rowCount() > 0) {
             throw EngineException.of(
                 ErrorCode.TABLE_NOT_EMPTY,
-                "table %s has %d rows and is to be dropped only if it is empty",
+                "table %s has %d rows and IF EMPTY was given",
                 full.text(),
                 table.rowCount());
           }
@@ -493,7 +493,7 @@ final class TableRegistry {
           if (entry.isEmpty() || !tables.containsKey(full)) {
             if (entry.isPresent() && !ifExists) {
               throw EngineException.of(
-                  ErrorCode.UNKNOWN_TABLE, "table %s is detached already", full.text());
+                  ErrorCode.UNKNOWN_TABLE, "table %s is already detached", full.text());
             }
             return;
           }
@@ -515,7 +515,7 @@ final class TableRegistry {
               return there;
             }
             throw EngineException.of(
-                ErrorCode.TABLE_ALREADY_EXISTS, "table %s is attached already", full.text());
+                ErrorCode.TABLE_ALREADY_EXISTS, "table %s is already attached", full.text());
           }
           TableEntry entry = known(full, false).orElseThrow();
           ManagedStorage opened = opened(entry);
@@ -540,7 +540,7 @@ final class TableRegistry {
             catalog.requireNotUnserved(move.to());
             if (catalog.table(move.to()).isPresent() && !sources.contains(move.to())) {
               throw EngineException.of(
-                  ErrorCode.TABLE_ALREADY_EXISTS, "table %s exists already", move.to().text());
+                  ErrorCode.TABLE_ALREADY_EXISTS, "table %s already exists", move.to().text());
             }
           }
           catalog.moveTables(moves);
@@ -571,7 +571,7 @@ final class TableRegistry {
             () -> {
               view = null;
               retired.addAll(tables.values());
-              retired.forEach(table -> table.retire("is of an engine that was closed", () -> {}));
+              retired.forEach(table -> table.retire("belongs to a closed engine", () -> {}));
               tables.clear();
             });
     return wasOpen ? Optional.of(retired) : Optional.empty();

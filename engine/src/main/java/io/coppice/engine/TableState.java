@@ -379,14 +379,11 @@ final class TableState {
           name().text(),
           definition().oldSyntax()
               ? "has its keys among the engine's arguments"
-              : "the engine only reads or has no ZooKeeper; open it with one");
+              : "the engine is read-only or has no ZooKeeper; open it with one");
     }
     if (readOnly) {
       throw EngineException.of(
-          ErrorCode.READONLY,
-          "can't %s %s: the engine was opened to read only",
-          what,
-          name().text());
+          ErrorCode.READONLY, "can't %s %s: the engine was opened read-only", what, name().text());
     }
   }
 
@@ -400,7 +397,7 @@ final class TableState {
           if (!isOpen()) {
             throw EngineException.of(
                 ErrorCode.UNKNOWN_TABLE,
-                "table %s went away while it was being altered",
+                "table %s was dropped or detached while it was being altered",
                 name().text());
           }
           then.accept(catalog.get().alterTable(entry(), create, files));

@@ -35,8 +35,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Lightweight UPDATEs of a table: only the new values are written, as patch parts, which reads heed
- * at once and merges put in their place.
+ * Lightweight UPDATEs of a table: only the new values are written, as patch parts, which reads
+ * honour at once and merges put in their place.
  *
  * <p>They go one after the other, so that each sees what those before it have written. A mutation
  * that is asked for meanwhile gets its number afterwards: parts go through both in the order of
@@ -64,7 +64,7 @@ final class TableUpdates {
       return Optional.of(
           "table "
               + table.name().text()
-              + " is replicated, and patch parts are not written for such; say ALTER TABLE … UPDATE");
+              + " is replicated, and patch parts are not written for such; use ALTER TABLE … UPDATE");
     }
     MutationOptions options = MutationOptions.of(table.create().settings());
     String lacking =

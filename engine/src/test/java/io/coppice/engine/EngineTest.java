@@ -174,9 +174,9 @@ class EngineTest {
           .hasMessageContaining("pid: " + ProcessHandle.current().pid());
       try (Engine reader = Engine.open(EngineConfig.at(directory).withReadOnly(true))) {
         assertThat(read(reader.table("t"), reader.allocator(), "a")).containsExactly(4L);
-        assertThatThrownBy(() -> reader.dropTable("t")).hasMessageContaining("read only");
+        assertThatThrownBy(() -> reader.dropTable("t")).hasMessageContaining("read-only");
         assertThatThrownBy(() -> insert(reader.table("t"), reader.allocator(), 5))
-            .hasMessageContaining("read only");
+            .hasMessageContaining("read-only");
       }
     }
     // What a process that ended left behind is no obstacle.
@@ -216,7 +216,7 @@ class EngineTest {
     engine.close();
     assertThatThrownBy(engine::tables).isInstanceOf(IllegalStateException.class);
     assertThatThrownBy(() -> table.scan().open(engine.allocator()))
-        .hasMessageContaining("was closed");
+        .hasMessageContaining("closed engine");
     for (int i = 0; i < 50; i++) {
       Engine.open(directory).close();
     }

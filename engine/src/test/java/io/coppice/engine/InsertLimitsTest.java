@@ -83,7 +83,7 @@ class InsertLimitsTest {
         .hasMessageContaining("6 active parts in partition 1")
         .hasMessageContaining("mean size " + table.parts().get(0).sizeBytes() + " bytes")
         .hasMessageContaining("the oldest is 1_1_1_0")
-        .hasMessageContaining("no merge is running: no merge was looked for yet")
+        .hasMessageContaining("no merge is running: no merge selection has run yet")
         .hasMessageContaining("parts_to_throw_insert = 6");
     assertThat(engine.statistics().count(Event.DELAYED_INSERTS)).isEqualTo(4);
     assertThat(engine.statistics().count(Event.DELAYED_INSERTS_MILLISECONDS)).isEqualTo(2500);

@@ -77,7 +77,7 @@ public interface Disk {
    */
   void replace(String from, String to) throws IOException;
 
-  /** Makes {@code to} a second name of the file {@code from}. */
+  /** Makes {@code to} a hard link of the file {@code from}. */
   void link(String from, String to) throws IOException;
 
   /** Deletes a file or an empty directory. */

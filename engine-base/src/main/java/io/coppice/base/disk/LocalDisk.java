@@ -65,7 +65,7 @@ public final class LocalDisk implements Disk {
     }
     if (attributes.isOther()) {
       throw new FileSystemException(
-          file.toString(), null, "is no regular file but a pipe, socket or device");
+          file.toString(), null, "is not a regular file but a pipe, socket or device");
     }
     return FileChannel.open(file, StandardOpenOption.READ);
   }

@@ -21,7 +21,7 @@ public final class ReadOnlyDisk implements Disk {
   private EngineException refused(String what, String path) {
     return EngineException.of(
         ErrorCode.READONLY,
-        "can't %s %s: it was opened to read only; open it for writing",
+        "can't %s %s: it was opened read-only; open it for writing",
         what,
         disk.describe(path));
   }

@@ -5,8 +5,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.FileSystemException;
 
 /**
- * Second names of files: what is never changed needs no second copy. Disks without links get
- * copies. Stateless.
+ * Hard links of files: what is never changed needs no second copy. Disks without links get copies.
+ * Stateless.
  */
 public final class SecondNames {
   private static final int COPY_BYTES = 1 << 20;

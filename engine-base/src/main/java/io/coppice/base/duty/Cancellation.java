@@ -91,7 +91,7 @@ public final class Cancellation {
 
   /** As {@link #check}, for a statement whose changes do not end with it. */
   public void checkWaiting() {
-    check("; it waits no more, and what it has begun goes on by itself");
+    check("; the statement stops waiting, and the work it started continues in the background");
   }
 
   private void check(String more) {

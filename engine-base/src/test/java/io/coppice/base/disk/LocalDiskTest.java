@@ -47,7 +47,7 @@ class LocalDiskTest extends DiskContract {
       assertThatThrownBy(() -> disk().open(file))
           .isInstanceOf(FileSystemException.class)
           .hasMessageContaining(file)
-          .hasMessageContaining("is no regular file");
+          .hasMessageContaining("is not a regular file");
       assertThatThrownBy(() -> disk().readAll(file, 100))
           .isInstanceOf(FileSystemException.class)
           .hasMessageContaining(file);

@@ -58,7 +58,7 @@ final class Lz4Frames {
       }
       return frames.out;
     } catch (IndexOutOfBoundsException | java.nio.BufferUnderflowException e) {
-      throw new IOException("a frame breaks off or leads out of itself", e);
+      throw new IOException("a frame is truncated or points outside itself", e);
     }
   }
 

@@ -201,7 +201,7 @@ public record ChecksumsFile(SortedMap<String, Entry> files) {
   private static void put(String file, Entry entry, String name, SortedMap<String, Entry> files) {
     FileNames.checkStaysInside(file, name);
     if (files.put(file, entry) != null) {
-      throw EngineException.of(ErrorCode.INCORRECT_DATA, "%s: %s is there twice", name, file);
+      throw EngineException.of(ErrorCode.INCORRECT_DATA, "%s: %s appears twice", name, file);
     }
   }
 

@@ -63,7 +63,7 @@ public record ColumnsFile(List<Column> columns) {
       }
       if (!names.add(column)) {
         throw EngineException.of(
-            ErrorCode.DUPLICATE_COLUMN, "%s: column %s is there twice", name, column);
+            ErrorCode.DUPLICATE_COLUMN, "%s: column %s appears twice", name, column);
       }
       columns.add(new Column(column, type));
     }

@@ -37,7 +37,7 @@ final class Json {
       in.nextToken();
       object(in, member);
       if (in.nextToken() != null) {
-        throw broken(in, "nothing behind the object");
+        throw broken(in, "nothing after the object");
       }
     } catch (EngineException e) {
       throw e.within(file);

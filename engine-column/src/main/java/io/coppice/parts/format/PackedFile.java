@@ -83,7 +83,7 @@ public record PackedFile(int version, List<Entry> entries) {
     for (long i = 0; i < count; i++) {
       String file = FileNames.checkStaysInside(in.string(255), name);
       if (!names.add(file)) {
-        throw EngineException.of(ErrorCode.INCORRECT_DATA, "%s: %s is there twice", name, file);
+        throw EngineException.of(ErrorCode.INCORRECT_DATA, "%s: %s appears twice", name, file);
       }
       places.add(new Place(file, in.u64(), in.u64(), version == 0 ? 0 : in.u64()));
     }

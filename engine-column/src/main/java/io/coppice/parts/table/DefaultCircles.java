@@ -48,7 +48,7 @@ final class DefaultCircles {
       path.add(column);
       throw EngineException.of(
           ErrorCode.CYCLIC_ALIASES,
-          "table %s: the default of column %s needs the column itself: %s; break the circle",
+          "table %s: the default of column %s needs the column itself: %s; break the cycle",
           table,
           column,
           String.join(" -> ", path.subList(before, path.size())));

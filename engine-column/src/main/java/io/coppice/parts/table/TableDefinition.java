@@ -79,16 +79,13 @@ public record TableDefinition(
     for (ColumnDefinition column : columns) {
       if (!names.add(column.name())) {
         throw EngineException.of(
-            ErrorCode.ILLEGAL_COLUMN,
-            "table %s: column %s stands there twice",
-            name,
-            column.name());
+            ErrorCode.ILLEGAL_COLUMN, "table %s: column %s appears twice", name, column.name());
       }
     }
     DefaultCircles.refuse(name, columns);
     if (columns.stream().noneMatch(ColumnDefinition::stored)) {
       throw EngineException.of(
-          ErrorCode.EMPTY_LIST_OF_COLUMNS_PASSED, "table %s has no column that is stored", name);
+          ErrorCode.EMPTY_LIST_OF_COLUMNS_PASSED, "table %s has no stored column", name);
     }
   }
 

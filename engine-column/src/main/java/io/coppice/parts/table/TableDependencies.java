@@ -229,7 +229,7 @@ public final class TableDependencies {
   /** Why a column of existing rows cannot be computed again; empty if it can. */
   public Optional<String> obstacleToRecomputing(ColumnDefinition column) {
     if (fixedColumns().contains(column.name())) {
-      return Optional.of("is of a key of table " + table.name());
+      return Optional.of("is used in a key of table " + table.name());
     }
     return column.expression().map(this::inputs).orElse(Set.of()).stream()
         .filter(name -> columns.containsKey(name))

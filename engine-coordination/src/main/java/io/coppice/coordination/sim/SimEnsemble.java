@@ -112,7 +112,7 @@ public final class SimEnsemble implements Ensemble {
         () -> {
           if (closed || !reachable || !keeper.available()) {
             throw new SessionLostException(
-                "can't begin a session with the simulated coordinator: "
+                "can't begin a session with the simulated ZooKeeper: "
                     + (closed ? "the connection was closed" : "no server answers"));
           }
           if (living().isEmpty()) {

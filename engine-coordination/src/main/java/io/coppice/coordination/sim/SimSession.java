@@ -27,7 +27,7 @@ final class SimSession implements Coordinator {
    * either order. One that lags reads a tree of its own, as from a follower, to which commits come
    * late and in order; its watches fire when that tree changes.
    */
-  private static final String SILENCE = "the session with the simulated coordinator is lost";
+  private static final String SILENCE = "the session with the simulated ZooKeeper is lost";
 
   private final SimKeeper keeper;
   private final SimEnsemble process;

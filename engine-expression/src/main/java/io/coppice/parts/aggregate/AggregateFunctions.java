@@ -158,7 +158,7 @@ public final class AggregateFunctions {
         numbers.add(new BigDecimal(parameter));
       } catch (NumberFormatException e) {
         throw new EngineException(
-            ErrorCode.NOT_IMPLEMENTED, type.text() + ": such parameters are not served yet", e);
+            ErrorCode.NOT_IMPLEMENTED, type.text() + ": such parameters are not supported yet", e);
       }
     }
     return numbers;
@@ -264,7 +264,7 @@ public final class AggregateFunctions {
     }
     throw known(name)
         ? EngineException.of(
-            ErrorCode.NOT_IMPLEMENTED, "aggregate function %s is not served yet", name)
+            ErrorCode.NOT_IMPLEMENTED, "aggregate function %s is not supported yet", name)
         : EngineException.of(
             ErrorCode.UNKNOWN_AGGREGATE_FUNCTION, "unknown aggregate function %s", name);
   }

@@ -124,7 +124,7 @@ public abstract class Aggregator implements AutoCloseable {
   private EngineException stateless() {
     return EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
-        "states of an aggregate function whose result is %s are not served yet",
+        "states of an aggregate function whose result is %s are not supported yet",
         type.text());
   }
 

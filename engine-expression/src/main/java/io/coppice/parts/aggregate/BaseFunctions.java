@@ -39,7 +39,7 @@ final class BaseFunctions {
       String name, List<? extends Number> parameters, List<DataType> types, boolean states) {
     if (!parameters.isEmpty() && !PARAMETRIC.contains(name)) {
       throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED, "%s: parameters of this function are not served yet", name);
+          ErrorCode.NOT_IMPLEMENTED, "%s: parameters of this function are not supported yet", name);
     }
     return switch (name) {
       case "count" -> {
@@ -110,7 +110,7 @@ final class BaseFunctions {
         if (!Kinds.integer(type)) {
           throw wide(type) || Kinds.floating(type) && sum
               ? EngineException.of(
-                  ErrorCode.NOT_IMPLEMENTED, "%s of %s is not served yet", name, type.text())
+                  ErrorCode.NOT_IMPLEMENTED, "%s of %s is not supported yet", name, type.text())
               : illegal(name, type);
         }
         DataType result = type == PlainType.BOOL ? PlainType.UINT8 : type;
@@ -139,7 +139,7 @@ final class BaseFunctions {
           moments(name, types);
       default ->
           throw EngineException.of(
-              ErrorCode.NOT_IMPLEMENTED, "aggregate function %s is not served yet", name);
+              ErrorCode.NOT_IMPLEMENTED, "aggregate function %s is not supported yet", name);
     };
   }
 
@@ -151,7 +151,7 @@ final class BaseFunctions {
                 () ->
                     EngineException.of(
                         ErrorCode.NOT_IMPLEMENTED,
-                        "%s of %s is not served yet; it is of arrays with keys and numbers",
+                        "%s of %s is not supported yet; it takes arrays with keys and numbers",
                         name,
                         types.stream().map(DataType::text).toList()));
     return new Resolved(
@@ -209,7 +209,7 @@ final class BaseFunctions {
       boolean wider = wide(type) && !digest;
       throw wider
           ? EngineException.of(
-              ErrorCode.NOT_IMPLEMENTED, "%s of %s is not served yet", name, type.text())
+              ErrorCode.NOT_IMPLEMENTED, "%s of %s is not supported yet", name, type.text())
           : illegal(name, type);
     }
     List<Double> wanted =
@@ -251,7 +251,7 @@ final class BaseFunctions {
       if (type instanceof DecimalType) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "%s of %s is not served yet; convert it by toFloat64",
+            "%s of %s is not supported yet; convert it by toFloat64",
             name,
             type.text());
       }
@@ -342,7 +342,7 @@ final class BaseFunctions {
   private static EngineException illegal(String name, DataType type) {
     return EngineException.of(
         ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-        "aggregate function %s of %s: there is none; convert the argument to a number",
+        "aggregate function %s of %s does not exist; convert the argument to a number",
         name,
         type.text());
   }

@@ -64,7 +64,7 @@ final class KeyedFolds extends Aggregator {
         };
   }
 
-  /** The states for arguments; empty if there is a type among them that is not served. */
+  /** The states for arguments; empty if there is a type among them that is not supported. */
   static Optional<KeyedFolds> of(Fold fold, List<DataType> arguments) {
     boolean tuple = arguments.size() == 1 && arguments.get(0) instanceof TupleType;
     List<DataType> arrays =

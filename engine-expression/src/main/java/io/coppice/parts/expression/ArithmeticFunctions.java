@@ -149,7 +149,7 @@ final class ArithmeticFunctions {
     }
     if (operation.shift() && Types.big(b)) {
       throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED, "%s by %s is not served by 26.7", call.name(), b.text());
+          ErrorCode.NOT_IMPLEMENTED, "%s by %s is not supported by 26.7", call.name(), b.text());
     }
     DataType result = resultType(operation, a, b, floating);
     if (Types.floating(result)) {
@@ -337,7 +337,7 @@ final class ArithmeticFunctions {
     }
     throw EngineException.of(
         ErrorCode.ILLEGAL_DIVISION,
-        over ? "division of the least signed number by minus one" : "division by zero");
+        over ? "division of the minimum signed number by minus one" : "division by zero");
   }
 
   /** Division and its like. ClickHouse first brings both to one type, signed if either is. */
@@ -361,7 +361,7 @@ final class ArithmeticFunctions {
           return 0;
         }
         throw EngineException.of(
-            ErrorCode.ILLEGAL_DIVISION, "division of the least signed number by minus one");
+            ErrorCode.ILLEGAL_DIVISION, "division of the minimum signed number by minus one");
       }
       // A UInt64 beyond Int64 is taken for its signed twin, as there.
       return x / y;
@@ -565,7 +565,8 @@ final class ArithmeticFunctions {
             continue;
           }
           throw EngineException.of(
-              ErrorCode.ILLEGAL_DIVISION, "integer division by zero or of what is no number");
+              ErrorCode.ILLEGAL_DIVISION,
+              "integer division by zero or of a value that is not a number");
         }
         if (Math.abs(quotient) >= limit) {
           throw EngineException.of(

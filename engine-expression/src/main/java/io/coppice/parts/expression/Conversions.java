@@ -382,7 +382,7 @@ final class Conversions {
     for (int i = 0; i < values.size(); i++) {
       if (!values.isNull(i) && java.util.Arrays.binarySearch(known, values.values[i]) < 0) {
         throw EngineException.of(
-            ErrorCode.BAD_ARGUMENTS, "%d is no element of %s", values.values[i], type.text());
+            ErrorCode.BAD_ARGUMENTS, "%d is not an element of %s", values.values[i], type.text());
       }
     }
   }

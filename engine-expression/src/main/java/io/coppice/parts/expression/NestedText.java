@@ -39,7 +39,7 @@ final class NestedText {
       if (in.at < in.text.length) {
         throw EngineException.of(
             ErrorCode.UNEXPECTED_DATA_AFTER_PARSED_VALUE,
-            "%s: text behind the value of %s at byte %d",
+            "%s: text after the value of %s at byte %d",
             call.name(),
             type.text(),
             in.at);

@@ -560,7 +560,7 @@ final class StringFunctions {
           numbered = true;
         } else {
           throw EngineException.of(
-              ErrorCode.BAD_ARGUMENTS, "format: '{%s}' is no number of an argument", inside);
+              ErrorCode.BAD_ARGUMENTS, "format: '{%s}' is not an argument number", inside);
         }
         if (numbered && next > 0) {
           throw EngineException.of(

@@ -71,7 +71,7 @@ final class TextBesideNumber {
     if (text.isEmpty() && !Types.floating(type)) {
       throw EngineException.of(
           ErrorCode.ATTEMPT_TO_READ_AFTER_EOF,
-          "%s: an empty string is no %s; write a number",
+          "%s: an empty string is not a %s; write a number",
           call.name(),
           type.text());
     }

@@ -73,7 +73,7 @@ final class TextFunctions {
     } catch (IllegalArgumentException e) {
       throw new EngineException(
           ErrorCode.INCORRECT_DATA,
-          "function " + call.name() + ": this is no Base64: " + e.getMessage(),
+          "function " + call.name() + ": this is not Base64: " + e.getMessage(),
           e);
     }
   }

@@ -66,7 +66,7 @@ final class CreateTableBuilder {
     }
     if (tree.FROM() != null) {
       throw SyntaxErrors.error(
-          tree.FROM().getSymbol(), "no FROM where the columns are said; ATTACH TABLE name FROM");
+          tree.FROM().getSymbol(), "no FROM together with a column list; ATTACH TABLE name FROM");
     }
     TableName name = QueryBuilder.tableName(tree.tableName(0));
     Optional<CreateTable.Source> source = source(tree);

@@ -171,7 +171,7 @@ final class QueryBuilder {
           return Optional.of(expressions.expression(expression));
         }
       }
-      throw SyntaxErrors.error(word.getSymbol(), "an expression behind it");
+      throw SyntaxErrors.error(word.getSymbol(), "an expression after it");
     }
   }
 

@@ -12,7 +12,7 @@ import org.antlr.v4.runtime.Token;
 
 /**
  * What ClickHouse's dialect has and the grammar has not, found in a text that could not be parsed:
- * so the error tells what is not served, instead of where the grammar got lost behind it.
+ * so the error tells what is not supported, instead of where the grammar got lost behind it.
  * Stateless.
  */
 final class UnservedWords {
@@ -61,8 +61,8 @@ final class UnservedWords {
   }
 
   /**
-   * The first thing that is not served among the tokens from {@code first} on, up to the one behind
-   * the token at which the grammar stopped.
+   * The first thing that is not supported among the tokens from {@code first} on, up to the one
+   * behind the token at which the grammar stopped.
    */
   static Optional<EngineException> in(CommonTokenStream stream, int first, int stopped) {
     stream.LT(5); // what stands behind may be needed to tell
@@ -85,11 +85,11 @@ final class UnservedWords {
     return Optional.empty();
   }
 
-  /** The error for what is known and not served. */
+  /** The error for what is known and not supported. */
   static EngineException error(String what, Token at) {
     return EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
-        "%s, at %s: this is not served",
+        "%s, at %s: this is not supported",
         what,
         SyntaxErrors.position(at));
   }
@@ -116,7 +116,7 @@ final class UnservedWords {
       case "OVER":
         return given(word(i - 1).equals(")") && !next.equals(","), "OVER, a window function");
       case "FILTER":
-        return given(word(i - 1).equals(")") && next.equals("("), "FILTER behind an aggregate");
+        return given(word(i - 1).equals(")") && next.equals("("), "FILTER after an aggregate");
       case "QUALIFY":
         return Optional.of("QUALIFY");
       case "FETCH":
@@ -134,7 +134,7 @@ final class UnservedWords {
       case "ANY", "ALL", "SOME":
         return given(COMPARISONS.contains(word(i - 1)) && next.equals("("), word(i) + " (…)");
       case ",":
-        return given(behindFrom(i), "a list of several tables behind FROM");
+        return given(behindFrom(i), "a list of several tables after FROM");
       default:
         return object(i);
     }

@@ -21,7 +21,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.apache.arrow.memory.BufferAllocator;
 
-/** Writes the columns of a Wide part that a mutation changes; all else gets second names. */
+/** Writes the columns of a Wide part that a mutation changes; all else gets hard links. */
 final class ChangedColumns implements PartMaker {
   private final MutationPlan plan;
   private final BufferAllocator allocator;

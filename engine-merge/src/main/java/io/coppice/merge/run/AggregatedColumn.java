@@ -31,7 +31,7 @@ final class AggregatedColumn implements FoldedColumn {
   /**
    * The column with a number and a name.
    *
-   * @throws EngineException NOT_IMPLEMENTED for a function that is not served
+   * @throws EngineException NOT_IMPLEMENTED for a function that is not supported
    */
   static FoldedColumn of(
       int column, String name, SimpleAggregateType type, BufferAllocator allocator) {

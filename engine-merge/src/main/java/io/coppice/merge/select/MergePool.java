@@ -11,8 +11,8 @@ import io.coppice.base.check.Check;
  */
 public record MergePool(int places, int busy, int ttlMerges) {
   public MergePool {
-    Check.argument(places > 0, "a pool of %d places", places);
-    Check.argument(0 <= busy && busy <= places, "%d of %d places are busy", busy, places);
+    Check.argument(places > 0, "a pool of %d slots", places);
+    Check.argument(0 <= busy && busy <= places, "%d of %d slots are busy", busy, places);
     Check.argument(0 <= ttlMerges && ttlMerges <= busy, "%d merges for TTL of %d", ttlMerges, busy);
   }
 

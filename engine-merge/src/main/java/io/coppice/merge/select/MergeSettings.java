@@ -100,21 +100,21 @@ public record MergeSettings(
       bytes(
           "max_bytes_to_merge_at_min_space_in_pool",
           1L << 20,
-          "Sources of one merge together, when no place of the pool is free. More: large merges may"
+          "Sources of one merge together, when no slot of the pool is free. More: large merges may"
               + " fill the pool, and small parts wait.");
 
   public static final Setting FREE_ENTRIES_TO_LOWER_MAX_SIZE =
       count(
           "number_of_free_entries_in_pool_to_lower_max_size_of_merge",
           8,
-          "With fewer free places in the pool, merges are limited to less than the most. More: room"
+          "With fewer free slots in the pool, merges are limited to less than the most. More: room"
               + " is kept for small merges earlier.");
 
   public static final Setting FREE_ENTRIES_FOR_WHOLE_PARTITION =
       count(
           "number_of_free_entries_in_pool_to_execute_optimize_entire_partition",
           25,
-          "With fewer free places in the pool, no whole partition is merged because of its age.");
+          "With fewer free slots in the pool, no whole partition is merged because of its age.");
 
   public static final Setting MAX_PARTS_AT_ONCE =
       count(

@@ -66,17 +66,17 @@ public final class TablePredicate implements MergePredicate {
     }
     if (!left.projections().equals(right.projections())) {
       return Optional.of(
-          "parts %s and %s have unlike projections: %s, %s"
+          "parts %s and %s have different projections: %s, %s"
               .formatted(first, second, sorted(left.projections()), sorted(right.projections())));
     }
     if (!Objects.equals(mutationOf(first), mutationOf(second))) {
       return Optional.of(
-          "parts %s and %s have gone through unlike mutations".formatted(first, second));
+          "parts %s and %s have different mutations applied".formatted(first, second));
     }
     long level = levelBetween(first, second);
     if (level > Math.max(first.level(), second.level())) {
       return Optional.of(
-          "between parts %s and %s lies an outdated one of level %d"
+          "between parts %s and %s there is an outdated one of level %d"
               .formatted(first, second, level));
     }
     return Optional.empty();

@@ -54,7 +54,7 @@ class TablePredicateTest {
     assertThat(ranges(TablePredicate.idle(), List.of(without, with)))
         .containsExactly("a_1_1_0", "a_2_2_0");
     assertThat(TablePredicate.idle().against(without, with))
-        .contains("parts a_1_1_0 and a_2_2_0 have unlike projections: [], [p, q]");
+        .contains("parts a_1_1_0 and a_2_2_0 have different projections: [], [p, q]");
   }
 
   @Test

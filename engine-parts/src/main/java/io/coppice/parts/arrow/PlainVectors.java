@@ -193,7 +193,7 @@ final class PlainVectors {
         }
       }
       if (low == runs.length()) {
-        throw from.invalid("row %d is behind the last run", rows[i] + 1);
+        throw from.invalid("row %d is after the last run", rows[i] + 1);
       }
       rows[i] = low;
     }

@@ -87,7 +87,7 @@ final class CodecRules {
         throw useless("NONE is there with other codecs");
       }
       if (general) {
-        throw useless(codec.text() + " comes behind a codec that compresses any bytes");
+        throw useless(codec.text() + " follows a codec that compresses any bytes");
       }
       boolean ofFloats = codec instanceof Codec.Gorilla || codec instanceof Codec.Fpc;
       if (ofFloats && !(type instanceof PlainType plain && plain.floating())) {
@@ -103,14 +103,12 @@ final class CodecRules {
       compresses |= !(codec instanceof Codec.Delta || codec instanceof Codec.Gcd);
     }
     if (!compresses) {
-      throw useless("nothing of it compresses; add LZ4 or ZSTD behind it");
+      throw useless("nothing of it compresses; add LZ4 or ZSTD after it");
     }
   }
 
   private static EngineException useless(String why) {
     return EngineException.of(
-        ErrorCode.BAD_ARGUMENTS,
-        "%s; set allow_suspicious_codecs = 1 to have it all the same",
-        why);
+        ErrorCode.BAD_ARGUMENTS, "%s; set allow_suspicious_codecs = 1 to allow it", why);
   }
 }

@@ -59,7 +59,7 @@ public final class CreateCheck {
                 check(
                     create,
                     table,
-                    ". ClickHouse refuses to create such a table; if it exists, say ATTACH TABLE",
+                    ". ClickHouse refuses to create such a table; if it exists, use ATTACH TABLE",
                     true));
   }
 
@@ -146,7 +146,7 @@ public final class CreateCheck {
       if (RESERVED.contains(column.name())) {
         throw EngineException.of(
             ErrorCode.ILLEGAL_COLUMN,
-            "column %s has the name of a column that MergeTree keeps for itself; choose another",
+            "column %s has a name that MergeTree reserves; choose another",
             column.name());
       }
     }
@@ -167,7 +167,7 @@ public final class CreateCheck {
     Set<String> seen = new HashSet<>();
     for (String name : names) {
       if (!seen.add(name)) {
-        throw EngineException.of(code, "%s %s stands there twice", what, name);
+        throw EngineException.of(code, "%s %s appears twice", what, name);
       }
     }
   }
@@ -217,7 +217,7 @@ public final class CreateCheck {
       if (table.column(assignment.column()).filter(ColumnDefinition::stored).isEmpty()) {
         throw EngineException.of(
             ErrorCode.NO_SUCH_COLUMN_IN_TABLE,
-            "TTL GROUP BY sets column %s, which is no stored column of the table",
+            "TTL GROUP BY sets column %s, which is not a stored column of the table",
             assignment.column());
       }
     }
@@ -275,7 +275,7 @@ public final class CreateCheck {
         if (keys.contains(rule.column())) {
           throw EngineException.of(
               ErrorCode.ILLEGAL_COLUMN,
-              "column %s is of a key and has a TTL; only other columns may expire",
+              "column %s is used in a key and has a TTL; only other columns may expire",
               rule.column());
         }
       }

@@ -126,7 +126,7 @@ final class EngineRules {
             () ->
                 EngineException.of(
                     ErrorCode.NO_SUCH_COLUMN_IN_TABLE,
-                    "table %s: its %s engine names %s as %s column, which is no stored column of"
+                    "table %s: its %s engine names %s as %s column, which is not a stored column of"
                         + " it",
                     table.name(),
                     table.kind(),
@@ -149,7 +149,7 @@ final class EngineRules {
       throw EngineException.of(
           ErrorCode.ILLEGAL_COLUMN,
           "table %s: the version column %s is Nullable and becomes part of the sorting key; set"
-              + " allow_nullable_key = 1 to have it",
+              + " allow_nullable_key = 1 to allow it",
           table.name(),
           column.name());
     }
@@ -208,7 +208,7 @@ final class EngineRules {
           && !TypeRules.allowed(settings, "allow_summing_columns_in_partition_or_order_key")) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "table %s: column %s is in a key, it cannot be folded by the %s engine as well",
+            "table %s: column %s is in a key, it cannot be merged by the %s engine as well",
             table.name(),
             name,
             table.kind());

@@ -60,7 +60,7 @@ final class IndexArguments {
       if (type.isPresent() && type.get().storage() == PlainType.IPV6) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "index %s of type %s: words of the bytes of IPv6 are not served; index toString(%s)",
+            "index %s of type %s: words of the bytes of IPv6 are not supported; index toString(%s)",
             index.name(),
             index.type().text(),
             element.text());

@@ -104,7 +104,7 @@ final class IndexRules {
       if (!KINDS.contains(kind)) {
         throw EngineException.of(
             ErrorCode.INCORRECT_QUERY,
-            "index %s is of type %s, which there is not; there are %s",
+            "index %s is of type %s, which does not exist; there are %s",
             index.name(),
             kind,
             String.join(", ", KINDS.stream().sorted().toList()));
@@ -116,7 +116,7 @@ final class IndexRules {
         if (compiled.isPresent() && !texts.add(compiled.get().text()) && !suspicious) {
           throw EngineException.of(
               ErrorCode.BAD_ARGUMENTS,
-              "index %s has %s twice; set allow_suspicious_indices = 1 to have it",
+              "index %s has %s twice; set allow_suspicious_indices = 1 to allow it",
               index.name(),
               element.text());
         }

@@ -56,7 +56,7 @@ final class KeyRules {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
             "the partition key %s is a floating point number; set"
-                + " allow_floating_point_partition_key = 1 to have it",
+                + " allow_floating_point_partition_key = 1 to allow it",
             element.text());
       }
     }
@@ -134,7 +134,7 @@ final class KeyRules {
       if (holdsNull(type) && !table.settings().allowNullableKey()) {
         throw EngineException.of(
             ErrorCode.ILLEGAL_COLUMN,
-            "the %s has the Nullable element %s; set allow_nullable_key = 1 to have it",
+            "the %s has the Nullable element %s; set allow_nullable_key = 1 to allow it",
             role,
             element.text());
       }

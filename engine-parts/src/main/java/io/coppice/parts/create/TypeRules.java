@@ -81,14 +81,14 @@ final class TypeRules {
     }
     if (type instanceof DataType.OpaqueType opaque && opaque.family().equals("Object")) {
       throw EngineException.of(
-          ErrorCode.UNKNOWN_TYPE, "there is no type %s any more; take JSON", type.text());
+          ErrorCode.UNKNOWN_TYPE, "type %s no longer exists; use JSON", type.text());
     }
     if (type instanceof FixedStringType fixed
         && fixed.sizeBytes() > MOST_FIXED_STRING_BYTES
         && !allowed(settings, "allow_suspicious_fixed_string_types")) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_COLUMN,
-          "%s is longer than %d bytes; take String, or set allow_suspicious_fixed_string_types = 1",
+          "%s is longer than %d bytes; use String, or set allow_suspicious_fixed_string_types = 1",
           type.text(),
           MOST_FIXED_STRING_BYTES);
     }
@@ -100,7 +100,7 @@ final class TypeRules {
       if (!fits) {
         throw EngineException.of(
             ErrorCode.SUSPICIOUS_TYPE_FOR_LOW_CARDINALITY,
-            "%s is slower than %s; take that, or set allow_suspicious_low_cardinality_types = 1",
+            "%s is slower than %s; use that, or set allow_suspicious_low_cardinality_types = 1",
             type.text(),
             low.inner().text());
       }

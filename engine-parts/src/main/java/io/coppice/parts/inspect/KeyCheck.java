@@ -276,7 +276,7 @@ final class KeyCheck implements AutoCloseable {
               .map(DetachedName::part);
     }
     if (parsed.isEmpty()) {
-      notes.add("the name " + name + " is no part's: the partition in it was not compared");
+      notes.add("the name " + name + " is not a part name: the partition in it was not compared");
     }
     return parsed.map(PartName::partition);
   }

@@ -374,7 +374,7 @@ public final class PartInspector {
           fault(
               label,
               ErrorCode.UNEXPECTED_FILE_IN_DATA_PART,
-              "not listed in checksums.txt, and no file that may be missing there");
+              "not listed in checksums.txt, and not one of the files that it may omit");
         }
       }
       for (String directory : within) {
@@ -471,7 +471,7 @@ public final class PartInspector {
       Set<String> seen = new HashSet<>();
       for (ColumnsFile.Column column : ColumnsFile.read(bytes, file).columns()) {
         if (!seen.add(column.name())) {
-          fault(file, ErrorCode.DUPLICATE_COLUMN, "column %s is there twice", column.name());
+          fault(file, ErrorCode.DUPLICATE_COLUMN, "column %s appears twice", column.name());
         }
         attempt(file, () -> Parser.type(column.type()));
       }
@@ -561,7 +561,7 @@ public final class PartInspector {
           fault(
               file,
               ErrorCode.UNEXPECTED_FILE_IN_DATA_PART,
-              "belongs to no column of %s and is no file that a part has",
+              "belongs to no column of %s and is not a known file of a part",
               ColumnsFile.NAME);
         }
         if (file.startsWith("skp_idx_") && MarkFormat.ofFileName(file).isPresent()) {

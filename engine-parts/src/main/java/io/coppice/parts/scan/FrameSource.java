@@ -156,7 +156,7 @@ final class FrameSource extends Source {
     if (skipInNext > 0) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s: a mark points to byte %d behind the end of the file at %d",
+          "%s: a mark points to byte %d past the end of the file at %d",
           name,
           skipInNext,
           fileBytes);

@@ -281,7 +281,7 @@ public final class LoadedPart {
   }
 
   /**
-   * This part with the updates of patch parts, which a scan then heeds.
+   * This part with the updates of patch parts, which a scan then honours.
    *
    * @param by those that are of its partition and newer, the oldest first
    * @param withoutIndexes names of skip indexes over columns that these update

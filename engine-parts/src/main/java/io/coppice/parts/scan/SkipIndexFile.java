@@ -83,7 +83,7 @@ public record SkipIndexFile(byte[] bytes, String name) {
     if (in.remaining() > 0) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s: %d bytes behind the %d blocks that %d granules have",
+          "%s: %d bytes after the %d blocks that %d granules have",
           found.get().name(),
           in.remaining(),
           blocks,

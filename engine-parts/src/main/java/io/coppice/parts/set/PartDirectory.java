@@ -313,7 +313,7 @@ final class PartDirectory {
       throw EngineException.of(
           ErrorCode.TOO_MANY_UNEXPECTED_DATA_PARTS,
           "%s: %d parts with %d bytes are broken, %s = %d, %s = %d; nothing was moved. The first is"
-              + " %s: %s. If the disk is whole, move them to %s/ or raise the setting",
+              + " %s: %s. If the disk is healthy, move them to %s/ or raise the setting",
           disk.describe(""),
           damaged.size(),
           bytes,

@@ -529,7 +529,7 @@ public final class PartSet {
       if (disk.exists(name.text())) {
         throw EngineException.of(
             ErrorCode.DUPLICATE_DATA_PART,
-            "%s is there already, not as a part of this table; look what it is",
+            "%s already exists and is not a part of this table; inspect it",
             disk.describe(name.text()));
       }
       part.loaded(loaded.at(disk.within(name.text())));
@@ -753,7 +753,7 @@ public final class PartSet {
     lock.lock();
     try {
       held = requireActive(name);
-      held.leases++; // its files stay where they are while they get their second names
+      held.leases++; // its files stay where they are while they get their hard links
     } finally {
       lock.unlock();
     }

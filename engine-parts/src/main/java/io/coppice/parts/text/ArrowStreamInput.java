@@ -115,7 +115,7 @@ final class ArrowStreamInput implements BatchReader {
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.CANNOT_READ_ALL_DATA,
-          name + ": the Arrow stream breaks off: " + e.getMessage(),
+          name + ": the Arrow stream is truncated: " + e.getMessage(),
           e);
     } catch (RuntimeException e) {
       // Flatbuffers throws anything for bytes that are no message.

@@ -318,7 +318,7 @@ public enum DataFormat {
             () ->
                 EngineException.of(
                     ErrorCode.UNKNOWN_FORMAT,
-                    "the name %s does not tell the format; say which",
+                    "the name %s does not indicate the format; specify it",
                     name));
       }
     };

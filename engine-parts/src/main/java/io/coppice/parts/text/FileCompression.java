@@ -66,7 +66,7 @@ public enum FileCompression {
       default ->
           throw EngineException.of(
               ErrorCode.NOT_IMPLEMENTED,
-              "compression %s is not served; there are none, gzip, deflate, zstd, xz, bz2 and lz4",
+              "compression %s is not supported; there are none, gzip, deflate, zstd, xz, bz2 and lz4",
               name);
     };
   }

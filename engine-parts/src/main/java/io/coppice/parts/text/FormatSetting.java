@@ -19,7 +19,7 @@ public enum FormatSetting {
       "input_format_skip_unknown_fields",
       Kind.FLAG,
       "1",
-      "Columns of the input that the table does not have are passed over; else they are an error."),
+      "Columns of the input that the table does not have are skipped; else they are an error."),
   NULL_AS_DEFAULT(
       "input_format_null_as_default",
       Kind.FLAG,
@@ -34,7 +34,7 @@ public enum FormatSetting {
       "input_format_values_interpret_expressions",
       Kind.FLAG,
       "1",
-      "What is no literal in VALUES is read as an expression; else it is an error."),
+      "What is not a literal in VALUES is read as an expression; else it is an error."),
   CSV_EMPTY_AS_DEFAULT(
       "input_format_csv_empty_as_default",
       Kind.FLAG,
@@ -44,7 +44,7 @@ public enum FormatSetting {
       "input_format_csv_skip_first_lines",
       Kind.NUMBER,
       "0",
-      "So many lines at the start of CSV are passed over."),
+      "This many lines at the start of CSV are skipped."),
   CSV_DETECT_HEADER(
       "input_format_csv_detect_header",
       Kind.FLAG,
@@ -54,7 +54,7 @@ public enum FormatSetting {
       "input_format_tsv_skip_first_lines",
       Kind.NUMBER,
       "0",
-      "So many lines at the start of TSV are passed over."),
+      "This many lines at the start of TSV are skipped."),
   TSV_DETECT_HEADER(
       "input_format_tsv_detect_header",
       Kind.FLAG,
@@ -64,7 +64,7 @@ public enum FormatSetting {
       "input_format_allow_errors_num",
       Kind.NUMBER,
       "0",
-      "So many bad rows of CSV, TSV and JSON lines are skipped; their count is reported."),
+      "This many bad rows of CSV, TSV and JSON lines are skipped; their count is reported."),
   ALLOW_ERRORS_RATIO(
       "input_format_allow_errors_ratio",
       Kind.TEXT,
@@ -74,7 +74,7 @@ public enum FormatSetting {
       "input_format_csv_skip_trailing_empty_lines",
       Kind.FLAG,
       "0",
-      "Empty lines at the end of CSV with one column are no rows. With more columns they never are."),
+      "Empty lines at the end of CSV with one column are not rows. With more columns they never are."),
   TSV_SKIP_TRAILING_EMPTY_LINES(
       "input_format_tsv_skip_trailing_empty_lines", Kind.FLAG, "0", "The same for TSV."),
   CSV_VARIABLE_COLUMNS(
@@ -88,7 +88,7 @@ public enum FormatSetting {
       "input_format_tsv_crlf_end_of_line",
       Kind.FLAG,
       "0",
-      "Lines of TSV may end with carriage return and line feed. Unless set, the first lines tell."),
+      "Lines of TSV may end with carriage return and line feed. Unless set, it is detected from the first lines."),
   TSV_EMPTY_AS_DEFAULT(
       "input_format_tsv_empty_as_default",
       Kind.FLAG,
@@ -236,7 +236,7 @@ public enum FormatSetting {
       "output_format_pretty_single_large_number_tip_threshold",
       Kind.NUMBER,
       "1000000",
-      "Larger numbers are told in words beside Pretty and Vertical; 0 for never."),
+      "Larger numbers are spelled out beside Pretty and Vertical; 0 for never."),
   SQL_INSERT_TABLE(
       "output_format_sql_insert_table_name",
       Kind.TEXT,

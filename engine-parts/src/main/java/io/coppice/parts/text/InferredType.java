@@ -80,7 +80,7 @@ final class InferredType {
   static String key(TextCursor cursor) {
     String key = string(cursor);
     cursor.skipSpace();
-    cursor.expect(':', "a colon behind the name");
+    cursor.expect(':', "a colon after the name");
     return key;
   }
 

@@ -71,7 +71,7 @@ final class JsonCompactReader extends RowReader {
       String type = described.get(written.get(places.size()));
       if (!seen.add(column)) {
         throw EngineException.of(
-            ErrorCode.DUPLICATE_COLUMN, "%s: column %s is there twice", name, column);
+            ErrorCode.DUPLICATE_COLUMN, "%s: column %s appears twice", name, column);
       }
       Optional<ColumnDefinition> known = InputColumn.named(table, column, options);
       places.add(known.map(c -> columns.size()));
@@ -150,7 +150,7 @@ final class JsonCompactReader extends RowReader {
         ended = true;
         int behind = input.behindSpace(i + 1);
         if (input.at(behind) != '}' && input.at(behind) != ',') {
-          throw at(behind, "expected a comma or the end of the object behind its rows");
+          throw at(behind, "expected a comma or the end of the object after its rows");
         }
         return false;
       }
@@ -208,7 +208,7 @@ final class JsonCompactReader extends RowReader {
         value(batch, places.get(i), row);
       }
       cursor.skipSpace();
-      cursor.expect(']', "the end of the row behind " + places.size() + " values");
+      cursor.expect(']', "the end of the row after " + places.size() + " values");
     } catch (EngineException e) {
       String label =
           i < places.size() && places.get(i).isPresent()

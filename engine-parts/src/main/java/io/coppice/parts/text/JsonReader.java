@@ -131,7 +131,7 @@ final class JsonReader extends RowReader {
         int rest = i + 1;
         for (int c = input.at(rest); c >= 0; c = input.at(++rest)) {
           if (c != ' ' && c != '\t' && c != '\n' && c != '\r') {
-            throw at(rest, "expected the end behind the array");
+            throw at(rest, "expected the end after the array");
           }
         }
         ended = true;
@@ -157,7 +157,7 @@ final class JsonReader extends RowReader {
     ended = true;
     int behind = input.behindSpace(place);
     if (input.at(behind) != '}' && input.at(behind) != ',') {
-      throw at(behind, "expected a comma or the end of the object behind its rows");
+      throw at(behind, "expected a comma or the end of the object after its rows");
     }
   }
 
@@ -177,7 +177,7 @@ final class JsonReader extends RowReader {
         String key = latin(java.util.Arrays.copyOf(cursor.scratch(), cursor.scratchSize()));
         label = ", " + ByteText.of(key.getBytes(StandardCharsets.ISO_8859_1));
         cursor.skipSpace();
-        cursor.expect(':', "a colon behind the name");
+        cursor.expect(':', "a colon after the name");
         value(batch, key, seen, row);
         cursor.skipSpace();
         if (!cursor.accept(',') && cursor.peek() != '}') {
@@ -222,7 +222,7 @@ final class JsonReader extends RowReader {
     }
     given.set(index);
     if (seen[index]) {
-      throw new EngineException(ErrorCode.INCORRECT_DATA, "the name is there twice");
+      throw new EngineException(ErrorCode.INCORRECT_DATA, "the name appears twice");
     }
     cursor.skipSpace();
     if (cursor.word("null")

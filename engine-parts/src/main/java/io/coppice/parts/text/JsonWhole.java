@@ -172,7 +172,7 @@ final class JsonWhole {
         pair.add(ByteText.of(Arrays.copyOf(cursor.scratch(), cursor.scratchSize())));
         cursor.skipSpace();
         if (i == 0) {
-          cursor.expect(':', "a colon behind the name");
+          cursor.expect(':', "a colon after the name");
           cursor.skipSpace();
         }
       }

@@ -96,7 +96,7 @@ final class RowBinaryInput implements BatchReader {
       String column = names.get(i);
       if (!seen.add(column)) {
         throw EngineException.of(
-            ErrorCode.DUPLICATE_COLUMN, "%s: column %s is there twice", name, column);
+            ErrorCode.DUPLICATE_COLUMN, "%s: column %s appears twice", name, column);
       }
       Optional<ColumnDefinition> known = InputColumn.named(table, column, options);
       if (format.types()) {

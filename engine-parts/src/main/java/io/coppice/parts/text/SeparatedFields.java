@@ -160,7 +160,7 @@ final class SeparatedFields {
           i,
           "expected "
               + (separator == ',' ? "a comma" : shown((char) separator))
-              + " or the end of the line behind a quoted field; a quote inside a field is written twice");
+              + " or the end of the line after a quoted field; a quote inside a field is written twice");
     }
     end(i);
   }

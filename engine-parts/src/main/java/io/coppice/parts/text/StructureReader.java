@@ -61,7 +61,7 @@ public final class StructureReader {
           yield columns(said.get(0), said.get(1));
         }
         case ROW_BINARY, ROW_BINARY_WITH_NAMES, VALUES ->
-            throw unknown(format, name, "the format does not tell it");
+            throw unknown(format, name, "the format has no schema");
         case JSON, JSON_COMPACT -> {
           Optional<Map<String, String>> described =
               JsonWhole.start(new RecordInput(start, head.length + 1), name);
@@ -110,7 +110,7 @@ public final class StructureReader {
   static EngineException unknown(DataFormat format, String name, String why) {
     return EngineException.of(
         ErrorCode.CANNOT_EXTRACT_TABLE_STRUCTURE,
-        "the columns of %s can't be told from its %s: %s; give them as structure",
+        "the columns of %s can't be inferred from its %s: %s; give them as structure",
         name,
         format.text(),
         why);

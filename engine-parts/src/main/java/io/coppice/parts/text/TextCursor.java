@@ -167,7 +167,7 @@ final class TextCursor {
         int high = position < end ? Character.digit(bytes[position], 16) : -1;
         int low = position + 1 < end ? Character.digit(bytes[position + 1], 16) : -1;
         if (high < 0 || low < 0) {
-          throw error("expected two hexadecimal digits behind \\x");
+          throw error("expected two hexadecimal digits after \\x");
         }
         put(high << 4 | low);
         position += 2;
@@ -204,7 +204,7 @@ final class TextCursor {
 
   private void jsonEscape() {
     if (position >= end) {
-      throw error("expected an escape behind the backslash");
+      throw error("expected an escape after the backslash");
     }
     int b = bytes[position++] & 0xFF;
     switch (b) {
@@ -241,7 +241,7 @@ final class TextCursor {
     for (int i = 0; i < 4; i++) {
       int digit = position < end ? Character.digit(bytes[position], 16) : -1;
       if (digit < 0) {
-        throw error("expected four hexadecimal digits behind \\u");
+        throw error("expected four hexadecimal digits after \\u");
       }
       code = code << 4 | digit;
       position++;

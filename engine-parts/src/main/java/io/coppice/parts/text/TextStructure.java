@@ -132,7 +132,7 @@ final class TextStructure {
       }
       String column = named ? first.get(i).text() : "c" + (i + 1);
       if (found.put(column, type) != null) {
-        throw StructureReader.unknown(format, name, "the name " + column + " is there twice");
+        throw StructureReader.unknown(format, name, "the name " + column + " appears twice");
       }
     }
     return columns();

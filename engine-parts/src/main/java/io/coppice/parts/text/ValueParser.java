@@ -417,7 +417,7 @@ abstract class ValueParser {
           key.inner(in, pair.get(0), at);
         }
         in.skipSpace();
-        in.expect(':', "a colon behind the key");
+        in.expect(':', "a colon after the key");
         in.skipSpace();
         if (json) {
           value.json(in, pair.get(1), at);
@@ -537,12 +537,12 @@ abstract class ValueParser {
         Integer index =
             byName.get(new String(in.scratch(), 0, in.scratchSize(), StandardCharsets.ISO_8859_1));
         in.skipSpace();
-        in.expect(':', "a colon behind the name");
+        in.expect(':', "a colon after the name");
         if (index == null) {
           in.skipJson();
         } else if (seen[index]) {
           throw new EngineException(
-              ErrorCode.INCORRECT_DATA, "element " + type.elementName(index) + " is there twice");
+              ErrorCode.INCORRECT_DATA, "element " + type.elementName(index) + " appears twice");
         } else {
           seen[index] = true;
           elements.get(index).json(in, children.get(index), row);

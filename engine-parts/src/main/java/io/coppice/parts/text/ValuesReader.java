@@ -75,7 +75,7 @@ final class ValuesReader extends RowReader {
           input.consume(b < 0 ? i : behind);
           return false;
         }
-        throw unexpected(behind, "expected the end of the rows behind the semicolon");
+        throw unexpected(behind, "expected the end of the rows after the semicolon");
       } else {
         throw unexpected(i, "expected '(' before row " + (rowsRead + 1));
       }
@@ -182,7 +182,7 @@ final class ValuesReader extends RowReader {
     if (!expressions) {
       throw EngineException.of(
           ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED,
-          "'%s' is no literal of type %s, and %s is off",
+          "'%s' is not a literal of type %s, and %s is off",
           text.strip(),
           definition.type().text(),
           FormatSetting.VALUES_EXPRESSIONS.text());

@@ -73,7 +73,7 @@ public interface WholeFileFormat {
     }
     throw EngineException.of(
         ErrorCode.SUPPORT_IS_DISABLED,
-        "format %s is served by the module engine-%s, which is not on the class path; add it",
+        "format %s needs the module engine-%s, which is not on the class path; add it",
         format.text(),
         format.text().toLowerCase(java.util.Locale.ROOT));
   }

@@ -366,7 +366,7 @@ final class BlockWriter implements AutoCloseable {
     if (staging.isEmpty() && disk.exists(name.text())) {
       throw EngineException.of(
           ErrorCode.DUPLICATE_DATA_PART,
-          "part %s is there already; build into an empty directory or from another first block",
+          "part %s already exists; build into an empty directory or from another first block",
           name.text());
     }
     disk.deleteRecursively(temporary);

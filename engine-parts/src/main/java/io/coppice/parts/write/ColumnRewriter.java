@@ -35,8 +35,8 @@ import org.apache.arrow.vector.FieldVector;
 
 /**
  * Makes a Wide part of another in which some columns have other values: these, and the skip indexes
- * over them, are written from rows that come block by block; all else gets second names. Rows,
- * their order and granules stay.
+ * over them, are written from rows that come block by block; all else gets hard links. Rows, their
+ * order and granules stay.
  *
  * <pre>{@code
  * try (ColumnRewriter part = ColumnRewriter.open(old, disk, from, to, table, form, surroundings, allocator)) {

@@ -43,7 +43,7 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
  * Writes a part anew as a mutation changes it: columns dropped, renamed, converted, skip indexes
- * dropped. What does not change is not written but gets second names; granules stay as they are.
+ * dropped. What does not change is not written but gets hard links; granules stay as they are.
  *
  * <p>Of a Wide part only the streams of converted columns are written. A Compact part has all its
  * columns in one file, which is written anew unless columns are only renamed. Statistics are left

@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The files of a part that a mutation leaves as they are: the part to be gets second names of them.
+ * The files of a part that a mutation leaves as they are: the part to be gets hard links of them.
  * Confined to one thread.
  */
 final class StayingFiles {
@@ -43,7 +43,7 @@ final class StayingFiles {
     this.files = files;
   }
 
-  /** Gives a file a second name in the part to be. */
+  /** Gives a file a hard link in the part to be. */
   void link(String file, String as) throws IOException {
     SecondNames.ofFile(disk, from + "/" + file, to + "/" + as);
     part.checksums()

@@ -103,7 +103,7 @@ public final class TableKeys {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
             "table %s: partition key %s is a floating point number; set"
-                + " allow_floating_point_partition_key = 1 to have it",
+                + " allow_floating_point_partition_key = 1 to allow it",
             table.name(),
             key.expression().text());
       }

@@ -282,7 +282,7 @@ class PartSetTest {
     disk.createDirectories("all_9_9_0");
     String whole = build(disk, "tmp_insert_2", 2, allocator);
     assertThatThrownBy(() -> set.add(whole, name("all_9_9_0")))
-        .hasMessageContaining("is there already");
+        .hasMessageContaining("already exists");
     assertThat(states(set)).containsExactly("all_2_4_1 ACTIVE");
   }
 

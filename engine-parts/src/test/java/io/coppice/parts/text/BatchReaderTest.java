@@ -303,7 +303,7 @@ class BatchReaderTest {
         "more than the 1");
 
     refused(DataFormat.CSV, "a String", "\"x\n", ErrorCode.INCORRECT_DATA, "closing double quote");
-    refused(DataFormat.CSV, "a String", "\"x\"y\n", ErrorCode.INCORRECT_DATA, "behind a quoted");
+    refused(DataFormat.CSV, "a String", "\"x\"y\n", ErrorCode.INCORRECT_DATA, "after a quoted");
     refused(DataFormat.JSON_EACH_ROW, "a UInt8", "{\"a\":1", ErrorCode.INCORRECT_DATA, "the end");
     refused(DataFormat.JSON_EACH_ROW, "a UInt8", "[1]", ErrorCode.INCORRECT_DATA, "an object");
     refused(

@@ -348,7 +348,7 @@ class PartBuilderTest {
       builder.add(batch);
       assertThatThrownBy(builder::finish)
           .isInstanceOf(EngineException.class)
-          .hasMessageContaining("all_5_5_0 is there already");
+          .hasMessageContaining("all_5_5_0 already exists");
     }
   }
 }

@@ -53,7 +53,7 @@ public final class ReplicationSettings {
   }
 
   /**
-   * Whether the rows of a query are known again: by default, if a second run is sure to cut them
+   * Whether the rows of a query are deduplicated: by default, if a second run is sure to cut them
    * alike.
    */
   public static boolean deduplicated(

@@ -88,8 +88,8 @@ final class StatisticsTables {
                 table.allParts().forEach(part -> parts.merge(part.state(), 1L, Long::sum)));
     long active = parts.getOrDefault(PartState.ACTIVE, 0L);
     long outdated = parts.getOrDefault(PartState.OUTDATED, 0L);
-    rows.add(metric("AttachedDatabase", engine.databases().size(), "Databases that are there."));
-    rows.add(metric("AttachedTable", engine.tables().size(), "Tables that are served."));
+    rows.add(metric("AttachedDatabase", engine.databases().size(), "Databases."));
+    rows.add(metric("AttachedTable", engine.tables().size(), "Open tables."));
     rows.add(
         metric(
             "MemoryTracking", engine.takenBytes(), "Bytes of the memory budget that are taken."));
@@ -102,16 +102,18 @@ final class StatisticsTables {
         metric(
             "BackgroundMergesAndMutationsPoolSize",
             pool.places(),
-            "Merges and mutations that may go on at a time."));
+            "Merges and mutations that may run at a time."));
     rows.add(
         metric(
             "BackgroundMergesAndMutationsPoolTask",
             pool.busy(),
-            "Merges and mutations that go on."));
-    rows.add(metric("Merge", merges, "Merges that go on."));
+            "Merges and mutations that are running."));
+    rows.add(metric("Merge", merges, "Merges that are running."));
     rows.add(
         metric(
-            "PartMutation", Math.max(0, pool.busy() - merges), "Mutations of parts that go on."));
+            "PartMutation",
+            Math.max(0, pool.busy() - merges),
+            "Mutations of parts that are running."));
     rows.add(metric("PartsActive", active, "Parts that queries read."));
     rows.add(metric("PartsOutdated", outdated, "Parts that wait to be deleted."));
     return rows;

@@ -83,7 +83,7 @@ final class Fetching {
           return Optional.of(part.text());
         }
       } catch (IOException | EngineException e) {
-        replica.log(Level.DEBUG, "detached/%s is of no use: %s", part, e);
+        replica.log(Level.DEBUG, "detached/%s is unusable: %s", part, e);
       }
     }
     return Optional.empty();

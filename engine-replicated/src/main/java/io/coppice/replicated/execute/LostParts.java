@@ -101,10 +101,10 @@ final class LostParts {
             part,
             "replica "
                 + peer.name()
-                + " is away or behind, and may; start it, or SYSTEM DROP REPLICA");
+                + " is offline or lagging, and may have it; start it, or SYSTEM DROP REPLICA");
       }
       if (peer.active() && willMake(peer, part, pieces.isPresent())) {
-        throw waiting(part, "replica " + peer.name() + " has yet to make it");
+        throw waiting(part, "replica " + peer.name() + " has not produced it yet");
       }
     }
     requireNobodyHas(others, part, ops); // after the queues: an entry goes when its part is there
@@ -239,7 +239,8 @@ final class LostParts {
         .forEach(
             (peer, parts) -> {
               if (parts.stream().anyMatch(there -> !there.disjoint(whole) && !part.covers(there))) {
-                throw waiting(part, "its neighbours have yet to come from replica " + peer.name());
+                throw waiting(
+                    part, "its neighbours are not yet fetched from replica " + peer.name());
               }
             });
     ops.addAll(DedupIds.forgetting(tenure, whole));

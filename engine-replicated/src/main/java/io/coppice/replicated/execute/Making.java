@@ -67,7 +67,7 @@ final class Making {
       askForSources(entry);
       throw replica.error(
           ErrorCode.NO_REPLICA_HAS_PART,
-          "part %s is not made here, as %s, and no active replica has it yet",
+          "part %s is not produced here, because %s, and no active replica has it yet",
           result,
           against.get());
     }
@@ -183,7 +183,7 @@ final class Making {
               () ->
                   replica.error(
                       ErrorCode.NOT_IMPLEMENTED,
-                      "%s is not served here; a ClickHouse replica has to do it",
+                      "%s is not supported here; a ClickHouse replica has to do it",
                       mutation.commands()))
           .stream()
           .filter(command -> mutation.alterVersion() < 0 || !SchemaHistory.keeps(command))

@@ -101,7 +101,7 @@ public final class QueueRunner {
               || why.code() == ErrorCode.NO_SUCH_DATA_PART;
       replica.log(
           usual ? Level.DEBUG : Level.WARNING,
-          "%s failed and is tried again: %s",
+          "%s failed and is retried: %s",
           entry,
           why.getMessage());
       tenure.queue().failed(entry, why, new Backoff(FIRST_BACKOFF, longestBackoff(entry)));

@@ -109,7 +109,7 @@ final class Ranges {
       if (!missing.isEmpty()) {
         requireGone(missing);
         tenure.log().enqueue(missing.stream().map(tenure.log()::wish).toList(), List.of());
-        replica.log(Level.WARNING, "%s goes on without %s, which no replica has", entry, missing);
+        replica.log(Level.WARNING, "%s continues without %s, which no replica has", entry, missing);
       }
       List<PartName> widest =
           VirtualParts.of(received.stream().map(Downloads.Received::part).toList()).names();

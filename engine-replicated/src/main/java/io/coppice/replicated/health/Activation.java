@@ -63,7 +63,7 @@ public final class Activation {
                 () ->
                     replica.error(
                         ErrorCode.NO_SUCH_REPLICA,
-                        "its znodes are not there; check the coordinator's address, or SYSTEM RESTORE REPLICA"));
+                        "its znodes are not there; check ZooKeeper's address, or SYSTEM RESTORE REPLICA"));
     boolean classic = replica.settings().classic();
     List<Op> layout = Membership.layout(replica.paths(), classic, replica.identity());
     layout.add(Op.create(own.mark(), ""));

@@ -143,7 +143,7 @@ public final class Membership {
         }
         throw EngineException.of(
             ErrorCode.REPLICA_ALREADY_EXISTS,
-            "replica %s exists already; choose another name, or if it is gone for good: SYSTEM DROP REPLICA '%s' FROM ZKPATH '%s'",
+            "replica %s already exists; choose another name, or if it is permanently gone: SYSTEM DROP REPLICA '%s' FROM ZKPATH '%s'",
             own.root(),
             name,
             paths.root());
@@ -218,7 +218,7 @@ public final class Membership {
   public static boolean leave(Coordinator session, TablePaths paths, String name) {
     TablePaths.OfReplica replica = paths.replica(name);
     if (name.isEmpty() || name.contains("/")) {
-      throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "'%s' is no name of a replica", name);
+      throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "'%s' is not a valid replica name", name);
     }
     // Without its host nobody clones it or waits for it, and it cannot become active.
     List<Op> ops =

@@ -153,7 +153,7 @@ public final class Recovery {
         && tenure.multi(List.of(Op.delete(flag))) instanceof Refused) {
       throw replica.error(
           ErrorCode.TOO_MANY_UNEXPECTED_DATA_PARTS,
-          "%d of %d rows are in parts that the coordinator does not know, such as %s. Is this the right path and replica? To have them detached, raise replicated_max_ratio_of_wrong_parts or create the znode %s",
+          "%d of %d rows are in parts that ZooKeeper does not list, such as %s. Is this the right path and replica? To have them detached, raise replicated_max_ratio_of_wrong_parts or create the znode %s",
           strange,
           all,
           unexpected.get(0),

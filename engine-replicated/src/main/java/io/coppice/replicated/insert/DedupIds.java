@@ -18,9 +18,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The ids by which rows are known again. Each is a znode, named here by its path below the table's,
- * that holds the name of the part that the rows went into. Only the coordinator says whether one is
- * there: there is no cache to be wrong. Stateless.
+ * The ids by which rows are deduplicated. Each is a znode, named here by its path below the
+ * table's, that holds the name of the part that the rows went into. Only the coordinator says
+ * whether one is there: there is no cache to be wrong. Stateless.
  */
 public final class DedupIds {
   /** The values of {@code insert_deduplication_version}. */

@@ -118,7 +118,7 @@ public final class InsertCommit {
       if (givenUp && slices.stream().anyMatch(slice -> !slice.open() || slice.inDoubt())) {
         throw new EngineException(
             ErrorCode.UNKNOWN_STATUS_OF_INSERT,
-            "%s: the insert may have counted; send the same again, it counts once: %s"
+            "%s: the insert may have been committed; retry it, a duplicate is deduplicated: %s"
                 .formatted(replica, e.getMessage()),
             e);
       }
@@ -141,7 +141,7 @@ public final class InsertCommit {
         if (slices.stream().anyMatch(Slice::inDoubt)) {
           throw new EngineException(
               ErrorCode.UNKNOWN_STATUS_OF_INSERT,
-              "%s: it is not known whether the insert was committed; send the same again, it counts once: %s"
+              "%s: it is not known whether the insert was committed; retry it, a duplicate is deduplicated: %s"
                   .formatted(replica, e.getMessage()),
               e);
         }

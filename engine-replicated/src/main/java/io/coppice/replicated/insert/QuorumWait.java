@@ -92,7 +92,7 @@ final class QuorumWait {
     if (inLine() && !tenures.await(replica.news(), left(), this::first)) {
       throw replica.error(
           ErrorCode.UNSATISFIED_QUORUM_FOR_PREVIOUS_WRITE,
-          "an earlier insert has not got its quorum within %d ms; see system.replication_queue of the other replicas",
+          "an earlier insert has not reached its quorum within %d ms; see system.replication_queue of the other replicas",
           asked.quorumTimeout().toMillis());
     }
   }
@@ -144,7 +144,8 @@ final class QuorumWait {
           if (!tenures.await(replica.news(), left(), done)) {
             replica.hit(Probe.QUORUM_TIMED_OUT);
             throw unknown(
-                part, "has not got its quorum within " + asked.quorumTimeout().toMillis() + " ms");
+                part,
+                "has not reached its quorum within " + asked.quorumTimeout().toMillis() + " ms");
           }
         });
     expected.clear();
@@ -155,7 +156,7 @@ final class QuorumWait {
       return false;
     }
     if (tenure.session().get(Quorums.failure(replica.paths(), part)).isPresent()) {
-      throw unknown(part, "was given up, as no active replica had it");
+      throw unknown(part, "was abandoned, because no active replica had it");
     }
     List<Read> reads =
         tenure.session().children(replica.paths().replicas()).stream()
@@ -178,7 +179,7 @@ final class QuorumWait {
   private EngineException unknown(PartName part, String what) {
     return replica.error(
         ErrorCode.UNKNOWN_STATUS_OF_INSERT,
-        "part %s %s; send the same insert again, it counts once",
+        "part %s %s; retry the insert, a duplicate is deduplicated",
         part,
         what);
   }

@@ -170,7 +170,7 @@ public final class Alters {
     if (failed.isPresent()) {
       throw replica.error(
           ErrorCode.UNFINISHED,
-          "a part could not go through mutation %s: %s. It is tried again; KILL MUTATION WHERE mutation_id = '%s' ends that, unless the fault is of another of %s",
+          "a part failed in mutation %s: %s. It is retried; KILL MUTATION WHERE mutation_id = '%s' stops that, unless the cause is another of %s",
           name,
           failed.get().failure().orElseThrow().getMessage(),
           name,
@@ -266,7 +266,7 @@ public final class Alters {
     if (!gaps.isEmpty()) {
       throw replica.error(
           ErrorCode.SUPPORT_IS_DISABLED,
-          "can't alter the table so while a replica keeps to the forms of 18.16, which lacks %s; raise replicated_format_version on all replicas once no 18.16 is among them",
+          "can't make this change while a replica uses the formats of 18.16, which lacks %s; raise replicated_format_version on all replicas once no 18.16 is among them",
           String.join(", and ", gaps));
     }
   }
@@ -276,7 +276,7 @@ public final class Alters {
     if (commands.stream().anyMatch(Alter.RenameColumn.class::isInstance)) {
       throw replica.error(
           ErrorCode.SUPPORT_IS_DISABLED,
-          "can't rename a column while a replica keeps to the forms of 18.16; raise replicated_format_version on all");
+          "can't rename a column while a replica uses the formats of 18.16; raise replicated_format_version on all");
     }
     return commands.stream().filter(command -> !SchemaHistory.keeps(command)).toList();
   }

@@ -14,7 +14,7 @@ import java.util.Optional;
 /**
  * The one replica that plans, as long as some keep to 18.16's way. Coppice and ClickHouse since
  * 20.5 need none: the version of the log's node keeps their plans apart. A server of 18.16 does not
- * heed that, so nobody may plan beside it.
+ * honour that, so nobody may plan beside it.
  *
  * @param name of the replica; that of the one who asks if any may plan
  * @param server whether it is a ClickHouse server, which has a native port
@@ -64,7 +64,7 @@ public record Leader(String name, boolean server, List<Op> fence) {
           .replica()
           .error(
               ErrorCode.NOT_IMPLEMENTED,
-              "can't %s here: replica %s is an old ClickHouse that leads alone; send the statement to it",
+              "can't %s here: replica %s is an old ClickHouse and the only leader; send the statement to it",
               what,
               leader.name());
     }

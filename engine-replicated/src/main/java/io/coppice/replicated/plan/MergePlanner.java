@@ -51,7 +51,7 @@ public final class MergePlanner {
   private final Duty planning;
   private final Duty finishing;
   private final Runnable watch = this::wake;
-  private volatile String reason = "no merge was looked for yet";
+  private volatile String reason = "no merge selection has run yet";
 
   public MergePlanner(Tenure tenure) {
     this.tenure = tenure;

@@ -69,7 +69,7 @@ public final class Partitions {
         });
   }
 
-  /** DROP and DETACH PARTITION, and TRUNCATE. The rows are not known again afterwards. */
+  /** DROP and DETACH PARTITION, and TRUNCATE. The rows are not deduplicated afterwards. */
   public void drop(List<String> partitions, boolean detach, Awaited awaited) {
     ranges(partitions, true, range -> replica.entry(new Action.DropRange(range, detach)), awaited);
   }

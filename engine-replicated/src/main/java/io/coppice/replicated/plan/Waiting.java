@@ -144,7 +144,7 @@ public final class Waiting {
   private EngineException unfinished(String what, List<String> behind) {
     return replica.error(
         ErrorCode.UNFINISHED,
-        "%s is not done on replicas %s after %d s; it goes on by itself, system.replication_queue and system.mutations say how",
+        "%s is not done on replicas %s after %d s; it continues in the background; see system.replication_queue and system.mutations",
         what,
         behind,
         awaited.limit().toSeconds());

@@ -22,29 +22,32 @@ public final class ReplicaSettings {
           8,
           "The newest form of log entries that is written; with 4 all znodes are as 18.16 has them.");
   public static final Setting DEDUP_WINDOW =
-      count("replicated_deduplication_window", 10_000, "Blocks that are known again.");
+      count("replicated_deduplication_window", 10_000, "Blocks remembered for deduplication.");
   public static final Setting DEDUP_SECONDS =
-      seconds("replicated_deduplication_window_seconds", 3600, "How long a block is known again.");
+      seconds(
+          "replicated_deduplication_window_seconds",
+          3600,
+          "How long a block is remembered for deduplication.");
   public static final Setting ASYNC_DEDUP_WINDOW =
       count(
           "replicated_deduplication_window_for_async_inserts",
           10_000,
-          "Gathered inserts that are known again.");
+          "Async inserts remembered for deduplication.");
   public static final Setting ASYNC_DEDUP_SECONDS =
       seconds(
           "replicated_deduplication_window_seconds_for_async_inserts",
           604_800,
-          "How long a gathered insert is known again.");
+          "How long an async insert is remembered for deduplication.");
   public static final Setting MIN_LOGS =
       count("min_replicated_logs_to_keep", 10, "Entries that stay although all have them.");
   public static final Setting MAX_LOGS =
-      count("max_replicated_logs_to_keep", 1000, "Entries kept for a replica that is away.");
+      count("max_replicated_logs_to_keep", 1000, "Entries kept for an offline replica.");
   public static final Setting KEPT_MUTATIONS =
       count("finished_mutations_to_keep", 100, "Mutations that stay when done; 0 for all.");
   public static final Setting CLEANUP_PERIOD =
       seconds("cleanup_delay_period", 30, "Time between two cleanups.");
   public static final Setting QUEUED_MERGES =
-      count("max_replicated_merges_in_queue", 1000, "With so many no merge is planned.");
+      count("max_replicated_merges_in_queue", 1000, "With this many no merge is planned.");
   public static final Setting QUEUED_MUTATIONS =
       count("max_replicated_mutations_in_queue", 8, "Parts whose mutation is planned at once.");
   public static final Setting SINGLE_REPLICA =

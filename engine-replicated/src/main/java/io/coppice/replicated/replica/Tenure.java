@@ -135,7 +135,7 @@ public final class Tenure {
   /** Begins to work with it; false if it has ended. */
   public boolean enter() {
     if (session.ended()) {
-      end("the session with the coordinator has ended");
+      end("the ZooKeeper session has ended");
     }
     synchronized (this) {
       users += end.isEmpty() ? 1 : 0;
@@ -146,7 +146,7 @@ public final class Tenure {
   /** Ceases to work with it. */
   public void leave() {
     if (session.ended()) {
-      end("the session with the coordinator has ended");
+      end("the ZooKeeper session has ended");
     }
     boolean last;
     synchronized (this) {
@@ -167,7 +167,7 @@ public final class Tenure {
       end = Optional.of(why);
       empty = users == 0;
     }
-    replica.log(Level.DEBUG, "the tenure ends: %s", why);
+    replica.log(Level.DEBUG, "the replica's epoch ends: %s", why);
     changed();
     replica.news().raise();
     if (empty) {
@@ -297,7 +297,7 @@ public final class Tenure {
               } catch (IOException | RuntimeException e) {
                 if (!ended()) {
                   Duration wait = DUTY_BACKOFF.after(failures.incrementAndGet());
-                  replica.log(Level.WARNING, "can't %s, tried again in %s: %s", what, wait, e);
+                  replica.log(Level.WARNING, "can't %s, retried in %s: %s", what, wait, e);
                   duty.get().wakeIn(wait);
                 }
               } finally {

@@ -33,7 +33,7 @@ public final class Znodes {
   public static MultiResult answered(MultiResult result) {
     if (result instanceof MultiResult.Unknown unknown) {
       throw new SessionLostException(
-          "the coordinator did not answer, so the change may or may not have been made: "
+          "ZooKeeper did not answer, so the change may or may not have been made: "
               + unknown.why());
     }
     return result;
@@ -51,7 +51,7 @@ public final class Znodes {
   public static EngineException unexpected(List<Op> ops, Refused refused) {
     return EngineException.of(
         ErrorCode.KEEPER_EXCEPTION,
-        "the coordinator refused %s: %s",
+        "ZooKeeper refused %s: %s",
         ops.get(refused.index()),
         refused.reason());
   }
@@ -60,7 +60,7 @@ public final class Znodes {
   public static EngineException overtaken(String what) {
     return EngineException.of(
         ErrorCode.UNEXPECTED_ZOOKEEPER_ERROR,
-        "can't %s: other replicas came between %d times; nothing was changed, try again",
+        "can't %s: other replicas made conflicting changes %d times; nothing was changed, try again",
         what,
         MOST_ATTEMPTS);
   }

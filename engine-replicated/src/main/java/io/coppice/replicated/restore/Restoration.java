@@ -94,8 +94,7 @@ public final class Restoration {
             if (phase == RestorePhase.FETCHING) {
               return false;
             }
-            throw replica.error(
-                ErrorCode.BAD_ARGUMENTS, "nothing is to be restored: its znodes are there");
+            throw replica.error(ErrorCode.BAD_ARGUMENTS, "nothing to restore: its znodes exist");
           }
           refusal = Optional.empty();
           resumed = phase != RestorePhase.NONE;

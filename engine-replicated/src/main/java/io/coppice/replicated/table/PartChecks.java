@@ -93,7 +93,7 @@ final class PartChecks implements PartSource {
         suspected.remove(part);
       }
     } catch (SessionLostException e) {
-      replica.log(Level.DEBUG, "a part stays suspected until the next tenure: %s", e.getMessage());
+      replica.log(Level.DEBUG, "a part stays suspected until the next epoch: %s", e.getMessage());
     } finally {
       tenure.ifPresent(Tenure::leave);
       replica.progress().raise();

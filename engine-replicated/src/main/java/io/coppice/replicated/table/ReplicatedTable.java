@@ -227,7 +227,7 @@ public final class ReplicatedTable {
   /** What is being merged, or why nothing is. */
   public String explainMerges() {
     if (replica.stopped().contains(Activity.MERGES)) {
-      return "merges are stopped, SYSTEM START MERGES lets them go on";
+      return "merges are stopped, SYSTEM START MERGES resumes them";
     }
     long queued =
         queue().stream().filter(info -> info.entry().action() instanceof Action.MergeParts).count();
@@ -359,7 +359,7 @@ public final class ReplicatedTable {
    */
   public boolean dropReplica(String other) {
     if (other.equals(name())) {
-      throw replica.error(ErrorCode.TABLE_WAS_NOT_DROPPED, "it can't drop itself; say DROP TABLE");
+      throw replica.error(ErrorCode.TABLE_WAS_NOT_DROPPED, "it can't drop itself; use DROP TABLE");
     }
     return Membership.leave(replica.ensemble().session(), replica.paths(), other);
   }
@@ -477,7 +477,7 @@ public final class ReplicatedTable {
     if (Replica.partNames(replica.parts().detached()).stream().anyMatch(meant)) {
       throw replica.error(
           ErrorCode.PARTITION_ALREADY_EXISTS,
-          "such parts are in detached/ already; attach or drop them first");
+          "such parts are already in detached/; attach or drop them first");
     }
     session.sync();
     List<Peer> peers = downloads.best(Peer.all(session, from));
@@ -513,7 +513,7 @@ public final class ReplicatedTable {
                         () ->
                             replica.error(
                                 ErrorCode.NO_REPLICA_HAS_PART,
-                                "part %s went away meanwhile; try again",
+                                "part %s was removed meanwhile; try again",
                                 part)),
                 true,
                 succession::requireOpen));
@@ -553,7 +553,7 @@ public final class ReplicatedTable {
       } catch (SessionLostException e) {
         if (attempt == DROP_ATTEMPTS) {
           throw e.within(
-              "the table is dropped here, but its znodes are left; say SYSTEM DROP REPLICA '%s' FROM ZKPATH '%s'"
+              "the table is dropped here, but its znodes are left; use SYSTEM DROP REPLICA '%s' FROM ZKPATH '%s'"
                   .formatted(name(), path()));
         }
       }

@@ -39,7 +39,7 @@ final class RestoreStatement {
     while (restoration.phase() != RestorePhase.NONE
         && !succession.await(replica.progress(), Awaited.DEFAULT.limit(), fetched)) {
       if (succession.now().filter(now -> now.tenure().queue().working()).isEmpty()) {
-        throw unfinished("parts have yet to be fetched, see system.replication_queue");
+        throw unfinished("parts are not fetched yet, see system.replication_queue");
       }
     }
   }
@@ -65,6 +65,6 @@ final class RestoreStatement {
 
   private EngineException unfinished(String why) {
     return replica.error(
-        ErrorCode.UNFINISHED, "the restore is unfinished and continues by itself: %s", why);
+        ErrorCode.UNFINISHED, "the restore is unfinished and continues in the background: %s", why);
   }
 }

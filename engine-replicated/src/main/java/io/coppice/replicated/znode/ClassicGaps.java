@@ -257,7 +257,7 @@ public final class ClassicGaps {
         where);
   }
 
-  /** Empty if one is not served here, which is then a gap by its own name. */
+  /** Empty if one is not supported here, which is then a gap by its own name. */
   private static Optional<List<TypedExpression>> compiled(
       List<Expression> expressions, Map<String, DataType> types) {
     try {

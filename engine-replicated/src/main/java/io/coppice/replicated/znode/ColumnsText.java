@@ -87,7 +87,7 @@ final class ColumnsText {
           ? value
           : Expression.FunctionCall.of("CAST", value, name(type));
     } catch (EngineException e) {
-      return value; // of a function that is not served here; it means the same without the cast
+      return value; // of a function that is not supported here; it means the same without the cast
     }
   }
 

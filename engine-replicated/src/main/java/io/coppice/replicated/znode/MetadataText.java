@@ -141,7 +141,7 @@ final class MetadataText {
                 () ->
                     EngineException.of(
                         ErrorCode.BAD_ARGUMENTS,
-                        "ZooKeeper does not tell all of a table of mode %s; give its CREATE TABLE",
+                        "ZooKeeper does not store the whole definition of a table of mode %s; give its CREATE TABLE",
                         value(Line.MODE)));
     String arguments =
         parameters(kind).stream()

@@ -55,7 +55,7 @@ final class Form {
         if (part.getFileName() != null) {
           throw EngineException.of(
               ErrorCode.NOT_IMPLEMENTED,
-              "the form has the file %s, and external tables are not served; send the rows of an INSERT as the whole body",
+              "the form has the file %s, and external tables are not supported; send the rows of an INSERT as the whole body",
               part.getFileName());
         }
         fields.put(

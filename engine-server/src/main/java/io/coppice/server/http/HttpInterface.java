@@ -94,7 +94,7 @@ public final class HttpInterface implements AutoCloseable {
         response.getHeaders().put("Allow", String.join(", ", METHODS));
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "the method %s is not served; send queries by GET, and all statements by POST",
+            "the method %s is not supported; send queries by GET, and all statements by POST",
             request.getMethod());
       }
       switch (path.equals("/") && bare ? "/ping" : path) {

@@ -60,7 +60,7 @@ final class ProgressHeaders {
       sent.block();
     } catch (IOException e) {
       throw new EngineException(
-          ErrorCode.NETWORK_ERROR, "can't tell the client of progress: " + e, e);
+          ErrorCode.NETWORK_ERROR, "can't send progress to the client: " + e, e);
     }
   }
 }

@@ -125,7 +125,7 @@ final class Cast {
       boolean unmutated =
           plot.has(Feature.MUTATIONS)
               && e.code() == ErrorCode.BAD_ARGUMENTS
-              && e.getMessage().contains("has yet to change rows");
+              && e.getMessage().contains("has not yet changed rows");
       if (damage
           || full
           || unmutated

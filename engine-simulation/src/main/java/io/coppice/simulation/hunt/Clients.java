@@ -31,7 +31,7 @@ final class Clients {
   private final List<Batch> batches = new ArrayList<>();
   private final Set<Row> withQuorum = new LinkedHashSet<>();
 
-  /** At most one row for each partition, so that a row is what is known again. */
+  /** At most one row for each partition, so that a row is what is deduplicated. */
   private record Batch(List<Row> rows, String token) {}
 
   Clients(Cast cast) {

@@ -252,7 +252,7 @@ class DedupStoriesTest extends TwoReplicas {
     a.ensemble().afterNext(COMMIT, a.disk()::crash);
     refused(ErrorCode.NETWORK_ERROR, () -> insert(a, 1, "insert_quorum = 2"));
     assertThat(refused(ErrorCode.UNKNOWN_STATUS_OF_INSERT, () -> insert(b, 1)))
-        .contains("given up");
+        .contains("abandoned");
     assertThat(insert(b, 1).rows()).isEqualTo(1);
     a.start();
     endsWith(1);

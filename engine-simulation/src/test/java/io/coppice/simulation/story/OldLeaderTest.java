@@ -113,7 +113,7 @@ class OldLeaderTest {
 
   private void assertOvertaken(String statement) {
     b.ensemble().beforeNext(SimEnsemble.touching("/t/log/log-"), this::serverTakesTheLead);
-    assertThatThrownBy(() -> b.sql(statement)).hasMessageContaining("leads alone");
+    assertThatThrownBy(() -> b.sql(statement)).hasMessageContaining("only leader");
     assertNothingWasPlanned();
     assertThat(b.sql("SELECT id FROM t")).containsExactly("1");
   }

@@ -119,7 +119,8 @@ final class AlterRules {
             || command instanceof Alter.ClearElement clear
                 && clear.element() == Alter.Element.STATISTICS;
     if (projection || statistics) {
-      throw EngineException.of(ErrorCode.NOT_IMPLEMENTED, "%s is not served yet", command.text());
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED, "%s is not supported yet", command.text());
     }
   }
 
@@ -137,7 +138,7 @@ final class AlterRules {
         if (to.contains(rename.from())) {
           throw EngineException.of(
               ErrorCode.NOT_IMPLEMENTED,
-              "column %s is renamed again in one statement; say its last name at once",
+              "column %s is renamed again in one statement; give its final name in one command",
               rename.from());
         }
         to.add(rename.to());
@@ -161,7 +162,7 @@ final class AlterRules {
       if (READ_ONLY_SETTINGS.contains(name)) {
         throw EngineException.of(
             ErrorCode.READONLY_SETTING,
-            "setting %s is read only: it is said when the table is made",
+            "setting %s is read only: it is set when the table is created",
             name);
       }
     }
@@ -378,7 +379,7 @@ final class AlterRules {
     if (readsOther || namesOther) {
       later(
           forbidden(
-              "column %s is of a key: as %s instead of %s the key would read other than it was"
+              "column %s is used in a key: as %s instead of %s the key would read other than it was"
                   + " written",
               name, to.text(), from.text()));
     }
@@ -438,7 +439,7 @@ final class AlterRules {
   void checkSortingKey(Draft draft) {
     if (table.oldSyntax() && !draft.orderBy.equals(create.orderBy())) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "MODIFY ORDER BY needs a table that was made with ORDER BY");
+          ErrorCode.BAD_ARGUMENTS, "MODIFY ORDER BY needs a table that was created with ORDER BY");
     }
     List<Expression> before = new ArrayList<>(table.sortingKey());
     List<Expression> after = draft.orderBy.map(CreateTable.SortingKey::elements).orElse(before);
@@ -463,7 +464,7 @@ final class AlterRules {
         if (draft.at(name).isPresent() && !added.contains(name)) {
           throw EngineException.of(
               ErrorCode.BAD_ARGUMENTS,
-              "column %s is there already: expressions added to the sorting key may use only"
+              "column %s already exists: expressions added to the sorting key may use only"
                   + " columns that the same ALTER adds",
               name);
         }

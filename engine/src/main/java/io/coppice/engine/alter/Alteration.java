@@ -38,7 +38,7 @@ public record Alteration(CreateTable create, List<Command> mutation) {
    *
    * @param settings of the session; some allow what is refused without them
    * @throws EngineException with ClickHouse's code for what it would refuse; NOT_IMPLEMENTED for
-   *     what is not served
+   *     what is not supported
    */
   public static Alteration of(
       CreateTable create, List<Command> commands, Profile profile, Map<String, Literal> settings) {

@@ -125,14 +125,11 @@ final class ColumnCommands {
   private void refuseTaken(String name, String what) {
     if (draft.at(name).isPresent() || draft.hasNested(name)) {
       throw EngineException.of(
-          ErrorCode.DUPLICATE_COLUMN, "can't %s column %s: it is there already", what, name);
+          ErrorCode.DUPLICATE_COLUMN, "can't %s column %s: it already exists", what, name);
     }
     if (RESERVED.contains(name)) {
       throw EngineException.of(
-          ErrorCode.ILLEGAL_COLUMN,
-          "can't %s column %s: MergeTree keeps the name for itself",
-          what,
-          name);
+          ErrorCode.ILLEGAL_COLUMN, "can't %s column %s: MergeTree reserves the name", what, name);
     }
   }
 
@@ -149,7 +146,7 @@ final class ColumnCommands {
     refuseTaken(column.name(), "add");
     if (column.type().isEmpty()) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "column %s is to be added and has no type", column.name());
+          ErrorCode.BAD_ARGUMENTS, "column %s can't be added without a type", column.name());
     }
     List<Column> added = new ArrayList<>();
     if (column.type().get() instanceof NestedType nested) {
@@ -191,7 +188,7 @@ final class ColumnCommands {
     if (found < 0) {
       throw EngineException.of(
           ErrorCode.NO_SUCH_COLUMN_IN_TABLE,
-          "there is no column %s to put another behind",
+          "there is no column %s to put another after",
           after.name());
     }
     return found + 1;

@@ -84,7 +84,7 @@ final class OtherCommands {
 
   private static EngineException taken(String what, String name) {
     return EngineException.of(
-        ErrorCode.ILLEGAL_COLUMN, "can't add %s %s: it is there already", what, name);
+        ErrorCode.ILLEGAL_COLUMN, "can't add %s %s: it already exists", what, name);
   }
 
   private static <T> int at(List<T> list, Function<T, String> name, String wanted) {
@@ -110,7 +110,7 @@ final class OtherCommands {
       place = at(draft.indexes, CreateTable.Index::name, after.name()) + 1;
       if (place == 0) {
         throw EngineException.of(
-            ErrorCode.BAD_ARGUMENTS, "there is no index %s to put another behind", after.name());
+            ErrorCode.BAD_ARGUMENTS, "there is no index %s to put another after", after.name());
       }
     }
     draft.indexes.add(place, add.index());

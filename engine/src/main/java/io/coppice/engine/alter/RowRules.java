@@ -85,7 +85,7 @@ public final class RowRules {
       if (keys.contains(name)) {
         throw EngineException.of(
             ErrorCode.CANNOT_UPDATE_COLUMN,
-            "column %s is of a key of table %s and can't be updated",
+            "column %s is used in a key of table %s and can't be updated",
             name,
             table.name());
       }
@@ -134,7 +134,7 @@ public final class RowRules {
         if (sorting || computed && TableDependencies.of(table).fixedColumns().contains(name)) {
           throw EngineException.of(
               ErrorCode.CANNOT_UPDATE_COLUMN,
-              "column %s is of a key: with other values its rows might be in no order",
+              "column %s is used in a key: with other values its rows might be in no order",
               name);
         }
         if (!computed) {
@@ -162,7 +162,7 @@ public final class RowRules {
       }
       default ->
           throw EngineException.of(
-              ErrorCode.NOT_IMPLEMENTED, "%s is not served yet", materialize.text());
+              ErrorCode.NOT_IMPLEMENTED, "%s is not supported yet", materialize.text());
     }
   }
 

@@ -192,8 +192,7 @@ public final class Catalog {
     CreateTable create = Parser.createTable(text);
     String engine = create.engine().map(Definition::name).orElse("none");
     if (!supported.test(engine)) {
-      throw EngineException.of(
-          ErrorCode.UNKNOWN_STORAGE, "a table of engine %s, no MergeTree", engine);
+      throw EngineException.of(ErrorCode.UNKNOWN_STORAGE, "engine %s is not supported", engine);
     }
     UUID uuid =
         uuid(
@@ -289,7 +288,7 @@ public final class Catalog {
         tables.getOrDefault(name.database().orElseThrow(), Map.of()).get(name.table()));
   }
 
-  /** What lies in the directory and is not served, each with its reason. */
+  /** What lies in the directory and is not supported, each with its reason. */
   public List<Unserved> unserved() {
     List<Unserved> all = new ArrayList<>(unservedDatabases.values());
     all.addAll(unservedTables.values());
@@ -297,7 +296,7 @@ public final class Catalog {
   }
 
   /**
-   * Refuses a name that something has which is not served, and which would be lost.
+   * Refuses a name that something has which is not supported, and which would be lost.
    *
    * @throws EngineException TABLE_ALREADY_EXISTS
    */
@@ -306,8 +305,8 @@ public final class Catalog {
     if (there != null) {
       throw EngineException.of(
           ErrorCode.TABLE_ALREADY_EXISTS,
-          "%s exists already and is not served here: %s; it is left as it is, drop it in ClickHouse"
-              + " or take another name",
+          "%s already exists and is not supported here: %s; it is left as it is, drop it in ClickHouse"
+              + " or choose another name",
           name.text(),
           there.reason());
     }
@@ -318,7 +317,7 @@ public final class Catalog {
     if (there != null) {
       throw EngineException.of(
           ErrorCode.DATABASE_ALREADY_EXISTS,
-          "database %s exists already and is not served here: %s; it is left as it is",
+          "database %s already exists and is not supported here: %s; it is left as it is",
           database,
           there.reason());
     }
@@ -406,7 +405,7 @@ public final class Catalog {
       if (table.getKey().database().equals(Optional.of(name))) {
         throw EngineException.of(
             ErrorCode.DATABASE_NOT_EMPTY,
-            "drop database %s: %s is not served here, %s, and would be lost; drop it in ClickHouse",
+            "drop database %s: %s is not supported here, %s, and would be lost; drop it in ClickHouse",
             name,
             table.getValue().name(),
             table.getValue().reason());
@@ -483,7 +482,7 @@ public final class Catalog {
     if (there && (used || !attached)) {
       throw EngineException.of(
           ErrorCode.TABLE_ALREADY_EXISTS,
-          "the directory %s for the table's data is there already%s; name another UUID, or none",
+          "the directory %s for the table's data already exists%s; name another UUID, or none",
           Layout.store(uuid),
           used ? ", of a database or table" : "");
     }

@@ -7,7 +7,7 @@ import java.util.Optional;
  * Something in a data directory that is left as it is.
  *
  * @param name of the database or table
- * @param reason why it is not served
+ * @param reason why it is not supported
  * @param fedBy the table whose new rows it is to get, if it is a materialized view
  * @param query the SELECT of a materialized view; empty text for all else
  */

@@ -74,11 +74,9 @@ public final class DirectoryLock implements AutoCloseable {
   private static EngineException held(Path directory, String owner) {
     return EngineException.of(
         ErrorCode.ABORTED,
-        "%s is open for writing by %s; close that one, or open this one to read only",
+        "%s is open for writing by %s; close that one, or open this one read-only",
         directory,
-        owner.isBlank()
-            ? "a process that has not said who it is"
-            : owner.strip().replace("\n", ", "));
+        owner.isBlank() ? "an unidentified process" : owner.strip().replace("\n", ", "));
   }
 
   private static DirectoryLock lock(Path directory, String text, String key) throws IOException {
@@ -142,7 +140,7 @@ public final class DirectoryLock implements AutoCloseable {
     if (holder.isPresent()) {
       throw EngineException.of(
           ErrorCode.ABORTED,
-          "%s is open in a ClickHouse process, pid %s; end that one first",
+          "%s is open in a ClickHouse process, pid %s; stop that process first",
           directory,
           holder.get());
     }

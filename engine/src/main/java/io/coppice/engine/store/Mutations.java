@@ -56,7 +56,7 @@ public final class Mutations {
       return commands.isPresent() && commands.get().stream().allMatch(MutationTask::serves);
     }
 
-    /** Commands by which the table's definition has changed too: reading heeds them at once. */
+    /** Commands by which the table's definition has changed too: reading honours them at once. */
     public List<Command> ofDefinition() {
       return commands.orElse(List.of()).stream().filter(PartChange::serves).toList();
     }
@@ -231,7 +231,7 @@ public final class Mutations {
     return pending.isEmpty() ? Long.MAX_VALUE : pending.get(0).number();
   }
 
-  /** Those that a part can go through now: up to the first that is not served. */
+  /** Those that a part can go through now: up to the first that is not supported. */
   public List<Mutation> due(PartName part) {
     return pending(part).stream().takeWhile(Mutation::served).toList();
   }
@@ -346,7 +346,7 @@ public final class Mutations {
       if (first.isPresent()) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "part %s has yet to go through %s, which is not served here; let ClickHouse finish it",
+            "part %s has not yet applied %s, which is not supported here; let ClickHouse finish it",
             part,
             first.get().file());
       }

@@ -19,7 +19,7 @@ import java.util.UUID;
 import java.util.function.Predicate;
 
 /**
- * Local backups by second names of files: {@code shadow/NAME/store/abc/UUID/PART}. Without a name
+ * Local backups by hard links of files: {@code shadow/NAME/store/abc/UUID/PART}. Without a name
  * they are numbered; the last number is in {@code shadow/increment.txt}.
  */
 public final class PartFreezer {
@@ -47,7 +47,7 @@ public final class PartFreezer {
         if (root.exists(directory + "/" + part.name().text())) {
           throw EngineException.of(
               ErrorCode.DIRECTORY_ALREADY_EXISTS,
-              "%s is there already; give the backup another name",
+              "%s already exists; give the backup another name",
               root.describe(directory + "/" + part.name().text()));
         }
       }

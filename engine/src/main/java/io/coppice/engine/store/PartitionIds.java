@@ -49,7 +49,7 @@ public final class PartitionIds {
     if (partition instanceof PartitionId.Id id) {
       if (!id.id().matches("[A-Za-z0-9-]+")) {
         throw EngineException.of(
-            ErrorCode.INVALID_PARTITION_VALUE, "'%s' is no id of a partition", id.id());
+            ErrorCode.INVALID_PARTITION_VALUE, "'%s' is not a valid partition id", id.id());
       }
       return id.id();
     }
@@ -81,7 +81,7 @@ public final class PartitionIds {
           ErrorCode.TYPE_MISMATCH,
           "partition "
               + value.text()
-              + " is no value of the partition key of table "
+              + " is not a value of the partition key of table "
               + table.name()
               + ": "
               + e.getMessage(),
