@@ -25,6 +25,7 @@
     <module>engine-protocol</module>
     <module>engine-merge</module>
     <module>engine-replicated</module>
+    <module>engine-distributed</module>
     <module>engine-backup</module>
     <module>engine-parquet</module>
     <module>engine</module>
@@ -106,6 +107,11 @@
       <dependency>
         <groupId>io.coppice</groupId>
         <artifactId>engine-protocol</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.coppice</groupId>
+        <artifactId>engine-distributed</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

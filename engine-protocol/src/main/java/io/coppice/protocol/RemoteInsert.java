@@ -64,6 +64,11 @@ public final class RemoteInsert implements AutoCloseable {
         });
   }
 
+  /** Sends one more frame of the block that {@link #writeFrames} has begun. */
+  public void continueFrames(ByteBuffer frame) throws IOException {
+    send(() -> copy(frame.duplicate()));
+  }
+
   private void copy(ByteBuffer from) throws IOException {
     byte[] step = new byte[Math.min(COPY_BYTES, from.remaining())];
     while (from.hasRemaining()) {

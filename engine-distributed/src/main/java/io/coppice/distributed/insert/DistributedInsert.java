@@ -1,0 +1,300 @@
+package io.coppice.distributed.insert;
+
+import io.coppice.base.error.Closing;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.hash.Hash128;
+import io.coppice.base.hash.SipHash;
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.distributed.cluster.ShardSelector;
+import io.coppice.distributed.send.Spool;
+import io.coppice.distributed.spool.Destination;
+import io.coppice.distributed.spool.EncodedBlock;
+import io.coppice.distributed.spool.SpoolDirectory;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.column.InMemorySize;
+import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.stream.DirectMemory;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.write.CompleteRows;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.memory.OutOfMemoryException;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.util.OversizedAllocationException;
+
+/**
+ * Rows on their way into a Distributed table. Each block becomes one temporary file per shard.
+ * Nothing is queued or sent before {@link #finish}, so an error in the input inserts nothing.
+ *
+ * <p>Confined to one thread; whoever began it closes it.
+ */
+public final class DistributedInsert implements AutoCloseable {
+  /** Keeps each column of a block within what a vector can hold. */
+  private static final long MOST_BLOCK_BYTES = 1L << 30;
+
+  private static final System.Logger LOG = System.getLogger(DistributedInsert.class.getName());
+
+  private final Spool spool;
+  private final Cluster cluster;
+  private final InsertOptions options;
+  private final BufferAllocator allocator;
+  private final List<ColumnDefinition> sent;
+  private final CompleteRows complete;
+  private final FileHeaders headers;
+  private final ShardBlocks blocks;
+  private final DirectSends direct;
+  private final List<Spool.Staged> queued = new ArrayList<>();
+  private final List<String> temporary = new ArrayList<>();
+  private final long firstFileNumber;
+
+  /** Empty if all rows go to {@link #onlyShard}. */
+  private final Optional<Sharding> sharding;
+
+  private final int onlyShard;
+  private long blockNumber;
+  private long blockRows;
+  private long blockBytes;
+  private long rows;
+  private long sizeBytes;
+
+  private record Sharding(TypedExpression key, ShardSelector selector) {}
+
+  /** What an insert has queued or sent; the size is that of its files. */
+  public record Result(long rows, long sizeBytes) {}
+
+  /**
+   * Begins an insert, after a delay if the spool is full.
+   *
+   * @param surroundings for defaults, constraints and the sharding key
+   * @throws EngineException DISTRIBUTED_TOO_MANY_PENDING_BYTES; STORAGE_REQUIRES_PARAMETER if
+   *     nothing says which shard gets a row; INVALID_SHARD_ID; TOO_LARGE_DISTRIBUTED_DEPTH
+   */
+  public DistributedInsert(
+      Spool spool,
+      InsertTarget target,
+      InsertOptions options,
+      Surroundings surroundings,
+      BufferAllocator allocator) {
+    if (options.mostDepth() > 0 && options.depth() >= options.mostDepth()) {
+      throw EngineException.of(
+          ErrorCode.TOO_LARGE_DISTRIBUTED_DEPTH,
+          "the rows have passed %d Distributed tables, which is max_distributed_depth; do the"
+              + " tables point to each other?",
+          options.depth());
+    }
+    this.spool = spool;
+    this.cluster = target.cluster();
+    this.options = options;
+    this.allocator = allocator;
+    UUID insertId = spool.services().uuids().get();
+    firstFileNumber = insertId.getLeastSignificantBits() & ((1L << 48) - 1);
+    boolean byKey = options.shardId() == 0 && cluster.shards().size() > 1;
+    sharding =
+        target
+            .shardingKey()
+            .filter(key -> byKey)
+            .map(
+                key ->
+                    new Sharding(
+                        shardingKey(key, target.columns(), surroundings),
+                        new ShardSelector(cluster)));
+    onlyShard = sharding.isPresent() ? -1 : onlyShard(firstFileNumber);
+    sent =
+        target.columns().storedColumns().stream()
+            .filter(column -> column.defaultKind() != DefaultKind.MATERIALIZED)
+            .toList();
+    complete = new CompleteRows(target.columns(), surroundings, allocator);
+    headers = new FileHeaders(target, sent, options, insertId);
+    blocks = new ShardBlocks(sent, cluster.shards().size(), allocator);
+    direct = new DirectSends(spool, options.foreground());
+    spool.admit();
+  }
+
+  /**
+   * Compiles a sharding key over the stored columns of a table.
+   *
+   * @throws EngineException TYPE_MISMATCH if it is no integer, or why it does not compile
+   */
+  public static TypedExpression shardingKey(
+      Expression key, TableDefinition table, Surroundings surroundings) {
+    Map<String, DataType> schema = new LinkedHashMap<>();
+    table.storedColumns().forEach(column -> schema.put(column.name(), column.type()));
+    TypedExpression compiled;
+    try {
+      compiled = ExpressionCompiler.of(schema).in(surroundings).compile(key);
+    } catch (EngineException e) {
+      throw e.within("the sharding key " + key.text());
+    }
+    ShardSelector.checkKeyType(compiled.type());
+    return compiled;
+  }
+
+  private int onlyShard(long random) {
+    if (options.shardId() != 0) {
+      cluster.shard(options.shardId());
+      return (int) options.shardId() - 1;
+    }
+    if (cluster.shards().size() == 1) {
+      return 0;
+    }
+    if (options.oneRandomShard()) {
+      return new ShardSelector(cluster).shardIndex(random);
+    }
+    throw EngineException.of(
+        ErrorCode.STORAGE_REQUIRES_PARAMETER,
+        "cluster %s has %d shards and the table has no sharding key; give it one, or set"
+            + " insert_shard_id or insert_distributed_one_random_shard",
+        cluster.name(),
+        cluster.shards().size());
+  }
+
+  /**
+   * Adds the rows of a batch, which is borrowed for the call.
+   *
+   * @param ends whether a block of the input ends after them
+   */
+  public void add(VectorSchemaRoot batch, boolean ends) throws IOException {
+    try {
+      if (batch.getRowCount() > 0) {
+        complete.pass(batch, this::split);
+      }
+      if (blockBytes >= MOST_BLOCK_BYTES || (ends && options.enough(blockRows, blockBytes))) {
+        writeBlock();
+      }
+    } catch (OutOfMemoryException | OversizedAllocationException e) {
+      throw DirectMemory.lacking(e, "splitting rows by shard");
+    }
+  }
+
+  private void split(VectorSchemaRoot stored) {
+    int count = stored.getRowCount();
+    if (sharding.isEmpty()) {
+      blocks.add(stored, onlyShard);
+    } else {
+      TypedExpression key = sharding.get().key();
+      try (FieldVector keys = key.evaluate(stored, allocator)) {
+        blocks.add(stored, sharding.get().selector().shardIndexes(keys, key.type(), count));
+      }
+    }
+    blockRows += count;
+    for (ColumnDefinition column : sent) {
+      blockBytes += InMemorySize.of(stored.getVector(column.name()), column.type(), count);
+    }
+  }
+
+  private void writeBlock() throws IOException {
+    if (blockRows == 0) {
+      return;
+    }
+    Map<Integer, EncodedBlock> byShard = new TreeMap<>();
+    try {
+      SipHash whole = new SipHash();
+      for (int index = 0; index < cluster.shards().size(); index++) {
+        Optional<EncodedBlock> encoded = blocks.take(index, headers.revision(blockNumber));
+        if (encoded.isPresent()) {
+          byShard.put(index + 1, encoded.get());
+          whole.updateU32(index).update(encoded.get().hash().toBytes());
+        }
+      }
+      Hash128 blockHash = whole.hash128();
+      for (Map.Entry<Integer, EncodedBlock> piece : byShard.entrySet()) {
+        writeFile(piece.getKey(), piece.getValue(), blockHash);
+      }
+    } finally {
+      Closing.all(List.copyOf(byShard.values()));
+    }
+    rows += blockRows;
+    blockNumber++;
+    blockRows = 0;
+    blockBytes = 0;
+  }
+
+  private void writeFile(int shard, EncodedBlock block, Hash128 blockHash) throws IOException {
+    List<Destination> now = new ArrayList<>();
+    List<Destination> later = new ArrayList<>();
+    destinations(shard, now, later);
+    String path =
+        spool.prepare((later.isEmpty() ? now : later).get(0))
+            + "/"
+            + SpoolDirectory.fileName(firstFileNumber + temporary.size());
+    temporary.add(path);
+    long fileBytes =
+        block.write(
+            spool.disk(),
+            path,
+            headers.of(block, shard, blockNumber, blockHash),
+            !later.isEmpty() && spool.settings().syncFiles());
+    sizeBytes += fileBytes;
+    now.forEach(destination -> direct.add(destination, path));
+    if (!later.isEmpty()) {
+      queued.add(new Spool.Staged(path, fileBytes, later));
+    }
+  }
+
+  /** Sorts the destinations of a shard into those that the insert waits for and the others. */
+  private void destinations(int number, List<Destination> now, List<Destination> later) {
+    Cluster.Shard shard = cluster.shard(number);
+    int count = shard.internalReplication() ? 1 : shard.replicas().size();
+    for (int i = 0; i < count; i++) {
+      List<Cluster.Replica> replicas =
+          shard.internalReplication() ? shard.replicas() : List.of(shard.replicas().get(i));
+      Destination compact =
+          shard.internalReplication()
+              ? Destination.ofShard(number)
+              : Destination.ofReplica(number, i + 1);
+      if (options.foreground()
+          || (options.preferLocal() && replicas.stream().anyMatch(Cluster.Replica::local))) {
+        now.add(compact);
+      } else {
+        later.add(options.compactNames() ? compact : Destination.ofAddresses(replicas));
+      }
+    }
+  }
+
+  /**
+   * Inserts the rows of local shards, and queues the others durably; a foreground insert sends them
+   * instead. If this fails, some shards may have their rows.
+   */
+  public Result finish() throws IOException {
+    try {
+      writeBlock();
+    } catch (OutOfMemoryException | OversizedAllocationException e) {
+      throw DirectMemory.lacking(e, "splitting rows by shard");
+    }
+    // First what can refuse rows, so that a refusal leaves nothing queued.
+    direct.run(options.foreground() ? options.timeout() : Optional.empty());
+    spool.publish(queued);
+    return new Result(rows, sizeBytes);
+  }
+
+  /** Deletes the temporary files; those that cannot be deleted go at the next start. */
+  @Override
+  public void close() {
+    blocks.close();
+    for (String path : temporary) {
+      try {
+        spool.disk().delete(path);
+      } catch (NoSuchFileException e) {
+        continue;
+      } catch (IOException e) {
+        LOG.log(System.Logger.Level.WARNING, Destination.masked("can't delete a spool file: " + e));
+      }
+    }
+    temporary.clear();
+  }
+}

@@ -1,0 +1,125 @@
+package io.coppice.distributed.link;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.parts.table.ArrowMapping;
+import io.coppice.protocol.ClientInfo;
+import io.coppice.protocol.NativeClient;
+import io.coppice.protocol.QueryPacket;
+import io.coppice.protocol.RemoteInsert;
+import io.coppice.protocol.WireSettings;
+import java.io.IOException;
+import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.arrow.vector.VectorSchemaRoot;
+
+/** One INSERT over the native protocol. */
+final class NativeConnection implements ShardConnection {
+  /** A shard that cannot take these must refuse the rows, and not skip the setting. */
+  private static final Set<String> IMPORTANT = Set.of("insert_quorum", BlockIds.SETTING);
+
+  private final NativeClient client;
+  private final Runnable release;
+  private Optional<RemoteInsert> insert = Optional.empty();
+
+  /** Guarded by this, so that no abort hits a connection that is back in the pool. */
+  private boolean closed;
+
+  @FunctionalInterface
+  private interface Exchange {
+    void run() throws IOException;
+  }
+
+  NativeConnection(NativeClient client, Runnable release) {
+    this.client = client;
+    this.release = release;
+  }
+
+  static EngineException failure(IOException e) {
+    return new EngineException(
+        e instanceof SocketTimeoutException ? ErrorCode.SOCKET_TIMEOUT : ErrorCode.NETWORK_ERROR,
+        e.getMessage() == null ? e.toString() : e.getMessage(),
+        e);
+  }
+
+  private static void exchange(Exchange exchange) {
+    try {
+      exchange.run();
+    } catch (IOException e) {
+      throw failure(e);
+    }
+  }
+
+  @Override
+  public boolean coppice() {
+    return client.server().isCoppice();
+  }
+
+  @Override
+  public List<Column> begin(Request request) {
+    QueryPacket query =
+        QueryPacket.of(request.query())
+            .withCompression(true)
+            .withClient(ClientInfo.secondary(request.user(), "", (int) request.depth()))
+            .withSettings(new WireSettings(request.settings(), IMPORTANT));
+    exchange(() -> insert = Optional.of(client.insert(query)));
+    return insert.orElseThrow().header().getFields().stream()
+        .map(field -> new Column(field.getName(), field.getMetadata().get(ArrowMapping.TYPE_KEY)))
+        .toList();
+  }
+
+  @Override
+  public boolean acceptsFrames(long revision) {
+    return revision == client.revision();
+  }
+
+  @Override
+  public void write(Frames frames) throws IOException {
+    frames.writeTo(
+        new FrameSink() {
+          private boolean begun;
+
+          @Override
+          public void accept(ByteBuffer frame) {
+            RemoteInsert to = insert.orElseThrow();
+            exchange(begun ? () -> to.continueFrames(frame) : () -> to.writeFrames(frame));
+            begun = true;
+          }
+        });
+  }
+
+  @Override
+  public void write(VectorSchemaRoot block) {
+    exchange(() -> insert.orElseThrow().write(block));
+  }
+
+  @Override
+  public void finish() {
+    exchange(insert.orElseThrow()::finish);
+  }
+
+  @Override
+  public synchronized void abort() {
+    if (!closed) {
+      client.abort();
+    }
+  }
+
+  @Override
+  public void close() {
+    synchronized (this) {
+      if (closed) {
+        return;
+      }
+      closed = true;
+    }
+    try {
+      insert.ifPresent(RemoteInsert::close);
+    } finally {
+      release.run();
+    }
+  }
+}

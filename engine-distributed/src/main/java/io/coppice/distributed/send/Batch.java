@@ -1,0 +1,108 @@
+package io.coppice.distributed.send;
+
+import io.coppice.distributed.link.BlockIds;
+import io.coppice.distributed.link.ShardConnection;
+import io.coppice.distributed.spool.SpoolFile;
+import io.coppice.distributed.spool.SpoolHeader;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Files that can be sent as one INSERT. Confined to one thread. */
+final class Batch {
+  private final List<SpoolFile> files = new ArrayList<>();
+  private final Key key;
+  private long rows;
+  private long bytes;
+
+  /** What the files of a batch have in common. */
+  private record Key(
+      String query,
+      Map<String, String> settings,
+      Optional<List<ShardConnection.Column>> columns,
+      long depth,
+      boolean hasToken,
+      boolean deduplicated) {
+    static Key of(SpoolHeader header) {
+      Map<String, String> stored = header.settings();
+      return new Key(
+          header.query(),
+          RemoteSettings.shared(stored),
+          header.columns(),
+          header.depth(),
+          !token(header).isEmpty(),
+          stored.containsKey(BlockIds.SETTING)
+              || !stored.getOrDefault(RemoteSettings.DEDUPLICATE, "1").matches("(?i)0|false"));
+    }
+  }
+
+  Batch(SpoolFile first) {
+    key = Key.of(first.header());
+    append(first);
+  }
+
+  /** Adds a file if its header fits. */
+  boolean add(SpoolFile file) {
+    boolean fits = key.equals(Key.of(file.header()));
+    if (fits) {
+      append(file);
+    }
+    return fits;
+  }
+
+  private void append(SpoolFile file) {
+    files.add(file);
+    rows += file.rows();
+    bytes += file.uncompressedBytes();
+  }
+
+  List<SpoolFile> files() {
+    return files;
+  }
+
+  long rows() {
+    return rows;
+  }
+
+  long uncompressedBytes() {
+    return bytes;
+  }
+
+  /** Whether one INSERT can carry all ids: ClickHouse takes a single token per INSERT. */
+  boolean fitsOneInsert(boolean coppice) {
+    return coppice || !key.hasToken() || files.size() == 1;
+  }
+
+  /**
+   * The INSERT for a kind of server.
+   *
+   * @param overrides settings that replace the stored ones
+   */
+  ShardConnection.Request request(boolean coppice, Map<String, String> overrides) {
+    SpoolHeader first = files.get(0).header();
+    Map<String, String> settings =
+        new LinkedHashMap<>(coppice ? RemoteSettings.forCoppice(key.settings()) : key.settings());
+    if (coppice && key.deduplicated()) {
+      settings.put(
+          BlockIds.SETTING,
+          new BlockIds(files.stream().map(file -> id(file.header())).toList()).text());
+    } else if (!coppice && key.hasToken()) {
+      settings.put(RemoteSettings.TOKEN, token(first));
+    }
+    settings.putAll(overrides);
+    // A shard's profile could otherwise acknowledge rows that are only in its memory.
+    settings.put("async_insert", "0");
+    return new ShardConnection.Request(key.query(), settings, first.user(), key.depth());
+  }
+
+  private static String token(SpoolHeader header) {
+    return header.settings().getOrDefault(RemoteSettings.TOKEN, "");
+  }
+
+  private static String id(SpoolHeader header) {
+    String own = header.settings().get(BlockIds.SETTING);
+    return own == null ? token(header) : BlockIds.parse(own).token(0).orElse("");
+  }
+}

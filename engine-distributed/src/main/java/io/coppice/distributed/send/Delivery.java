@@ -1,0 +1,132 @@
+package io.coppice.distributed.send;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.cluster.Cluster.Replica;
+import io.coppice.distributed.link.ShardConnection;
+import io.coppice.distributed.link.ShardConnector;
+import io.coppice.distributed.spool.SpoolFile;
+import io.coppice.distributed.spool.SpoolReader;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.apache.arrow.memory.BufferAllocator;
+
+/**
+ * Sends files to one of the replicas of a route. The next replica is tried at once only if the last
+ * one cannot have stored anything. Confined to one thread at a time, except for {@link #abort}.
+ */
+public final class Delivery {
+  private final ShardConnector connector;
+  private final Route route;
+  private final BufferAllocator allocator;
+  private volatile Optional<ShardConnection> open = Optional.empty();
+  private volatile boolean aborted;
+
+  /** Runs when a replica is about to get rows. */
+  @FunctionalInterface
+  interface Preparation {
+    void run() throws IOException;
+  }
+
+  /** A delivery that takes memory from {@code allocator} to decode and convert blocks. */
+  public Delivery(ShardConnector connector, Route route, BufferAllocator allocator) {
+    this.connector = connector;
+    this.route = route;
+    this.allocator = allocator;
+  }
+
+  /**
+   * Sends one file, and returns when a replica has acknowledged it.
+   *
+   * @param overrides settings that replace the stored ones
+   * @throws EngineException naming the replica
+   */
+  public void send(SpoolReader reader, SpoolFile file, Map<String, String> overrides)
+      throws IOException {
+    send(reader, new Batch(file), overrides, () -> {});
+  }
+
+  /** Sends a batch as one INSERT; false, with nothing sent, if its files must go one by one. */
+  boolean send(SpoolReader reader, Batch batch, Map<String, String> overrides, Preparation before)
+      throws IOException {
+    List<EngineException> failures = new ArrayList<>();
+    for (Replica replica : route.candidates()) {
+      requireNotAborted();
+      boolean writing = false;
+      try (ShardConnection connection = connector.connect(replica)) {
+        open = Optional.of(connection);
+        requireNotAborted();
+        if (!batch.fitsOneInsert(connection.coppice())) {
+          return false;
+        }
+        before.run();
+        List<ShardConnection.Column> wanted =
+            connection.begin(batch.request(connection.coppice(), overrides));
+        writing = true;
+        write(reader, batch, wanted, connection);
+        connection.finish();
+        return true;
+      } catch (EngineException e) {
+        EngineException named = e.within(replica.local() ? "local replica" : replica.address());
+        if (!writing || e.code().retry() != ErrorCode.Retry.NEVER) {
+          route.failed(replica);
+        }
+        if (writing && e.code() != ErrorCode.TABLE_IS_READ_ONLY) {
+          throw named;
+        }
+        failures.add(named);
+      } finally {
+        open = Optional.empty();
+      }
+    }
+    throw combined(failures);
+  }
+
+  private void write(
+      SpoolReader reader,
+      Batch batch,
+      List<ShardConnection.Column> wanted,
+      ShardConnection connection)
+      throws IOException {
+    Conversion conversion = new Conversion(wanted, allocator);
+    for (SpoolFile file : batch.files()) {
+      if (connection.acceptsFrames(file.header().revision())
+          && file.header().columns().equals(Optional.of(wanted))) {
+        connection.write(sink -> reader.frames(file, sink));
+      } else {
+        reader.blocks(file, block -> conversion.pass(block, connection::write));
+      }
+    }
+  }
+
+  private static EngineException combined(List<EngineException> failures) {
+    if (failures.size() == 1) {
+      return failures.get(0);
+    }
+    return new EngineException(
+        failures.stream()
+            .filter(failure -> !SendErrors.ofTransport(failure))
+            .map(EngineException::code)
+            .findFirst()
+            .orElse(ErrorCode.ALL_CONNECTION_TRIES_FAILED),
+        failures.stream()
+            .map(EngineException::getMessage)
+            .collect(Collectors.joining("; ", "all replicas failed: ", "")));
+  }
+
+  private void requireNotAborted() {
+    if (aborted) {
+      throw new EngineException(ErrorCode.ABORTED, "the send was aborted");
+    }
+  }
+
+  /** Makes the running send and all later ones fail. Any thread may call it. */
+  public void abort() {
+    aborted = true;
+    open.ifPresent(ShardConnection::abort);
+  }
+}

@@ -1,0 +1,71 @@
+package io.coppice.distributed.send;
+
+import io.coppice.distributed.link.BlockIds;
+import io.coppice.parts.table.RegisteredSetting;
+import io.coppice.parts.table.SettingsRegistry;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * Which settings of an INSERT travel with its rows: those that can change what the shard stores.
+ * The others are dropped, so that they do not split batches. Stateless.
+ */
+public final class RemoteSettings {
+  /** The user's id of a block. */
+  public static final String TOKEN = "insert_deduplication_token";
+
+  /** 0 if equal rows are to be inserted again. */
+  public static final String DEDUPLICATE = "insert_deduplicate";
+
+  /** Of the settings that Coppice honours, those that act after the rows have been read. */
+  private static final Set<String> HONOURED =
+      Set.of(
+          BlockIds.SETTING,
+          TOKEN,
+          DEDUPLICATE,
+          "insert_deduplication_version",
+          "insert_quorum",
+          "insert_quorum_parallel",
+          "insert_quorum_timeout",
+          "materialized_views_ignore_errors",
+          "max_distributed_depth",
+          "max_partitions_per_insert_block",
+          "optimize_on_insert",
+          "parts_to_delay_insert",
+          "parts_to_throw_insert",
+          "session_timezone",
+          "throw_on_max_partitions_per_insert_block");
+
+  /** The groups of other settings that may matter to a ClickHouse shard, or to its views. */
+  private static final Set<String> GROUPS =
+      Set.of("bytes", "feature", "limit", "permits", "projections", "result", "sync");
+
+  private RemoteSettings() {}
+
+  /** Whether a setting travels. One that is unknown here may matter to a newer shard. */
+  public static boolean travels(String name) {
+    RegisteredSetting known = SettingsRegistry.ofQueries().get(name);
+    return known == null || HONOURED.contains(name) || GROUPS.contains(known.group());
+  }
+
+  /** The settings that travel, without the ids of blocks. */
+  static Map<String, String> shared(Map<String, String> stored) {
+    Map<String, String> shared = new TreeMap<>();
+    stored.forEach(
+        (name, value) -> {
+          if (travels(name) && !name.equals(TOKEN) && !name.equals(BlockIds.SETTING)) {
+            shared.put(name, value);
+          }
+        });
+    return shared;
+  }
+
+  /** Without those that a Coppice shard would ignore or refuse. */
+  static Map<String, String> forCoppice(Map<String, String> shared) {
+    Map<String, String> honoured = new LinkedHashMap<>(shared);
+    honoured.keySet().retainAll(HONOURED);
+    return honoured;
+  }
+}

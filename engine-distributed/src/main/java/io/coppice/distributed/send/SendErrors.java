@@ -1,0 +1,86 @@
+package io.coppice.distributed.send;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.spool.Destination;
+import java.io.IOException;
+import java.util.EnumSet;
+import java.util.Set;
+import org.apache.arrow.memory.OutOfMemoryException;
+
+/** What an error of a send means for its files. Any error not listed here is retried. Stateless. */
+public final class SendErrors {
+  /** The rows themselves are refused, so a retry would fail again. */
+  private static final Set<ErrorCode> REFUSED_ROWS =
+      EnumSet.of(
+          ErrorCode.VIOLATED_CONSTRAINT,
+          ErrorCode.INCORRECT_DATA,
+          ErrorCode.SIZES_OF_ARRAYS_DONT_MATCH,
+          ErrorCode.ILLEGAL_DIVISION,
+          ErrorCode.CANNOT_CONVERT_TYPE,
+          ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
+          ErrorCode.CANNOT_PARSE_TEXT,
+          ErrorCode.CANNOT_PARSE_NUMBER,
+          ErrorCode.CANNOT_PARSE_DATE,
+          ErrorCode.CANNOT_PARSE_DATETIME,
+          ErrorCode.CANNOT_PARSE_UUID,
+          ErrorCode.CANNOT_PARSE_BOOL,
+          ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED,
+          ErrorCode.UNKNOWN_ELEMENT_OF_ENUM,
+          ErrorCode.DECIMAL_OVERFLOW,
+          ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
+          ErrorCode.TOO_LARGE_STRING_SIZE,
+          ErrorCode.TOO_LARGE_DISTRIBUTED_DEPTH);
+
+  /** The batch as a whole may be too much, where its files one by one are not. */
+  private static final Set<ErrorCode> TOO_MUCH =
+      EnumSet.of(
+          ErrorCode.MEMORY_LIMIT_EXCEEDED,
+          ErrorCode.ARGUMENT_OUT_OF_BOUND,
+          ErrorCode.TOO_MANY_PARTS,
+          ErrorCode.TOO_MANY_BYTES,
+          ErrorCode.TOO_MANY_ROWS_OR_BYTES,
+          ErrorCode.TOO_MANY_PARTITIONS,
+          ErrorCode.DISTRIBUTED_TOO_MANY_PENDING_BYTES);
+
+  private SendErrors() {}
+
+  static boolean refusesRows(EngineException error) {
+    return REFUSED_ROWS.contains(error.code());
+  }
+
+  /** Whether a file may be damaged in a way that its checksums do not show. */
+  static boolean suggestsDamage(EngineException error) {
+    return error.code().kind() == ErrorCode.Kind.CORRUPTION
+        && error.code() != ErrorCode.STD_EXCEPTION;
+  }
+
+  static boolean splitsBatch(EngineException error) {
+    return TOO_MUCH.contains(error.code()) || refusesRows(error) || suggestsDamage(error);
+  }
+
+  /** Whether an error of reading a file is about the file, and not about the machine. */
+  static boolean isDamage(EngineException error) {
+    return error.code().kind() != ErrorCode.Kind.WEATHER;
+  }
+
+  static boolean ofTransport(EngineException error) {
+    return error.code() == ErrorCode.NETWORK_ERROR || error.code() == ErrorCode.SOCKET_TIMEOUT;
+  }
+
+  /** Any failure as an error with a code, and without the passwords of directory names. */
+  public static EngineException typed(Throwable failure) {
+    if (failure instanceof EngineException error) {
+      return new EngineException(error.code(), Destination.masked(error.getMessage()), error);
+    }
+    ErrorCode code;
+    if (failure instanceof IOException) {
+      code = ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR;
+    } else if (failure instanceof OutOfMemoryException || failure instanceof OutOfMemoryError) {
+      code = ErrorCode.MEMORY_LIMIT_EXCEEDED;
+    } else {
+      code = ErrorCode.STD_EXCEPTION;
+    }
+    return new EngineException(code, Destination.masked(failure.toString()), failure);
+  }
+}

@@ -1,0 +1,304 @@
+package io.coppice.distributed.send;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.duty.Duty;
+import io.coppice.base.duty.Signal;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.spool.Destination;
+import io.coppice.distributed.spool.SpoolDirectory;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * Drains one spool directory in the background. A new file wakes it at once; it waits only after a
+ * failure. Thread-safe: whoever has set {@code busy} owns the drain.
+ */
+final class Sender {
+  private static final Duration HALF_LIFE = Duration.ofMinutes(5);
+  private static final Duration FOR_EVER = Duration.ofDays(36_500);
+  private static final System.Logger LOG = System.getLogger(Sender.class.getName());
+
+  private final SpoolDirectory directory;
+  private final Route route;
+  private final Delivery delivery;
+  private final SpoolDrain drain;
+  private final SpoolSettings settings;
+  private final SpoolServices services;
+  private final Duty duty;
+  private final Cancellation cancellation = new Cancellation();
+
+  /** Raised after every step; shared by the senders of a table. */
+  private final Signal changed;
+
+  @GuardedBy("this")
+  private boolean busy;
+
+  /** Statements that wait for the drain; the background lets them go first. */
+  @GuardedBy("this")
+  private int claims;
+
+  @GuardedBy("this")
+  private boolean stopped;
+
+  @GuardedBy("this")
+  private boolean closed;
+
+  /** Set from a failure until the next success. */
+  @GuardedBy("this")
+  private OptionalLong retryNanos = OptionalLong.empty();
+
+  @GuardedBy("this")
+  private long errorCount;
+
+  @GuardedBy("this")
+  private long decayedNanos;
+
+  @GuardedBy("this")
+  private Optional<EngineException> lastError = Optional.empty();
+
+  @GuardedBy("this")
+  private long lastErrorMillis;
+
+  Sender(
+      SpoolDirectory directory,
+      Route route,
+      SpoolSettings settings,
+      SpoolServices services,
+      Signal changed) {
+    this.directory = directory;
+    this.route = route;
+    this.settings = settings;
+    this.services = services;
+    this.changed = changed;
+    delivery = new Delivery(services.connector(), route, services.allocator());
+    drain = new SpoolDrain(directory, delivery, settings, services.allocator(), this::note);
+    duty = new Duty(services.scheduler(), services.time(), SpoolServices.BACKGROUND, this::run);
+  }
+
+  SpoolDirectory directory() {
+    return directory;
+  }
+
+  Route route() {
+    return route;
+  }
+
+  void wake() {
+    duty.wake();
+  }
+
+  private void run() {
+    long waitNanos;
+    long highest;
+    synchronized (this) {
+      highest = directory.last(); // a file that arrives after a STOP is not sent
+      if (busy || claims > 0 || stopped || closed || highest < 0) {
+        return;
+      }
+      waitNanos = retryNanos.isPresent() ? retryNanos.getAsLong() - nowNanos() : 0;
+      busy = waitNanos <= 0;
+    }
+    if (waitNanos > 0) {
+      duty.wakeIn(Duration.ofNanos(waitNanos));
+      return;
+    }
+    try (Cancellation.Binding bound = cancellation.bind()) {
+      step(highest, Map.of());
+    } catch (EngineException e) {
+      LOG.log(System.Logger.Level.WARNING, "{0}: send failed: {1}", path(), e.getMessage());
+    } finally {
+      release();
+    }
+  }
+
+  private boolean step(long highest, Map<String, String> overrides) {
+    try {
+      boolean more = drain.step(highest, overrides);
+      synchronized (this) {
+        if (retryNanos.isPresent()) {
+          retryNanos = OptionalLong.empty();
+          decayedNanos = nowNanos();
+        }
+      }
+      return more;
+    } catch (EngineException e) {
+      note(e);
+      synchronized (this) {
+        decay();
+        errorCount++;
+        Duration wait = settings.backoff().after((int) Math.min(errorCount, 31));
+        retryNanos = OptionalLong.of(nowNanos() + wait.toNanos());
+      }
+      throw e;
+    } finally {
+      changed.raise();
+    }
+  }
+
+  private void note(EngineException error) {
+    services.events().accept(SpoolServices.Event.FAILED_SEND, 1);
+    synchronized (this) {
+      lastError = Optional.of(error);
+      lastErrorMillis = services.time().wallMillis();
+    }
+  }
+
+  /** Halves the error count for each period without a failure. */
+  @GuardedBy("this")
+  private void decay() {
+    if (retryNanos.isEmpty()) {
+      long periods = (nowNanos() - decayedNanos) / HALF_LIFE.toNanos();
+      errorCount >>= Math.min(periods, 63);
+      decayedNanos += periods * HALF_LIFE.toNanos();
+    }
+  }
+
+  private void release() {
+    synchronized (this) {
+      busy = false;
+    }
+    changed.raise();
+    if (directory.last() >= 0) {
+      duty.wake();
+    }
+  }
+
+  /** Takes the drain for a statement, which waits for the batch that is on its way. */
+  private void claim() {
+    synchronized (this) {
+      claims++;
+    }
+    try {
+      while (!Cancellation.current().await(changed, FOR_EVER, this::tryClaim)) {
+        Cancellation.current().check();
+      }
+    } finally {
+      synchronized (this) {
+        claims--;
+      }
+      duty.wake();
+    }
+  }
+
+  private synchronized boolean tryClaim() {
+    requireOpen();
+    boolean free = !busy;
+    busy = true;
+    return free;
+  }
+
+  private synchronized void requireOpen() {
+    if (closed) {
+      throw EngineException.of(ErrorCode.ABORTED, "%s: the table was closed meanwhile", path());
+    }
+  }
+
+  /**
+   * Sends the files that are in the directory now, in the calling thread, also if sends are
+   * stopped.
+   *
+   * @throws EngineException for the first send that fails; DISTRIBUTED_BROKEN_BATCH_FILES if files
+   *     were moved to {@code broken/}, after all others were sent
+   */
+  void flush(Map<String, String> overrides) throws IOException {
+    claim();
+    try {
+      directory.scan();
+      long brokenBefore = directory.broken().files();
+      long highest = directory.last();
+      while (step(highest, overrides)) {
+        Cancellation.current().check();
+        requireOpen();
+      }
+      long broken = directory.broken().files() - brokenBefore;
+      if (broken > 0) {
+        throw EngineException.of(
+            ErrorCode.DISTRIBUTED_BROKEN_BATCH_FILES,
+            "%d file(s) could not be delivered and were moved to broken/; the last because of: %s",
+            broken,
+            status().lastError().orElseThrow().getMessage());
+      }
+    } finally {
+      release();
+    }
+  }
+
+  /** Deletes all files. */
+  void truncate() throws IOException {
+    claim();
+    try {
+      drain.forgetProgress();
+      directory.truncate();
+    } finally {
+      release();
+    }
+  }
+
+  void setStopped(boolean stop) {
+    synchronized (this) {
+      stopped = stop;
+    }
+    if (!stop) {
+      duty.wake();
+    }
+  }
+
+  /** Makes the background try at once, also if it was stopped or backing off. */
+  void hurry() {
+    synchronized (this) {
+      stopped = false;
+      retryNanos = OptionalLong.empty();
+    }
+    duty.wake();
+  }
+
+  /** Whether nothing waits, or the last send failed. */
+  synchronized boolean drainedOrFailing() {
+    return closed || retryNanos.isPresent() || (!busy && directory.last() < 0);
+  }
+
+  /** Starts no further send. */
+  synchronized void close() {
+    closed = true;
+  }
+
+  /** Breaks the connection of the send that is running. */
+  void abort() {
+    cancellation.cancel("the table is being closed");
+    delivery.abort();
+  }
+
+  synchronized boolean idle() {
+    return !busy;
+  }
+
+  QueueStatus status() {
+    OptionalLong oldest = directory.oldestMillis();
+    synchronized (this) {
+      decay();
+      return new QueueStatus(
+          path(),
+          stopped,
+          busy,
+          errorCount,
+          directory.pending(),
+          directory.broken(),
+          lastError,
+          lastErrorMillis,
+          oldest);
+    }
+  }
+
+  String path() {
+    return Destination.masked(directory.disk().describe(""));
+  }
+
+  private long nowNanos() {
+    return services.time().monotonicNanos();
+  }
+}

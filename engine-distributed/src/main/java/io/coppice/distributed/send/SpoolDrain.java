@@ -1,0 +1,298 @@
+package io.coppice.distributed.send;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.spool.Destination;
+import io.coppice.distributed.spool.SpoolDirectory;
+import io.coppice.distributed.spool.SpoolFile;
+import io.coppice.distributed.spool.SpoolReader;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.apache.arrow.memory.BufferAllocator;
+
+/**
+ * Empties a spool directory, one batch per call, in the order of the files. Confined to one thread
+ * at a time.
+ */
+public final class SpoolDrain {
+  /*
+   * ClickHouse deduplicates an INSERT as a whole, so a batch whose outcome is unknown must be sent
+   * again with exactly the same files. It stays in `repeated`, and in current_batch.txt for the
+   * next start. A single file needs no such record: it is the first in the directory, and after a
+   * start the first file goes alone.
+   */
+
+  /** Every file leaves an id per partition in the shard's deduplication window. */
+  static final int MOST_FILES = 256;
+
+  private static final long MOST_ROWS = 1_048_449;
+  private static final long MOST_BYTES = 256 << 20;
+  private static final int SUCCESSES_TO_GROW = 8;
+  private static final System.Logger LOG = System.getLogger(SpoolDrain.class.getName());
+
+  private final SpoolDirectory directory;
+  private final Delivery delivery;
+  private final SpoolSettings settings;
+  private final BufferAllocator allocator;
+  private final Consumer<EngineException> onBroken;
+
+  private boolean recovered;
+
+  /** Whether current_batch.txt may exist. */
+  private boolean recorded;
+
+  /** The files of the last attempt, if it failed. */
+  private List<Long> repeated = List.of();
+
+  /** Files that were acknowledged and are not unlinked yet. */
+  private List<Long> acknowledged = List.of();
+
+  /** So many of the next files go one by one. */
+  private int singles;
+
+  private int fileLimit;
+  private int successes;
+
+  /**
+   * A drain of a directory that has been scanned.
+   *
+   * @param onBroken told why a file was moved to {@code broken/}
+   */
+  public SpoolDrain(
+      SpoolDirectory directory,
+      Delivery delivery,
+      SpoolSettings settings,
+      BufferAllocator allocator,
+      Consumer<EngineException> onBroken) {
+    this.directory = directory;
+    this.delivery = delivery;
+    this.settings = settings;
+    this.allocator = allocator;
+    this.onBroken = onBroken;
+    this.fileLimit = mostFiles();
+  }
+
+  private int mostFiles() {
+    return settings.batching() ? MOST_FILES : 1;
+  }
+
+  /**
+   * Makes one step: sends a batch, splits one, or sets a file aside.
+   *
+   * @param highest files with a higher number are left for later
+   * @param overrides settings that replace the stored ones
+   * @return false if no such file waits
+   * @throws EngineException when the send failed and is to be tried again later
+   */
+  public boolean step(long highest, Map<String, String> overrides) {
+    try (SpoolReader reader = new SpoolReader(allocator)) {
+      recover();
+      unlinkAcknowledged();
+      List<Long> numbers =
+          repeated.isEmpty() ? directory.first(singles > 0 ? 1 : fileLimit, highest) : repeated;
+      if (numbers.isEmpty()) {
+        return false;
+      }
+      List<Long> taken = new ArrayList<>();
+      Optional<Batch> batch =
+          repeated.isEmpty() ? collect(reader, numbers, taken) : recollect(reader, taken);
+      if (batch.isPresent()) {
+        send(reader, batch.get(), taken, overrides);
+      }
+      return true;
+    } catch (IOException | RuntimeException | OutOfMemoryError e) {
+      throw SendErrors.typed(e);
+    }
+  }
+
+  private void recover() throws IOException {
+    if (!recovered) {
+      repeated = directory.recordedBatch();
+      recorded = true;
+      if (repeated.isEmpty()) {
+        dissolve(directory.last() < 0 ? 0 : 1);
+      }
+      recovered = true;
+    }
+  }
+
+  /** Tells the drain that the directory has been emptied. */
+  void forgetProgress() {
+    repeated = List.of();
+    acknowledged = List.of();
+    singles = 0;
+  }
+
+  /** The leading files that fit together. */
+  private Optional<Batch> collect(SpoolReader reader, List<Long> numbers, List<Long> taken)
+      throws IOException {
+    Optional<Batch> batch = Optional.empty();
+    for (long number : numbers) {
+      Optional<SpoolFile> file = verified(reader, number);
+      if (file.isEmpty()) {
+        continue;
+      }
+      if (batch.isEmpty()) {
+        batch = Optional.of(new Batch(file.get()));
+      } else if (!batch.get().add(file.get())) {
+        break;
+      }
+      taken.add(number);
+      if (batch.get().rows() >= MOST_ROWS || batch.get().uncompressedBytes() >= MOST_BYTES) {
+        break;
+      }
+    }
+    return batch;
+  }
+
+  /**
+   * The batch of the last attempt. Missing files at its start were unlinked after a success, or set
+   * aside; the rest is sent again in any case. Any other gap dissolves the batch.
+   */
+  private Optional<Batch> recollect(SpoolReader reader, List<Long> taken) throws IOException {
+    Optional<Batch> batch = Optional.empty();
+    for (long number : repeated) {
+      Optional<SpoolFile> file = verified(reader, number);
+      if (batch.isEmpty()) {
+        batch = file.map(Batch::new);
+      } else if (file.isEmpty() || !batch.get().add(file.get())) {
+        dissolve(repeated.size());
+        return Optional.empty();
+      }
+      if (file.isPresent()) {
+        taken.add(number);
+      }
+    }
+    if (batch.isEmpty()) {
+      dissolve(1);
+    }
+    return batch;
+  }
+
+  /** A file whose checksums hold; empty if it is gone, or was set aside now. */
+  private Optional<SpoolFile> verified(SpoolReader reader, long number) throws IOException {
+    try {
+      return Optional.of(reader.open(directory.disk(), SpoolDirectory.fileName(number)));
+    } catch (NoSuchFileException e) {
+      directory.forget(number);
+    } catch (EngineException e) {
+      if (!SendErrors.isDamage(e)) {
+        throw e;
+      }
+      setAside(number, e);
+    }
+    return Optional.empty();
+  }
+
+  private void send(
+      SpoolReader reader, Batch batch, List<Long> numbers, Map<String, String> overrides)
+      throws IOException {
+    try {
+      if (!delivery.send(reader, batch, overrides, () -> remember(numbers))) {
+        dissolve(numbers.size());
+        return;
+      }
+    } catch (EngineException e) {
+      failed(reader, batch, numbers, e);
+      return;
+    }
+    acknowledged = numbers;
+    repeated = List.of();
+    singles = Math.max(0, singles - 1);
+    if (++successes % SUCCESSES_TO_GROW == 0) {
+      fileLimit = Math.min(mostFiles(), fileLimit * 2);
+    }
+    unlinkAcknowledged();
+  }
+
+  private void remember(List<Long> numbers) throws IOException {
+    if (numbers.size() > 1 && !numbers.equals(repeated)) {
+      recorded = true;
+      try {
+        directory.recordBatch(numbers);
+      } catch (IOException e) {
+        // Single files need no record, so a full disk can still be drained.
+        dissolve(1);
+        throw e;
+      }
+    }
+    repeated = numbers;
+  }
+
+  private void failed(SpoolReader reader, Batch batch, List<Long> numbers, EngineException error)
+      throws IOException {
+    if (numbers.size() > 1) {
+      if (error.code() == ErrorCode.MEMORY_LIMIT_EXCEEDED) {
+        fileLimit = Math.max(1, Math.min(fileLimit, numbers.size() / 2));
+        successes = 0;
+      }
+      if (!settings.splitting() || !SendErrors.splitsBatch(error)) {
+        throw error;
+      }
+      dissolve(numbers.size());
+      return;
+    }
+    Optional<EngineException> verdict =
+        SendErrors.refusesRows(error) ? Optional.of(error) : damage(reader, batch, error);
+    if (verdict.isEmpty()) {
+      singles = Math.min(singles, 1); // the shard is in trouble: spare it many small parts later
+      throw error;
+    }
+    setAside(numbers.get(0), verdict.get());
+    repeated = List.of();
+    singles = Math.max(0, singles - 1);
+  }
+
+  /** Decodes a file that the shard could not read, to tell damage here from damage on the way. */
+  private static Optional<EngineException> damage(
+      SpoolReader reader, Batch batch, EngineException error) throws IOException {
+    if (SendErrors.suggestsDamage(error) || error.code() == ErrorCode.SOCKET_TIMEOUT) {
+      try {
+        reader.blocks(batch.files().get(0), block -> {});
+      } catch (EngineException e) {
+        return Optional.of(e).filter(SendErrors::suggestsDamage);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Gives up the current batch; so many of the next files go one by one. */
+  private void dissolve(int count) throws IOException {
+    repeated = List.of();
+    singles = count;
+    forgetRecord();
+  }
+
+  private void unlinkAcknowledged() throws IOException {
+    if (!acknowledged.isEmpty()) {
+      directory.remove(acknowledged);
+      acknowledged = List.of();
+      forgetRecord();
+    }
+  }
+
+  private void forgetRecord() throws IOException {
+    if (recorded) {
+      directory.forgetBatch();
+      recorded = false;
+    }
+  }
+
+  private void setAside(long number, EngineException cause) throws IOException {
+    EngineException error = SendErrors.typed(cause);
+    directory.moveToBroken(
+        number,
+        "Code: %d (%s). %s".formatted(error.code().number(), error.code(), error.getMessage()));
+    LOG.log(
+        System.Logger.Level.ERROR,
+        "{0} was moved to broken/: {1}",
+        Destination.masked(directory.disk().describe(SpoolDirectory.fileName(number))),
+        error.getMessage());
+    onBroken.accept(error);
+  }
+}

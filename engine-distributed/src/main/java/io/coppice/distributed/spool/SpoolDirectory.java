@@ -1,0 +1,333 @@
+package io.coppice.distributed.spool;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.disk.AtomicFile;
+import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.WritableFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * The files that wait for one destination.
+ *
+ * <pre>
+ *   N.bin               a block that waits; N is a decimal number, and lower ones go first
+ *   tmp/N.bin           a file that is being written; never sent from here by the background
+ *   current_batch.txt   the numbers of the batch that is being sent, one per line
+ *   broken/N.bin        a file that cannot be delivered
+ *   broken/N.reason     why, as text; ClickHouse does not write it
+ * </pre>
+ *
+ * <p>The list of waiting files in memory is a cache: {@link #scan} adds what the directory has, and
+ * an entry whose file is gone is dropped when its turn comes. Files with other names are ignored.
+ *
+ * <p>Thread-safe, but only one thread at a time may remove or move files.
+ */
+public final class SpoolDirectory {
+  /** Where files are written before they are linked into place. */
+  public static final String TEMPORARY = "tmp";
+
+  /** Where files go that cannot be delivered. */
+  public static final String BROKEN = "broken";
+
+  private static final String BATCH = "current_batch.txt";
+  private static final String SUFFIX = ".bin";
+  private static final String NUMBER = "0|[1-9][0-9]{0,17}";
+  private static final Pattern FILE = Pattern.compile("(" + NUMBER + ")\\.bin");
+  private static final Pattern LINE = Pattern.compile(NUMBER);
+  private static final int MOST_TEXT_BYTES = 16 << 20;
+  private static final System.Logger LOG = System.getLogger(SpoolDirectory.class.getName());
+
+  private final Disk disk;
+  private final boolean syncing;
+
+  /** Sizes in bytes, by number. */
+  @GuardedBy("this")
+  private final TreeMap<Long, Long> pending = new TreeMap<>();
+
+  @GuardedBy("this")
+  private long pendingBytes;
+
+  @GuardedBy("this")
+  private Totals broken = new Totals(0, 0);
+
+  /** A file, by its number. */
+  public record Entry(long number, long sizeBytes) {}
+
+  /** How many files there are, and their size together. */
+  public record Totals(long files, long sizeBytes) {}
+
+  /**
+   * A directory of which nothing is known before {@link #scan}.
+   *
+   * @param disk whose root is the directory
+   * @param syncing whether changes of names are made durable
+   */
+  public SpoolDirectory(Disk disk, boolean syncing) {
+    this.disk = disk;
+    this.syncing = syncing;
+  }
+
+  /** The disk whose root is this directory. */
+  public Disk disk() {
+    return disk;
+  }
+
+  /** The name of the file with a number. */
+  public static String fileName(long number) {
+    return number + SUFFIX;
+  }
+
+  /** Reads the directory, and returns the highest number that is in use anywhere in it. */
+  public long scan() throws IOException {
+    long highest = 0;
+    for (Entry entry : list("")) {
+      added(entry.number(), entry.sizeBytes());
+      highest = Math.max(highest, entry.number());
+    }
+    List<Entry> aside = brokenFiles();
+    synchronized (this) {
+      broken = new Totals(aside.size(), aside.stream().mapToLong(Entry::sizeBytes).sum());
+    }
+    for (Entry entry : aside) {
+      highest = Math.max(highest, entry.number());
+    }
+    for (long number : recordedBatch()) {
+      highest = Math.max(highest, number);
+    }
+    return highest;
+  }
+
+  /** The waiting files as the disk has them, in order. */
+  public List<Entry> pendingFiles() throws IOException {
+    return list("");
+  }
+
+  /** The files in {@code broken/}, in order. */
+  public List<Entry> brokenFiles() throws IOException {
+    return list(BROKEN);
+  }
+
+  private List<Entry> list(String directory) throws IOException {
+    if (!disk.exists(directory)
+        || (!directory.isEmpty()
+            && disk.list("", directory::equals).stream().noneMatch(Disk.Entry::directory))) {
+      return List.of();
+    }
+    List<Entry> files = new ArrayList<>();
+    for (Disk.Entry entry : disk.list(directory, name -> name.endsWith(SUFFIX))) {
+      String name = entry.name();
+      if (!entry.directory() && FILE.matcher(name).matches()) {
+        long number = Long.parseLong(name, 0, name.length() - SUFFIX.length(), 10);
+        files.add(new Entry(number, entry.sizeBytes()));
+      } else {
+        LOG.log(
+            System.Logger.Level.WARNING,
+            "{0} is ignored: a spool file is named like 1.bin",
+            Destination.masked(disk.describe(directory) + "/" + name));
+      }
+    }
+    files.sort(Comparator.comparingLong(Entry::number));
+    return files;
+  }
+
+  /** Notes a file that has been linked into the directory. */
+  public synchronized void added(long number, long sizeBytes) {
+    Long before = pending.put(number, sizeBytes);
+    pendingBytes += sizeBytes - (before == null ? 0 : before);
+  }
+
+  /** Notes that a file is no longer there. */
+  public synchronized void forget(long number) {
+    Long sizeBytes = pending.remove(number);
+    pendingBytes -= sizeBytes == null ? 0 : sizeBytes;
+  }
+
+  /** The numbers of the first waiting files: at most {@code count}, none above {@code highest}. */
+  public synchronized List<Long> first(int count, long highest) {
+    List<Long> numbers = new ArrayList<>();
+    for (long number : pending.keySet()) {
+      if (numbers.size() == count || number > highest) {
+        break;
+      }
+      numbers.add(number);
+    }
+    return numbers;
+  }
+
+  /** The highest number of a waiting file; -1 if none waits. */
+  public synchronized long last() {
+    return pending.isEmpty() ? -1 : pending.lastKey();
+  }
+
+  /** The files that wait. */
+  public synchronized Totals pending() {
+    return new Totals(pending.size(), pendingBytes);
+  }
+
+  /** The files in {@code broken/}. */
+  public synchronized Totals broken() {
+    return broken;
+  }
+
+  /** When the first waiting file was written, in milliseconds since 1970, if that is known. */
+  public OptionalLong oldestMillis() {
+    List<Long> first = first(1, Long.MAX_VALUE);
+    try {
+      return first.isEmpty() ? OptionalLong.empty() : disk.modifiedMillis(fileName(first.get(0)));
+    } catch (IOException e) {
+      return OptionalLong.empty(); // it was sent meanwhile
+    }
+  }
+
+  /** The numbers in {@code current_batch.txt}; none if that is absent or is no such list. */
+  public List<Long> recordedBatch() throws IOException {
+    List<String> lines = text(BATCH).orElse("").lines().toList();
+    return lines.stream().allMatch(line -> LINE.matcher(line).matches())
+        ? lines.stream().map(Long::valueOf).distinct().toList()
+        : List.of();
+  }
+
+  private Optional<String> text(String path) throws IOException {
+    String directory = path.substring(0, Math.max(0, path.indexOf('/')));
+    String name = path.substring(path.indexOf('/') + 1);
+    boolean readable =
+        disk.exists(path)
+            && disk.list(directory, name::equals).stream()
+                .anyMatch(entry -> !entry.directory() && entry.sizeBytes() <= MOST_TEXT_BYTES);
+    return readable
+        ? Optional.of(new String(disk.readAll(path, MOST_TEXT_BYTES), StandardCharsets.UTF_8))
+        : Optional.empty();
+  }
+
+  /** Writes {@code current_batch.txt} atomically. */
+  public void recordBatch(List<Long> numbers) throws IOException {
+    byte[] lines =
+        numbers.stream()
+            .map(number -> number + "\n")
+            .collect(Collectors.joining())
+            .getBytes(StandardCharsets.UTF_8);
+    if (syncing) {
+      AtomicFile.write(disk, BATCH, lines);
+    } else {
+      write(BATCH + AtomicFile.TEMPORARY_SUFFIX, lines);
+      disk.replace(BATCH + AtomicFile.TEMPORARY_SUFFIX, BATCH);
+    }
+  }
+
+  /** Removes {@code current_batch.txt}. */
+  public void forgetBatch() throws IOException {
+    deleteIfExists(BATCH);
+  }
+
+  /** Unlinks files that their destination has acknowledged. */
+  public void remove(List<Long> numbers) throws IOException {
+    for (long number : numbers) {
+      deleteIfExists(fileName(number));
+    }
+    sync("");
+    numbers.forEach(this::forget);
+  }
+
+  /** Moves a file to {@code broken/}, with the reason beside it. */
+  public void moveToBroken(long number, String reason) throws IOException {
+    disk.createDirectories(BROKEN);
+    sync("");
+    long free = number;
+    while (disk.exists(brokenPath(free))) {
+      free++;
+    }
+    long sizeBytes = disk.sizeBytes(fileName(number));
+    try {
+      write(reasonPath(free), (reason + "\n").getBytes(StandardCharsets.UTF_8));
+    } catch (IOException e) {
+      // A full disk must not keep the queue from moving on, which frees space.
+      LOG.log(System.Logger.Level.WARNING, Destination.masked("can't write the reason: " + e));
+    }
+    disk.rename(fileName(number), brokenPath(free));
+    forget(number);
+    synchronized (this) {
+      broken = new Totals(broken.files() + 1, broken.sizeBytes() + sizeBytes);
+    }
+    sync(BROKEN);
+    sync("");
+  }
+
+  /** Why a file is in {@code broken/}, if that was recorded. */
+  public Optional<String> reason(long number) throws IOException {
+    return text(reasonPath(number)).map(String::strip);
+  }
+
+  /** Moves a file from {@code broken/} back into the queue, and returns its number there. */
+  public long retry(long number) throws IOException {
+    long free = number;
+    while (disk.exists(fileName(free))) {
+      free++;
+    }
+    disk.rename(brokenPath(number), fileName(free));
+    sync("");
+    deleteIfExists(reasonPath(number));
+    sync(BROKEN);
+    return free;
+  }
+
+  /** Deletes all waiting and broken files. */
+  public void truncate() throws IOException {
+    scan();
+    remove(first(Integer.MAX_VALUE, Long.MAX_VALUE));
+    forgetBatch();
+    disk.deleteRecursively(BROKEN);
+    sync("");
+    synchronized (this) {
+      broken = new Totals(0, 0);
+    }
+  }
+
+  /** The path of a file in {@code broken/}. */
+  public static String brokenPath(long number) {
+    return BROKEN + "/" + fileName(number);
+  }
+
+  private static String reasonPath(long number) {
+    return BROKEN + "/" + number + ".reason";
+  }
+
+  /** Makes the names in the directory durable, if this directory syncs. */
+  public void sync() throws IOException {
+    sync("");
+  }
+
+  private void sync(String directory) throws IOException {
+    if (syncing) {
+      disk.syncDirectory(directory);
+    }
+  }
+
+  private void write(String path, byte[] content) throws IOException {
+    deleteIfExists(path);
+    try (WritableFile file = disk.create(path)) {
+      file.write(ByteBuffer.wrap(content));
+      if (syncing) {
+        file.sync();
+      }
+    }
+  }
+
+  private void deleteIfExists(String path) throws IOException {
+    try {
+      disk.delete(path);
+    } catch (NoSuchFileException e) {
+      return;
+    }
+  }
+}
