@@ -1,6 +1,6 @@
 /**
  * Measurements, each beside other engines in the same run. Start with {@link
- * io.coppice.bench.LineitemScan}; {@code docs/benchmarks} holds recorded runs. Nothing here is used
+ * io.coppice.bench.LineitemScan}; {@code docs/performance.md} has the figures. Nothing here is used
  * by the engine.
  */
 package io.coppice.bench;

@@ -93,109 +93,103 @@ public record MergeSettings(
       bytes(
           "max_bytes_to_merge_at_max_space_in_pool",
           150L << 30,
-          "Sources of one merge together, while the pool is free enough: about the size that parts"
-              + " grow to. More: fewer parts, longer merges; 0: no merges.");
+          "The largest total size of a merge when the pool is mostly free, and so roughly the largest part. 0 turns merges off.");
 
   public static final Setting MAX_BYTES_AT_MIN_SPACE =
       bytes(
           "max_bytes_to_merge_at_min_space_in_pool",
           1L << 20,
-          "Sources of one merge together, when no slot of the pool is free. More: large merges may"
-              + " fill the pool, and small parts wait.");
+          "The largest total size of a merge when the pool is full. A high value lets large merges delay small ones.");
 
   public static final Setting FREE_ENTRIES_TO_LOWER_MAX_SIZE =
       count(
           "number_of_free_entries_in_pool_to_lower_max_size_of_merge",
           8,
-          "With fewer free slots in the pool, merges are limited to less than the most. More: room"
-              + " is kept for small merges earlier.");
+          "With fewer free slots, the size limit shrinks to keep room for small merges.");
 
   public static final Setting FREE_ENTRIES_FOR_WHOLE_PARTITION =
       count(
           "number_of_free_entries_in_pool_to_execute_optimize_entire_partition",
           25,
-          "With fewer free slots in the pool, no whole partition is merged because of its age.");
+          "With fewer free slots, no whole partition is merged because of its age.");
 
   public static final Setting MAX_PARTS_AT_ONCE =
       count(
           "max_parts_to_merge_at_once",
           100,
-          "Sources of one merge; 0: any number. More: fewer rewrites, longer merges, more open"
-              + " files.");
+          "The most parts in one merge; 0 for no limit. More parts mean fewer rewrites, longer merges and more open files.");
 
   public static final Setting MIN_PARTS_AT_ONCE =
       count(
           "min_parts_to_merge_at_once",
           0,
-          "Least sources of one merge. More: less is written again, more parts wait.");
+          "The fewest parts in one merge. A higher value means fewer rewrites and more waiting parts.");
 
   public static final Setting WINDOW_SIZE =
       count(
           "merge_selector_window_size",
           1000,
-          "Parts of a range that are looked at, the newest. More: choosing takes longer.");
+          "How many of the newest parts of a range are considered. A larger window makes selection slower.");
 
   public static final Setting BLURRY_BASE_SCALE =
       count(
           "merge_selector_blurry_base_scale_factor",
           0,
-          "StochasticSimple varies the base by chance, the more parts the less; more: from fewer"
-              + " parts on it hardly does. 0: not at all.");
+          "StochasticSimple randomises its base less as parts pile up. A higher value ends that sooner; 0 turns it off.");
 
   public static final Setting DROP_SMALL_AT_RIGHT =
       Setting.flag(
           "merge_selector_enable_heuristic_to_remove_small_parts_at_right",
           true,
-          "Parts at the end of a merge that are less than a hundredth of it are left for another.");
+          "Leaves out trailing parts that are under 1 % of the merge.");
 
   public static final Setting LOWER_MAX_PARTS =
       Setting.flag(
           "merge_selector_enable_heuristic_to_lower_max_parts_to_merge_at_once",
           true,
-          "The nearer a partition comes to parts_to_throw_insert, the fewer sources a merge has, so"
-              + " that more merges run beside each other; more is written again.");
+          "Makes merges narrower as a partition nears parts_to_throw_insert, so that more run in parallel. It causes more rewrites.");
 
   public static final Setting LOWER_MAX_PARTS_EXPONENT =
       count(
           "merge_selector_heuristic_to_lower_max_parts_to_merge_at_once_exponent",
           5,
-          "How late merges get fewer sources. Less: earlier.");
+          "A lower exponent makes merges narrower earlier.");
 
   public static final Setting PARTS_TO_THROW =
       count(
           "parts_to_throw_insert",
           3000,
-          "Parts of a partition at which inserts are refused; merges hurry before.");
+          "Active parts in a partition at which inserts are refused. Merges become more eager before that.");
 
   public static final Setting AGE_TO_FORCE =
       seconds(
           "min_age_to_force_merge_seconds",
           0,
-          "Parts of that age are merged even if they are few or unlike in size; 0: never.");
+          "Parts of this age are merged regardless of their number and sizes; 0 for never.");
 
   public static final Setting FORCE_WHOLE_PARTITION_ONLY =
       Setting.flag(
           "min_age_to_force_merge_on_partition_only",
           false,
-          "Age forces only merges of whole partitions, when all of their parts are old enough.");
+          "Age forces only merges of whole partitions whose parts are all old enough.");
 
   public static final Setting LIMIT_FORCED =
       Setting.flag(
           "enable_max_bytes_limit_for_min_age_to_force_merge",
           true,
-          "Whole partitions are merged because of their age only within the size of merges.");
+          "Applies the size limit of merges to partitions that are merged because of their age.");
 
   public static final Setting TTL_ONLY_DROP_PARTS =
       Setting.flag(
           "ttl_only_drop_parts",
           false,
-          "Rows expire with their part, when all of its rows have expired.");
+          "Drops a part when all its rows have expired, instead of removing single rows.");
 
   public static final Setting MAX_TTL_MERGES =
       count(
           "max_number_of_merges_with_ttl_in_pool",
           2,
-          "Merges for TTLs at a time. More: rows expire sooner, other merges may wait.");
+          "Concurrent TTL merges. With more, rows expire sooner and other merges may wait.");
 
   private static final String TTL_DELAY = "merge_with_ttl_timeout";
   private static final String RECOMPRESSION_DELAY = "merge_with_recompression_ttl_timeout";

@@ -29,7 +29,7 @@ public enum FormatSetting {
       "input_format_defaults_for_omitted_fields",
       Kind.FLAG,
       "1",
-      "What the input lacks is filled by DEFAULT expressions; else by the default of the type."),
+      "Missing values are filled by DEFAULT expressions; else by the default of the type."),
   VALUES_EXPRESSIONS(
       "input_format_values_interpret_expressions",
       Kind.FLAG,
@@ -144,8 +144,8 @@ public enum FormatSetting {
       Kind.TEXT,
       ",",
       "The one character between the fields of CSV. Unless set, a semicolon, tab or bar is detected."),
-  CSV_NULL("format_csv_null_representation", Kind.TEXT, "\\N", "What stands for NULL in CSV."),
-  TSV_NULL("format_tsv_null_representation", Kind.TEXT, "\\N", "What stands for NULL in TSV."),
+  CSV_NULL("format_csv_null_representation", Kind.TEXT, "\\N", "The text for NULL in CSV."),
+  TSV_NULL("format_tsv_null_representation", Kind.TEXT, "\\N", "The text for NULL in TSV."),
   CSV_CRLF(
       "output_format_csv_crlf_end_of_line",
       Kind.FLAG,
@@ -160,16 +160,16 @@ public enum FormatSetting {
       "output_format_json_quote_64bit_integers",
       Kind.FLAG,
       "0",
-      "Integers of 64 bits and more stand in quotes in JSON."),
+      "Integers of 64 bits and more are quoted in JSON."),
   JSON_QUOTE_64BIT_FLOATS(
-      "output_format_json_quote_64bit_floats", Kind.FLAG, "0", "Float64 stands in quotes in JSON."),
+      "output_format_json_quote_64bit_floats", Kind.FLAG, "0", "Float64 is quoted in JSON."),
   JSON_QUOTE_DENORMALS(
       "output_format_json_quote_denormals",
       Kind.FLAG,
       "0",
       "nan and inf are written in quotes in JSON; else as null."),
   JSON_QUOTE_DECIMALS(
-      "output_format_json_quote_decimals", Kind.FLAG, "0", "Decimals stand in quotes in JSON."),
+      "output_format_json_quote_decimals", Kind.FLAG, "0", "Decimals are quoted in JSON."),
   JSON_ESCAPE_SLASHES(
       "output_format_json_escape_forward_slashes",
       Kind.FLAG,
@@ -189,7 +189,7 @@ public enum FormatSetting {
       "output_format_write_statistics",
       Kind.FLAG,
       "1",
-      "Time, rows and bytes read stand at the end of JSON."),
+      "Time, rows and bytes read are printed at the end of JSON."),
   DATE_TIME_INPUT(
       "date_time_input_format",
       Kind.TEXT,
@@ -200,18 +200,20 @@ public enum FormatSetting {
       Kind.TEXT,
       "simple",
       "How times are written: simple, iso (2024-01-02T03:04:05Z) or unix_timestamp."),
-  BOOL_TRUE("bool_true_representation", Kind.TEXT, "true", "What stands for true in TSV and CSV."),
-  BOOL_FALSE(
-      "bool_false_representation", Kind.TEXT, "false", "What stands for false in TSV and CSV."),
+  BOOL_TRUE("bool_true_representation", Kind.TEXT, "true", "The text for true in TSV and CSV."),
+  BOOL_FALSE("bool_false_representation", Kind.TEXT, "false", "The text for false in TSV and CSV."),
   PRETTY_MAX_ROWS(
-      "output_format_pretty_max_rows", Kind.NUMBER, "1000", "Most rows that Pretty formats print."),
+      "output_format_pretty_max_rows",
+      Kind.NUMBER,
+      "1000",
+      "The most rows that Pretty formats print."),
   PRETTY_ROW_NUMBERS(
       "output_format_pretty_row_numbers", Kind.FLAG, "1", "Rows have numbers in Pretty formats."),
   PRETTY_MAX_COLUMN_PAD(
       "output_format_pretty_max_column_pad_width",
       Kind.NUMBER,
       "250",
-      "Up to which width values of a column are filled with blanks in Pretty formats."),
+      "The width up to which Pretty formats pad values."),
   PRETTY_MAX_VALUE_WIDTH(
       "output_format_pretty_max_value_width",
       Kind.NUMBER,
@@ -221,12 +223,12 @@ public enum FormatSetting {
       "output_format_pretty_color",
       Kind.TEXT,
       "auto",
-      "Names are bold in Pretty formats: 1, 0, or auto for where a terminal is written to."),
+      "Names are bold in Pretty formats: 1, 0, or auto for terminals only."),
   PRETTY_CHARSET(
       "output_format_pretty_grid_charset",
       Kind.TEXT,
       "UTF-8",
-      "What the lines of Pretty formats are of: UTF-8 or ASCII."),
+      "The characters of the grid in Pretty formats: UTF-8 or ASCII."),
   PRETTY_VERTICAL(
       "output_format_pretty_fallback_to_vertical",
       Kind.FLAG,
@@ -246,7 +248,7 @@ public enum FormatSetting {
       "output_format_sql_insert_max_batch_size",
       Kind.NUMBER,
       "65409",
-      "Most rows of a statement of SQLInsert."),
+      "The most rows in one SQLInsert statement."),
   SQL_INSERT_NAMES(
       "output_format_sql_insert_include_column_names",
       Kind.FLAG,
@@ -261,7 +263,7 @@ public enum FormatSetting {
       "output_format_sql_insert_quote_names",
       Kind.FLAG,
       "1",
-      "Names of columns stand in backquotes in SQLInsert.");
+      "Names of columns are backquoted in SQLInsert.");
 
   /** What values a setting has. */
   public enum Kind {
