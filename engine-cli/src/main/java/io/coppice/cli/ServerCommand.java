@@ -39,6 +39,12 @@ final class ServerCommand implements Callable<Integer> {
       description = "Default: 8123; 0 picks a free port.")
   private Integer port;
 
+  @Option(
+      names = "--tcp-port",
+      paramLabel = "PORT",
+      description = "Opens ClickHouse's native port, usually 9000; 0 for any that is free.")
+  private Integer tcpPort;
+
   ServerCommand(Shell shell) {
     this.shell = shell;
   }
@@ -48,9 +54,11 @@ final class ServerCommand implements Callable<Integer> {
     ServerConfig config = ReplicaOptions.with(replica.read(), "path", path);
     config =
         ReplicaOptions.with(ReplicaOptions.with(config, "listen_host", host), "http_port", port);
+    config = ReplicaOptions.with(config, "tcp_port", tcpPort);
     HeapWatchdog.start();
     try (CoppiceServer server = new CoppiceServer(config)) {
       Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(server), "coppice-stop"));
+      server.nativeAddresses().forEach(address -> shell.line("native protocol at " + address));
       server.addresses().forEach(address -> shell.line("ready for statements at " + address));
       shell.flush();
       new CountDownLatch(1).await();

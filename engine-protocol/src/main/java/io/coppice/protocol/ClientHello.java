@@ -18,20 +18,34 @@ import java.util.List;
  * @param revision the one to speak: the lower of the client's and {@link Revision#CURRENT}
  * @param database empty for the default one
  */
-public record ClientHello(int revision, String database, String user, String password) {
+public record ClientHello(
+    String name, int revision, String database, String user, String password) {
   /** Coppice does not cut packets into chunks, which is ClickHouse's default too. */
   static final String NOT_CHUNKED = "notchunked";
 
+  /** That of Coppice's client. */
+  public ClientHello(int revision, String database, String user, String password) {
+    this(ClientInfo.PRODUCT, revision, database, user, password);
+  }
+
+  /**
+   * Whether the client sends the rows of every INSERT as blocks. In a script, clickhouse-client
+   * 18.16 does so and also leaves them in the statement's text.
+   */
+  public boolean alwaysSendsBlocks() {
+    return revision == Revision.OLDEST && name.equals("ClickHouse client");
+  }
+
   /** Reads what follows the packet's number. */
   public static ClientHello read(WireReader in) throws IOException {
-    in.name();
+    String name = in.name();
     in.varUInt();
     in.varUInt();
     long revision = in.varUInt();
     String database = in.name();
     String user = in.name();
     String password = in.name();
-    return new ClientHello(Revision.agreed(revision), database, user, password);
+    return new ClientHello(name, Revision.agreed(revision), database, user, password);
   }
 
   /** Reads what the client adds after the server's answer. */
@@ -60,7 +74,7 @@ public record ClientHello(int revision, String database, String user, String pas
   public ByteWriter packet() {
     return new ByteWriter()
         .varUInt(ClientPacket.HELLO.number())
-        .string(ClientInfo.PRODUCT)
+        .string(name)
         .varUInt(Revision.MAJOR)
         .varUInt(Revision.MINOR)
         .varUInt(revision)

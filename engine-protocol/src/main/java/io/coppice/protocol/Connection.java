@@ -1,6 +1,7 @@
 package io.coppice.protocol;
 
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Memory;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
@@ -40,9 +41,6 @@ public final class Connection implements AutoCloseable {
 
   /** Waits are counted in these, so no clock is needed. */
   private static final long SLICE_MILLIS = 50;
-
-  /** The most that is read and dropped to close without a reset. */
-  private static final int MOST_DRAINED_BUFFERS = 64;
 
   private final SocketChannel channel;
   private final Selector selector;
@@ -170,6 +168,33 @@ public final class Connection implements AutoCloseable {
     return input.buffered() || input.fill();
   }
 
+  /** The next byte, which stays unread; -1 if it has not arrived. As {@link #hasInput}. */
+  public int peek() throws IOException {
+    return hasInput() ? input.first() : -1;
+  }
+
+  /**
+   * Waits for the peer's next byte without the check of {@link #whileWaiting}, so that an idle
+   * connection costs nothing; false if the time passes first.
+   */
+  public boolean awaitInput(Duration limit) throws IOException {
+    while (!hasInput()) {
+      if (!ready(SelectionKey.OP_READ, Math.max(1, limit.toMillis()))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Sends a small packet if that needs no wait; says whether it was sent. */
+  public boolean offer(ByteWriter packet) throws IOException {
+    boolean room = output.pending() == 0 && ready(SelectionKey.OP_WRITE, 0);
+    if (room) {
+      send(packet);
+    }
+    return room;
+  }
+
   /** Appends a packet to what {@link #flush} will send. */
   public void write(ByteWriter packet) throws IOException {
     output.write(packet.array(), 0, packet.size());
@@ -187,30 +212,40 @@ public final class Connection implements AutoCloseable {
   }
 
   private void await(int operation, Duration limit, String action) throws IOException {
+    for (long waited = SLICE_MILLIS; !ready(operation, SLICE_MILLIS); waited += SLICE_MILLIS) {
+      whileWaiting.run();
+      if (Duration.ofMillis(waited).compareTo(limit) >= 0) {
+        throw new SocketTimeoutException(
+            "%s did not %s within %d ms".formatted(peer, action, limit.toMillis()));
+      }
+    }
+  }
+
+  private boolean ready(int operation, long millis) throws IOException {
     try {
       key.interestOps(operation);
-      for (long waited = 0; selector.select(ready -> {}, SLICE_MILLIS) == 0; ) {
-        if (!channel.isOpen()) {
-          throw new ClosedChannelException();
-        }
-        if (Thread.currentThread().isInterrupted()) {
-          throw new InterruptedIOException("interrupted while waiting for " + peer);
-        }
-        whileWaiting.run();
-        waited += SLICE_MILLIS;
-        if (Duration.ofMillis(waited).compareTo(limit) >= 0) {
-          throw new SocketTimeoutException(
-              "%s did not %s within %d ms".formatted(peer, action, limit.toMillis()));
-        }
+      if ((millis == 0 ? selector.selectNow(one -> {}) : selector.select(one -> {}, millis)) > 0) {
+        return true;
       }
     } catch (CancelledKeyException e) {
       throw new IOException("the connection to " + peer + " was closed", e);
     }
+    if (!channel.isOpen()) {
+      throw new ClosedChannelException();
+    }
+    if (Thread.currentThread().isInterrupted()) {
+      throw new InterruptedIOException("interrupted while waiting for " + peer);
+    }
+    return false;
   }
 
   private final class Input extends Source {
     boolean buffered() {
       return position < limit;
+    }
+
+    int first() {
+      return Memory.getByte(position) & 0xff;
     }
 
     /** Moves the window to what has arrived, if anything has. */
@@ -278,10 +313,10 @@ public final class Connection implements AutoCloseable {
    * Ends the output and drops what the peer still sends, until it closes or is silent for a second.
    * Closing with unread bytes resets a connection, and the peer may then miss the last packet.
    */
-  public void linger() {
+  public void linger(int mostReads) {
     try {
       transport.shutdownOutput();
-      for (int i = 0; i < MOST_DRAINED_BUFFERS; i++) {
+      for (int i = 0; i < mostReads; i++) {
         await(SelectionKey.OP_READ, Duration.ofSeconds(1), "close the connection");
         if (channel.read(buffer.viewOfCapacity()) < 0) {
           return;

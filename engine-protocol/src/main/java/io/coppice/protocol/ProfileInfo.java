@@ -7,7 +7,7 @@ import java.io.IOException;
  * The size of a result, sent behind its rows.
  *
  * <pre>
- *   varint rows, blocks, bytes, u8 limit applied, varint rows before the limit, u8 unused,
+ *   varint rows, blocks, bytes, u8 limit applied, varint rows before the limit, u8 counted,
  *   [54469] u8 aggregated, varint rows before aggregation
  * </pre>
  */
@@ -31,6 +31,8 @@ public record ProfileInfo(long rows, long blocks, long bytes) {
         .varUInt(rows)
         .varUInt(blocks)
         .varUInt(bytes)
-        .zeros(revision >= Revision.ROWS_BEFORE_AGGREGATION ? 5 : 3);
+        .zeros(2)
+        .u8(1) // with 0, clickhouse-client 18.16 tries to count the rows itself and crashes
+        .zeros(revision >= Revision.ROWS_BEFORE_AGGREGATION ? 2 : 0);
   }
 }

@@ -9,6 +9,18 @@ import io.coppice.query.system.ServerState;
  * @param queryId by which the server knows the statement
  * @param progress run on any thread for each batch that is read or given; what it throws ends the
  *     statement
+ * @param distributedDepth how many servers have passed the statement on; 0 for a client's own
  */
 public record Caller(
-    ServerState server, String user, boolean readOnly, String queryId, Runnable progress) {}
+    ServerState server,
+    String user,
+    boolean readOnly,
+    String queryId,
+    Runnable progress,
+    int distributedDepth) {
+  /** A client that sends a statement in its own name. */
+  public Caller(
+      ServerState server, String user, boolean readOnly, String queryId, Runnable progress) {
+    this(server, user, readOnly, queryId, progress, 0);
+  }
+}

@@ -1,5 +1,7 @@
 package io.coppice.query;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings.Profile;
@@ -8,6 +10,7 @@ import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.text.FileStream;
 import io.coppice.parts.text.FormatSettings;
 import io.coppice.parts.text.StructureReader;
+import io.coppice.query.exec.BorrowedRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.settings.InsertSetting;
@@ -16,6 +19,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
 import java.util.Optional;
+import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
  * Rows in a {@link DataFormat} that a query reads like a table: a file, or what comes through a
@@ -28,6 +32,7 @@ public final class InputTable {
   private final DataFormat format;
   private final Optional<String> structure;
   private final Opening opening;
+  private final List<VectorSchemaRoot> batches;
 
   /** Opens the bytes from their start; a stream that is marked and reset may be the same again. */
   @FunctionalInterface
@@ -40,6 +45,16 @@ public final class InputTable {
    * @param structure columns as in a CREATE TABLE; absent where the input is to tell
    */
   public InputTable(String name, DataFormat format, Optional<String> structure, Opening opening) {
+    this(name, format, structure, opening, List.of());
+  }
+
+  private InputTable(
+      String name,
+      DataFormat format,
+      Optional<String> structure,
+      Opening opening,
+      List<VectorSchemaRoot> batches) {
+    this.batches = batches;
     this.name = name;
     this.format = format;
     this.structure = structure;
@@ -57,6 +72,32 @@ public final class InputTable {
     return new InputTable(name, format, structure, () -> buffered);
   }
 
+  /**
+   * Rows that are in memory. They are borrowed for as long as the table is read.
+   *
+   * @param batches at least one, all with the same columns, whose fields name their ClickHouse
+   *     types
+   */
+  public static InputTable of(String name, List<VectorSchemaRoot> batches) {
+    if (batches.stream().map(VectorSchemaRoot::getSchema).distinct().count() != 1) {
+      throw EngineException.of(
+          ErrorCode.INCOMPATIBLE_COLUMNS,
+          "the blocks of table %s do not all have the same columns",
+          name);
+    }
+    return new InputTable(
+        name,
+        DataFormat.NATIVE,
+        Optional.empty(),
+        InputStream::nullInputStream,
+        List.copyOf(batches));
+  }
+
+  /** The name of the input that holds a scalar which another server has sent with its query. */
+  public static String scalarName(String scalar) {
+    return "scalar " + scalar;
+  }
+
   /** A table of these columns. */
   static TableDefinition table(String structure) {
     return TableDefinition.parse(
@@ -66,7 +107,7 @@ public final class InputTable {
 
   /** Reads all rows. */
   Rows open(Context context) throws IOException {
-    return open(context, structure.isEmpty());
+    return batches.isEmpty() ? open(context, structure.isEmpty()) : new BorrowedRows(batches);
   }
 
   /**

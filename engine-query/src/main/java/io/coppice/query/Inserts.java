@@ -50,7 +50,7 @@ final class Inserts {
   }
 
   /** Carries out an INSERT; says what it wrote. */
-  InsertResult insert(Insert insert, Optional<InputStream> data) throws IOException {
+  InsertResult insert(Insert insert, InsertData data) throws IOException {
     if (insert.function().isPresent()) {
       return new InsertResult(
           intoFunction(insert, insert.function().get(), data), List.of(), 0, 0, 0);
@@ -60,10 +60,13 @@ final class Inserts {
     if (insert.source() instanceof Insert.Source.Rows rows) {
       return insert(table, columns, rows.query().body());
     }
-    Optional<InputStream> all = data;
+    if (data.blocks().isPresent()) {
+      return insert(insert, table, columns, data.blocks().get());
+    }
+    Optional<InputStream> all = data.stream();
     if (QueuedInsert.wanted(insert, context)) {
       QueuedInsert queued = new QueuedInsert(context);
-      InputStream in = data.orElse(InputStream.nullInputStream());
+      InputStream in = all.orElse(InputStream.nullInputStream());
       byte[] head = in.readNBytes(queued.mostBytes() + 1);
       if (head.length <= queued.mostBytes()) {
         return queued.insert(insert, table, columns, format(insert), head, token());
@@ -73,6 +76,30 @@ final class Inserts {
     try (TableInsert into = begin(table, columns, true)) {
       read(insert, all, table.definition(), columns, into::add);
       return into.finish();
+    }
+  }
+
+  /** Inserts the blocks of the native protocol. */
+  private InsertResult insert(
+      Insert insert, Table table, List<ColumnDefinition> columns, InsertBlocks from)
+      throws IOException {
+    try (ReceivedBlocks blocks =
+        new ReceivedBlocks(context, from, columns, table.definition().columns())) {
+      QueuedInsert queued = new QueuedInsert(context);
+      if (QueuedInsert.wanted(insert, context) && blocks.endWithin(queued.mostBytes())) {
+        return queued.insert(
+            insert,
+            table,
+            columns,
+            DataFormat.NATIVE,
+            blocks.takeAll(),
+            blocks.sizeBytes(),
+            token());
+      }
+      try (TableInsert into = begin(table, columns, true)) {
+        blocks.forEach(into::add);
+        return into.finish();
+      }
     }
   }
 
@@ -109,8 +136,7 @@ final class Inserts {
     void add(VectorSchemaRoot batch, boolean ends) throws IOException;
   }
 
-  private long intoFunction(Insert insert, FunctionCall call, Optional<InputStream> data)
-      throws IOException {
+  private long intoFunction(Insert insert, FunctionCall call, InsertData given) throws IOException {
     if (!insert.columns().isEmpty()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
@@ -146,6 +172,18 @@ final class Inserts {
     String structure = functions.text(call, discard ? 0 : 2, "structure");
     TableDefinition table = InputTable.table(structure);
     List<ColumnDefinition> columns = table.storedColumns();
+    Optional<InputStream> data = given.stream();
+    if (given.blocks().isPresent()) {
+      if (!discard) {
+        context.requireFiles();
+        throw new EngineException(
+            ErrorCode.NOT_IMPLEMENTED, "blocks cannot be inserted into file()");
+      }
+      try (ReceivedBlocks blocks =
+          new ReceivedBlocks(context, given.blocks().get(), columns, columns)) {
+        return blocks.forEach(batch -> {});
+      }
+    }
     if (discard) {
       long[] count = {0};
       read(insert, data, table, columns, (batch, ends) -> count[0] += batch.getRowCount());

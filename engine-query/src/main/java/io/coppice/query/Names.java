@@ -251,7 +251,8 @@ final class Names {
     if (behind.bare() instanceof Subquery subquery && !subquery.exists()) {
       return Optional.of(subqueries.set(subquery));
     }
-    if (behind instanceof Identifier identifier
+    if (behind.bare() instanceof Identifier identifier
+        && !bound.containsKey(identifier.parts().get(0))
         && identifier.parts().size() <= 2
         && !aliases.containsKey(identifier.name())
         && !source.types().containsKey(identifier.name())) {

@@ -306,7 +306,9 @@ final class QueryPlanner {
 
   /** All visible columns of a table, or of what WITH names, if there is one of that name. */
   Optional<Rows> table(TableName name) {
-    boolean named = name.database().isEmpty() && queries.containsKey(name.table());
+    boolean named =
+        name.database().isEmpty()
+            && (queries.containsKey(name.table()) || context.inputs().containsKey(name.table()));
     TableName full = name.in(context.database());
     boolean system = full.database().orElseThrow().equals(SystemTables.DATABASE);
     if (!named && !system && context.engine().findTable(full).isEmpty()) {

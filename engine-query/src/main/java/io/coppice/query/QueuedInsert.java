@@ -55,7 +55,21 @@ final class QueuedInsert {
       Optional<String> token)
       throws IOException {
     List<String> names = columns.stream().map(ColumnDefinition::name).toList();
-    List<VectorSchemaRoot> batches = read(table, names, format, data);
+    return insert(
+        insert, table, columns, format, read(table, names, format, data), data.length, token);
+  }
+
+  /** Carries it out with rows that were read, which are taken over. */
+  InsertResult insert(
+      Insert insert,
+      Table table,
+      List<ColumnDefinition> columns,
+      DataFormat format,
+      List<VectorSchemaRoot> batches,
+      long sizeBytes,
+      Optional<String> token)
+      throws IOException {
+    List<String> names = columns.stream().map(ColumnDefinition::name).toList();
     long rows = batches.stream().mapToLong(VectorSchemaRoot::getRowCount).sum();
     if (rows == 0) {
       return new InsertResult(0, List.of(), 0, 0, 0);
@@ -66,7 +80,7 @@ final class QueuedInsert {
             table,
             new AsyncInserts.Origin(names, insert.text(), format.text()),
             batches,
-            data.length,
+            sizeBytes,
             token,
             InsertSetting.insert(context.settings()),
             InsertSetting.async(context.settings()));

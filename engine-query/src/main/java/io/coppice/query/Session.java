@@ -151,7 +151,12 @@ public final class Session {
         item.data().isEmpty() || item.data().get().isEmpty()
             ? data
             : new SequenceInputStream(bytes(item.data().get()), data);
-    return execute(item.statement(), Optional.of(all));
+    return execute(item.statement(), InsertData.of(Optional.of(all)));
+  }
+
+  /** Carries out an INSERT whose rows come as blocks; the format that it names does not count. */
+  public QueryResult execute(Insert insert, InsertBlocks blocks) throws IOException {
+    return execute(insert, new InsertData(Optional.empty(), Optional.of(blocks)));
   }
 
   /**
@@ -187,15 +192,15 @@ public final class Session {
 
   /** Carries out a statement of a script, as {@link #execute(String)} does. */
   public QueryResult execute(Script.Item item) throws IOException {
-    return execute(item.statement(), item.data().map(Session::bytes));
+    return execute(item.statement(), InsertData.of(item.data().map(Session::bytes)));
   }
 
   /** Carries out a statement, as {@link #execute(String)} does; an INSERT has no data then. */
   public QueryResult execute(Statement statement) throws IOException {
-    return execute(statement, Optional.empty());
+    return execute(statement, InsertData.of(Optional.empty()));
   }
 
-  private QueryResult execute(Statement statement, Optional<InputStream> data) throws IOException {
+  private QueryResult execute(Statement statement, InsertData data) throws IOException {
     engine.requireOpen();
     EngineStatistics statistics = engine.statistics();
     statistics.count(Event.QUERY, 1);
@@ -232,6 +237,11 @@ public final class Session {
     return Settings.queryBytes(settings);
   }
 
+  /** The text of a setting that this session has changed. */
+  public Optional<String> setting(String name) {
+    return Optional.ofNullable(settings.get(name)).map(Settings::text);
+  }
+
   /** Whether a server is to keep a statement in its query log: {@code log_queries}. */
   public boolean logs(Statement statement) {
     Map<String, Literal> own = SettingsClauses.of(statement);
@@ -251,7 +261,7 @@ public final class Session {
     }
   }
 
-  private QueryResult carryOut(Statement statement, Optional<InputStream> data) throws IOException {
+  private QueryResult carryOut(Statement statement, InsertData data) throws IOException {
     requireAllowed(statement);
     if (statement instanceof UseDatabase use) {
       boolean system = use.database().equals(SystemTables.DATABASE);
@@ -350,7 +360,7 @@ public final class Session {
   }
 
   /** Carries out a statement that gives no rows; says what it wrote. */
-  private QueryResult change(Statement statement, Optional<InputStream> data, Context context)
+  private QueryResult change(Statement statement, InsertData data, Context context)
       throws IOException {
     new Safeguards(context).check(statement);
     if (statement instanceof Insert insert) {

@@ -7,10 +7,13 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.query.system.ProcessList;
 import io.coppice.query.system.ServerState;
+import io.coppice.server.admission.Admission;
 import io.coppice.server.http.HttpInterface;
 import io.coppice.server.http.HttpSettings;
 import io.coppice.server.http.User;
 import io.coppice.server.listen.Port;
+import io.coppice.server.tcp.TcpInterface;
+import io.coppice.server.tcp.TcpSettings;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,8 +25,8 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
 /**
- * An engine behind ClickHouse's HTTP interface and, with a ZooKeeper, its interserver port.
- * Thread-safe; its owner closes it.
+ * An engine behind ClickHouse's HTTP interface, its native port if one is configured and, with a
+ * ZooKeeper, its interserver port. Thread-safe; its owner closes it.
  */
 public final class CoppiceServer implements AutoCloseable {
   private static final String DEFAULT = "default";
@@ -36,6 +39,7 @@ public final class CoppiceServer implements AutoCloseable {
 
   private final Engine engine;
   private final HttpInterface http;
+  private final TcpInterface tcp;
 
   /**
    * Opens the directory and the ports.
@@ -78,16 +82,19 @@ public final class CoppiceServer implements AutoCloseable {
       }
       engine = Engine.open(adjusted.apply(local));
       shutdown.before("closing the tables, which needs the disk and ZooKeeper", engine::close);
-      http =
-          new HttpInterface(
-              engine,
-              new ServerState(
-                  new ProcessList(
-                      engine.config().time(),
-                      (int) config.number("query_log/max_size_rows", 10_000, 0, 10_000_000)),
-                  clusters(config)),
-              settings);
+      ServerState state =
+          new ServerState(
+              new ProcessList(
+                  engine.config().time(),
+                  (int) config.number("query_log/max_size_rows", 10_000, 0, 10_000_000)),
+              clusters(config));
+      Admission admission =
+          new Admission(engine, state, settings.users().values(), settings.mostQueries());
+      tcp = new TcpInterface(admission, tcp(config, settings));
+      shutdown.before("ending the statements of the native port", tcp::close);
+      http = new HttpInterface(admission, settings);
       shutdown.before("ending the statements", http::close);
+      shutdown.before("closing the native port", tcp::refuseNewStatements);
     } catch (RuntimeException e) {
       close();
       throw e;
@@ -123,6 +130,20 @@ public final class CoppiceServer implements AutoCloseable {
         config.number("max_request_size", 64L << 30, 1, Long.MAX_VALUE),
         Duration.ofSeconds(config.count("keep_alive_timeout", 30)),
         Duration.ofSeconds(config.number("shutdown_wait_unfinished", 5, 0, Integer.MAX_VALUE / 2)));
+  }
+
+  private static TcpSettings tcp(ServerConfig config, HttpSettings shared) {
+    List<Port> ports = new ArrayList<>();
+    if (config.text("tcp_port").isPresent()) {
+      ports.add(new Port(config.listenHost(), config.port("tcp_port", 0), Optional.empty()));
+    }
+    if (config.text("tcp_port_secure").isPresent()) {
+      ports.add(
+          new Port(
+              config.listenHost(), config.port("tcp_port_secure", 0), Optional.of(config.tls())));
+    }
+    return new TcpSettings(
+        ports, shared.mostConnections(), shared.mostRequestBytes(), shared.grace());
   }
 
   private static List<ServerState.Host> clusters(ServerConfig config) {
@@ -188,6 +209,14 @@ public final class CoppiceServer implements AutoCloseable {
   /** Where statements are taken: the plain port first. */
   public List<URI> addresses() {
     return http.addresses();
+  }
+
+  /**
+   * Where the native protocol is spoken, as {@code tcp://host:port} and then, with TLS, {@code
+   * tcps://host:port}; empty without {@code tcp_port} and {@code tcp_port_secure}.
+   */
+  public List<URI> nativeAddresses() {
+    return tcp.addresses();
   }
 
   /** Takes no more requests, gives those that run their time, and closes all. Twice is harmless. */

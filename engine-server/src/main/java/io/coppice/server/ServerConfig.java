@@ -40,6 +40,7 @@ public record ServerConfig(SortedMap<String, String> values) {
               "path",
               "listen_host",
               "(interserver_)?https?_port",
+              "tcp_port(_secure)?",
               "interserver_http_host",
               "interserver_http_credentials/(user|password)",
               ENSEMBLE
@@ -223,7 +224,7 @@ public record ServerConfig(SortedMap<String, String> values) {
   SSLContext tls() {
     String file =
         text("tls/key_store")
-            .orElseThrow(() -> wrong("tls/key_store", "a PKCS12 file, for a port with HTTPS"));
+            .orElseThrow(() -> wrong("tls/key_store", "a PKCS12 file, for a port with TLS"));
     char[] password = text("tls/password").orElse("").toCharArray();
     try {
       KeyStore store = KeyStore.getInstance(Path.of(file).toFile(), password);

@@ -32,8 +32,18 @@ public final class ProcessList {
   @GuardedBy("this")
   private final Deque<Running> log = new ArrayDeque<>();
 
-  /** Who asks what. */
-  public record Origin(String id, String user, String address, String database, String query) {
+  /**
+   * Who asks what.
+   *
+   * @param initialId of the client's query on whose behalf another server asks; else {@code id}
+   */
+  public record Origin(
+      String id, String user, String address, String database, String query, String initialId) {
+    /** A client's own statement. */
+    public Origin(String id, String user, String address, String database, String query) {
+      this(id, user, address, database, query, id);
+    }
+
     public Origin {
       query = cut(Secrets.mask(query.substring(0, Math.min(query.length(), 4 * MOST_CHARS))));
     }
@@ -134,9 +144,9 @@ public final class ProcessList {
     private SystemRow row() {
       Counts now = counts;
       return new SystemRow()
-          .set("is_initial_query", true)
+          .set("is_initial_query", origin.initialId().equals(origin.id()))
           .set("query_id", origin.id())
-          .set("initial_query_id", origin.id())
+          .set("initial_query_id", origin.initialId())
           .set("user", origin.user())
           .set("initial_user", origin.user())
           .set("address", origin.address())

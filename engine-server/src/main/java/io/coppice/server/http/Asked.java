@@ -2,10 +2,10 @@ package io.coppice.server.http;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.language.expression.Literal;
-import io.coppice.language.statement.SetSettings;
 import io.coppice.language.text.ByteText;
 import io.coppice.query.Session;
+import io.coppice.server.admission.Account;
+import io.coppice.server.admission.Admission;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -18,46 +18,17 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.UUID;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Request;
 
 /** What a request says in its URL and headers. For the request's thread. */
 final class Asked {
-  private static final System.Logger LOG = System.getLogger(Asked.class.getName());
-  private static final int MOST_LOGGED_CHARS = 100;
   private static final String VALUE_PREFIX = "param_";
   private static final String CANCEL_ON_CLOSE = "cancel_http_readonly_queries_on_client_close";
-  private static final int MOST_ID_CHARS = 500;
-
-  /** Parameters that are no settings of statements. */
-  private static final Set<String> OWN =
-      Set.of(
-          "query",
-          "database",
-          "default_format",
-          "user",
-          "password",
-          "query_id",
-          "quota_key",
-          "session_id",
-          "session_timeout",
-          "session_check",
-          "compress",
-          "decompress",
-          "enable_http_compression",
-          "wait_end_of_query",
-          "buffer_size",
-          "close_session",
-          "stacktrace",
-          CANCEL_ON_CLOSE,
-          "send_progress_in_http_headers",
-          "http_headers_progress_interval_ms");
 
   private final Request request;
   private final Map<String, String> parameters = new LinkedHashMap<>();
-  private final User user;
+  private final Account user;
   private final InetAddress from;
 
   /**
@@ -65,7 +36,7 @@ final class Asked {
    *
    * @throws EngineException AUTHENTICATION_FAILED; BAD_ARGUMENTS
    */
-  Asked(Request request, Map<String, User> users) {
+  Asked(Request request, Admission admission) {
     this.request = request;
     String[] basic;
     try {
@@ -95,30 +66,7 @@ final class Asked {
         either("password", "X-ClickHouse-Key").orElse(basic.length > 1 ? basic[1] : "");
     from =
         ((InetSocketAddress) request.getConnectionMetaData().getRemoteSocketAddress()).getAddress();
-    user =
-        Optional.ofNullable(users.get(name))
-            .filter(known -> known.admits(password, from))
-            .orElseThrow(() -> failedLogin(name, users.get(name), from));
-  }
-
-  /** Tells the log why a login failed. The client is not told. */
-  private static EngineException failedLogin(String name, User known, InetAddress from) {
-    String shown = name.substring(0, Math.min(name.length(), MOST_LOGGED_CHARS));
-    LOG.log(
-        System.Logger.Level.WARNING,
-        "failed login of user '%s' from %s: %s"
-            .formatted(
-                shown.replaceAll("\\p{C}", "?"),
-                from.getHostAddress(),
-                known == null
-                    ? "no such user"
-                    : known.local() && !from.isLoopbackAddress()
-                        ? "not allowed from this address"
-                        : "wrong password"));
-    return EngineException.of(
-        ErrorCode.AUTHENTICATION_FAILED,
-        "%s: no such user, a wrong password, or not allowed from this address",
-        name);
+    user = admission.login(name, password, from);
   }
 
   /** Bytes that are not UTF-8 stay what they are. */
@@ -154,28 +102,18 @@ final class Asked {
     return Long.parseLong(text);
   }
 
-  User user() {
+  Account user() {
     return user;
   }
 
   /** Where the request comes from, as an IPv6. */
   String address() {
-    String text = from.getHostAddress().replaceFirst("%.*", "");
-    return text.contains(":") ? text : "::ffff:" + text;
+    return Admission.address(from);
   }
 
   /** The id that it gives its statement, or a new one. */
   String queryId() {
-    String id =
-        either("query_id", "X-ClickHouse-Query-Id").orElseGet(() -> UUID.randomUUID().toString());
-    if (id.length() > MOST_ID_CHARS) {
-      throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS,
-          "query_id has %d characters, expected at most %d",
-          id.length(),
-          MOST_ID_CHARS);
-    }
-    return id;
+    return Admission.queryId(either("query_id", "X-ClickHouse-Query-Id"));
   }
 
   /** Where progress goes, if it is asked for. */
@@ -233,20 +171,6 @@ final class Asked {
 
   /** Gives a session the settings of the URL. */
   void configure(Session session) throws IOException {
-    configure(session, parameters);
-  }
-
-  /** Gives a session those of some texts that are settings. */
-  static void configure(Session session, Map<String, String> texts) throws IOException {
-    Map<String, Literal> settings = new LinkedHashMap<>();
-    texts.forEach(
-        (name, value) -> {
-          if (!OWN.contains(name) && !name.startsWith(VALUE_PREFIX)) {
-            settings.put(name, Session.settingValue(name, value));
-          }
-        });
-    if (!settings.isEmpty()) {
-      session.execute(new SetSettings(settings)).close();
-    }
+    Admission.configure(session, parameters);
   }
 }

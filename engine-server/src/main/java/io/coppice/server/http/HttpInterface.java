@@ -4,13 +4,13 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.query.system.ProcessList;
-import io.coppice.query.system.Secrets;
 import io.coppice.query.system.ServerState;
+import io.coppice.server.admission.Admission;
+import io.coppice.server.admission.QuerySlots;
 import io.coppice.server.listen.Listener;
 import io.coppice.server.listen.Port;
 import java.io.IOException;
 import java.io.InputStream;
-import java.lang.System.Logger.Level;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -33,14 +33,13 @@ import org.eclipse.jetty.util.Callback;
  * answer for whole.
  */
 public final class HttpInterface implements AutoCloseable {
-  private static final System.Logger LOG = System.getLogger(HttpInterface.class.getName());
   private static final List<String> METHODS = List.of("GET", "HEAD", "OPTIONS", "POST");
   private static final String OK = "Ok.\n";
 
   private final Engine engine;
   private final HttpSettings settings;
   private final Sessions sessions;
-  private final Places places;
+  private final Admission admission;
   private final ServerState server;
   private final Listener listener;
 
@@ -50,16 +49,22 @@ public final class HttpInterface implements AutoCloseable {
    * @throws EngineException NETWORK_ERROR when one is in use
    */
   public HttpInterface(Engine engine, ServerState server, HttpSettings settings) {
-    this.server = server;
-    this.engine = engine;
+    this(
+        new Admission(engine, server, settings.users().values(), settings.mostQueries()), settings);
+  }
+
+  /** Opens the ports, for users and a limit on statements that other interfaces share. */
+  public HttpInterface(Admission admission, HttpSettings settings) {
+    this.admission = admission;
+    this.server = admission.server();
+    this.engine = admission.engine();
     this.settings = settings;
-    sessions = new Sessions(engine, settings.users().values());
-    places = new Places(settings.mostQueries());
+    sessions = new Sessions(admission);
     listener =
         new Listener(
             "coppice-http",
             settings.ports(),
-            settings.mostQueries() + Places.SPARE,
+            settings.mostQueries() + QuerySlots.SPARE,
             settings.mostConnections(),
             settings.idle(),
             new Handler.Abstract() {
@@ -122,19 +127,19 @@ public final class HttpInterface implements AutoCloseable {
                 callback);
       }
     } catch (IOException | RuntimeException | StackOverflowError | OutOfMemoryError e) {
-      fail(request, response, typed(e), callback);
+      fail(request, response, Admission.typed(e), callback);
     }
   }
 
   private void query(Request request, Response response, Callback callback) throws IOException {
-    Asked asked = new Asked(request, settings.users());
+    Asked asked = new Asked(request, admission);
     request.addIdleTimeoutListener(timeout -> false); // a statement that works is not idle
     EndPoint connection = request.getConnectionMetaData().getConnection().getEndPoint();
     connection.setIdleTimeout(asked.patience().toMillis());
     Request.addCompletionListener(
         request, failure -> connection.setIdleTimeout(settings.idle().toMillis()));
     ByteBuffer last;
-    try (Places.Place place = places.take()) {
+    try (QuerySlots.Slot place = admission.slot()) {
       InputStream body = asked.body();
       try (Sessions.Lease lease = sessions.take(asked)) {
         last =
@@ -144,27 +149,6 @@ public final class HttpInterface implements AutoCloseable {
     }
     response.write(
         true, last, callback); // only now: the client's next request may want the session
-  }
-
-  static EngineException typed(Throwable failure) {
-    if (failure instanceof EngineException known) {
-      return known;
-    }
-    ErrorCode code =
-        failure instanceof IOException
-            ? ErrorCode.NETWORK_ERROR
-            : failure instanceof StackOverflowError
-                ? ErrorCode.TOO_DEEP_RECURSION
-                : failure instanceof OutOfMemoryError
-                    ? ErrorCode.MEMORY_LIMIT_EXCEEDED
-                    : ErrorCode.LOGICAL_ERROR;
-    LOG.log(
-        code == ErrorCode.LOGICAL_ERROR || failure instanceof OutOfMemoryError
-            ? Level.ERROR
-            : Level.DEBUG,
-        "a request failed: " + Secrets.mask(failure.toString()),
-        failure);
-    return new EngineException(code, failure.toString(), failure);
   }
 
   private void fail(Request request, Response response, EngineException error, Callback callback) {

@@ -17,6 +17,9 @@ import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
 import io.coppice.query.system.ProcessList;
 import io.coppice.query.system.ServerState;
+import io.coppice.server.admission.Admission;
+import io.coppice.server.admission.ClientStatement;
+import io.coppice.server.admission.QuerySlots;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -38,7 +41,7 @@ final class QueryCall {
   private final Engine engine;
   private final Asked asked;
   private final Response response;
-  private final Places.Place place;
+  private final QuerySlots.Slot place;
   private final Session lasting;
   private final Session session;
   private final long begunNanos;
@@ -60,7 +63,7 @@ final class QueryCall {
       Asked asked,
       Response response,
       Session lasting,
-      Places.Place place) {
+      QuerySlots.Slot place) {
     this.place = place;
     this.engine = engine;
     this.asked = asked;
@@ -87,7 +90,7 @@ final class QueryCall {
       listed.orElseThrow().end(counts(), Optional.empty(), statementText, logged);
       return last;
     } catch (IOException | RuntimeException | Error e) {
-      EngineException failure = HttpInterface.typed(e);
+      EngineException failure = Admission.typed(e);
       listed.ifPresent(
           running -> running.end(counts(), Optional.of(failure), statementText, logged));
       if (progress.filter(ProgressHeaders::end).isPresent() && !response.isCommitted()) {
@@ -135,8 +138,8 @@ final class QueryCall {
             "");
     try (InputStream plain = encoding.open(Bodies.bounded(body, mostBytes))) {
       InputStream bounded = Bodies.bounded(plain, mostBytes);
-      StatementText text =
-          StatementText.read(
+      ClientStatement text =
+          ClientStatement.read(
               asked.parameter("query"),
               asked.flag("decompress")
                   ? Bodies.bounded(Bodies.unframed(bounded, engine.allocator()), mostBytes)

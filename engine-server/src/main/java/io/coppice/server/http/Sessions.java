@@ -4,14 +4,9 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
-import io.coppice.engine.Engine;
-import io.coppice.parts.table.RegisteredSetting;
-import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.query.Session;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import io.coppice.server.admission.Admission;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,14 +14,11 @@ import java.util.Optional;
 
 /** The sessions that clients name by {@code session_id}, each user's apart. Thread-safe. */
 final class Sessions {
-  private static final System.Logger LOG = System.getLogger(Sessions.class.getName());
   private static final int MOST = 10_000;
   private static final int LONGEST_SECONDS = 3600;
 
   private final TimeSource time;
-
-  /** What the sessions of each user begin as; only copied. */
-  private final Map<String, Session> fresh = new HashMap<>();
+  private final Admission admission;
 
   @GuardedBy("this")
   private final Map<List<String>, Kept> kept = new HashMap<>();
@@ -41,38 +33,9 @@ final class Sessions {
     }
   }
 
-  /** Refuses users' settings that there are not. */
-  Sessions(Engine engine, Collection<User> users) {
-    time = engine.config().time();
-    for (User user : users) {
-      Session session = new Session(engine);
-      try {
-        Asked.configure(session, supported(user));
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-      fresh.put(user.name(), session);
-    }
-  }
-
-  /** A user's settings without those that are refused but may stand in a profile. */
-  private static Map<String, String> supported(User user) {
-    Map<String, String> supported = new HashMap<>(user.settings());
-    user.settings()
-        .forEach(
-            (name, text) -> {
-              RegisteredSetting setting = SettingsRegistry.ofQueries().get(name);
-              if (setting != null
-                  && setting.toleratedInProfile()
-                  && setting.refuses(Session.settingValue(name, text))) {
-                supported.remove(name);
-                LOG.log(
-                    System.Logger.Level.WARNING,
-                    "the setting %s of user %s is not honoured. %s"
-                        .formatted(name, user.name(), setting.reason()));
-              }
-            });
-    return supported;
+  Sessions(Admission admission) {
+    this.admission = admission;
+    time = admission.engine().config().time();
   }
 
   /**
@@ -81,7 +44,7 @@ final class Sessions {
    * @throws EngineException SESSION_IS_LOCKED while another has it; SESSION_NOT_FOUND
    */
   synchronized Lease take(Asked asked) {
-    Session first = fresh.get(asked.user().name()).copy();
+    Session first = admission.session(asked.user());
     Optional<String> id = asked.parameter("session_id");
     if (id.isEmpty()) {
       return new Lease(first, () -> {});

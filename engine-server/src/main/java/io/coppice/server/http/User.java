@@ -1,5 +1,6 @@
 package io.coppice.server.http;
 
+import io.coppice.server.admission.Account;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -14,7 +15,8 @@ import java.util.Map;
  * @param local whether only from this machine
  * @param settings that statements begin with; {@code readonly} among them allows queries alone
  */
-public record User(String name, String passwordHash, boolean local, Map<String, String> settings) {
+public record User(String name, String passwordHash, boolean local, Map<String, String> settings)
+    implements Account {
   public User {
     settings = Map.copyOf(settings);
   }
@@ -31,7 +33,8 @@ public record User(String name, String passwordHash, boolean local, Map<String, 
     }
   }
 
-  boolean admits(String password, InetAddress from) {
+  @Override
+  public boolean admits(String password, InetAddress from) {
     return MessageDigest.isEqual(
             HexFormat.of().parseHex(hash(password)), HexFormat.of().parseHex(passwordHash))
         && (!local || from.isLoopbackAddress());

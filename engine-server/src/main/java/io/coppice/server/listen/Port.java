@@ -7,7 +7,7 @@ import javax.net.ssl.SSLContext;
  * Where connections are taken.
  *
  * @param number 0 for any that is free
- * @param tls with it, HTTPS is spoken
+ * @param tls with it, connections are encrypted
  */
 public record Port(String host, int number, Optional<SSLContext> tls) {
   @Override

@@ -1,4 +1,4 @@
-package io.coppice.server.http;
+package io.coppice.server.admission;
 
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
@@ -20,10 +20,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The statement of a request, which is the URL's {@code query} and then the body, and the rows that
- * follow an INSERT.
+ * The statement that a client has sent, with its parameters filled in, and the rows that follow an
+ * INSERT. Over HTTP it is the URL's {@code query} and then the body.
  */
-record StatementText(Script.Item item, InputStream data) {
+public record ClientStatement(Script.Item item, InputStream data) {
   /** The bytes of a statement, their copy, its text and the lexer's code points. */
   private static final int HEAP_PER_BYTE = 10;
 
@@ -45,7 +45,7 @@ record StatementText(Script.Item item, InputStream data) {
    * @param mostBytes the setting {@code max_query_size}
    * @throws EngineException SYNTAX_ERROR, also for a statement that is longer
    */
-  static StatementText read(
+  public static ClientStatement read(
       Optional<String> query, InputStream all, Map<String, String> values, int mostBytes)
       throws IOException {
     boolean onlyRows = query.filter(ROWS_FOLLOW.asMatchPredicate()).isPresent();
@@ -77,10 +77,10 @@ record StatementText(Script.Item item, InputStream data) {
       if (script.next().isPresent() || body.read() >= 0) {
         throw EngineException.of(ErrorCode.SYNTAX_ERROR, "expected one statement, found more");
       }
-      return new StatementText(item, InputStream.nullInputStream());
+      return new ClientStatement(item, InputStream.nullInputStream());
     }
     byte[] rows = ByteText.bytes(script.behindInsert());
-    return new StatementText(
+    return new ClientStatement(
         new Script.Item(item.statement(), item.text(), Optional.of("")),
         new SequenceInputStream(new ByteArrayInputStream(rows), body));
   }

@@ -1,4 +1,4 @@
-package io.coppice.server.http;
+package io.coppice.server.admission;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -11,12 +11,12 @@ import io.coppice.language.statement.TableName;
 import java.util.concurrent.Semaphore;
 
 /**
- * How many statements run at once. A few places more are for those that list and kill the others,
- * as a full server is where they are needed. Thread-safe.
+ * How many statements run at once. A few more slots are for those that list and kill the others, as
+ * a full server is where they are needed. Thread-safe.
  */
-final class Places {
+public final class QuerySlots {
   /** How many more there are. */
-  static final int SPARE = 4;
+  public static final int SPARE = 4;
 
   private static final TableName PROCESSES = TableName.of("system", "processes");
 
@@ -24,21 +24,21 @@ final class Places {
   private final Semaphore usual;
   private final Semaphore spare = new Semaphore(SPARE);
 
-  Places(int most) {
+  QuerySlots(int most) {
     this.most = most;
     usual = new Semaphore(most);
   }
 
-  /** That of one request, until it is closed. */
-  final class Place implements AutoCloseable {
+  /** That of one statement, until it is closed. */
+  public final class Slot implements AutoCloseable {
     private final Semaphore taken;
 
-    private Place(Semaphore taken) {
+    private Slot(Semaphore taken) {
       this.taken = taken;
     }
 
-    /** Refuses a statement that the place is not for, by TOO_MANY_SIMULTANEOUS_QUERIES. */
-    void admit(Statement statement, String database) {
+    /** Refuses a statement that the slot is not for, by TOO_MANY_SIMULTANEOUS_QUERIES. */
+    public void admit(Statement statement, String database) {
       if (taken.equals(spare) && !aboutOthers(statement, database)) {
         throw full();
       }
@@ -50,13 +50,13 @@ final class Places {
     }
   }
 
-  /** A place; TOO_MANY_SIMULTANEOUS_QUERIES when there is none. Never waits. */
-  Place take() {
+  /** A slot; TOO_MANY_SIMULTANEOUS_QUERIES when there is none. Never waits. */
+  Slot take() {
     if (usual.tryAcquire()) {
-      return new Place(usual);
+      return new Slot(usual);
     }
     if (spare.tryAcquire()) {
-      return new Place(spare);
+      return new Slot(spare);
     }
     throw full();
   }

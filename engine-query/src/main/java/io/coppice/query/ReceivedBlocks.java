@@ -1,0 +1,140 @@
+package io.coppice.query;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.query.exec.Batches;
+import io.coppice.query.exec.OutputColumn;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.Field;
+
+/**
+ * The {@link InsertBlocks} of one INSERT, checked against its columns and counted. Blocks can be
+ * read ahead, to see whether the INSERT is small. Confined to one thread; the owner closes it.
+ */
+final class ReceivedBlocks implements AutoCloseable {
+  private final Context context;
+  private final InsertBlocks from;
+  private final List<String> names;
+  private final Deque<VectorSchemaRoot> ahead = new ArrayDeque<>();
+  private long sizeBytes;
+  private boolean ended;
+
+  /** Takes a block, which is borrowed. */
+  @FunctionalInterface
+  interface Receiver {
+    void add(VectorSchemaRoot block) throws IOException;
+  }
+
+  /** Tells the sender which of a table's columns are expected. */
+  ReceivedBlocks(
+      Context context,
+      InsertBlocks from,
+      List<ColumnDefinition> expected,
+      List<ColumnDefinition> table)
+      throws IOException {
+    this.context = context;
+    this.from = from;
+    this.names = expected.stream().map(ColumnDefinition::name).toList();
+    for (ColumnDefinition column : expected) {
+      if (column.defaultKind() == DefaultKind.MATERIALIZED
+          || column.defaultKind() == DefaultKind.ALIAS) {
+        throw EngineException.of(
+            ErrorCode.ILLEGAL_COLUMN,
+            "column %s is %s: it is computed and cannot be inserted",
+            column.name(),
+            column.defaultKind());
+      }
+    }
+    from.begin(
+        Batches.schema(expected.stream().map(c -> new OutputColumn(c.name(), c.type())).toList()),
+        table);
+  }
+
+  /** Reads ahead; true if all blocks have come and take no more than this in memory. */
+  boolean endWithin(long mostBytes) throws IOException {
+    while (!ended && sizeBytes <= mostBytes) {
+      receive();
+    }
+    return ended;
+  }
+
+  /** The memory of the blocks received so far. */
+  long sizeBytes() {
+    return sizeBytes;
+  }
+
+  /** Hands the blocks that were read ahead to the caller, in memory that outlasts the statement. */
+  List<VectorSchemaRoot> takeAll() {
+    List<VectorSchemaRoot> all = new ArrayList<>();
+    while (!ahead.isEmpty()) {
+      try (VectorSchemaRoot block = ahead.remove()) {
+        List<FieldVector> moved = new ArrayList<>();
+        for (FieldVector vector : block.getFieldVectors()) {
+          FieldVector target = vector.getField().createVector(context.engine().allocator());
+          vector.makeTransferPair(target).transfer();
+          moved.add(target);
+        }
+        all.add(Batches.of(block.getSchema(), moved, block.getRowCount()));
+      }
+    }
+    return all;
+  }
+
+  /** Gives each remaining block to a receiver; returns the number of rows. */
+  long forEach(Receiver to) throws IOException {
+    long rows = 0;
+    while (!ended || !ahead.isEmpty()) {
+      if (ahead.isEmpty()) {
+        receive();
+      } else {
+        try (VectorSchemaRoot block = ahead.remove()) {
+          rows += block.getRowCount();
+          to.add(block);
+        }
+      }
+    }
+    context.read().refuseIfCancelled();
+    return rows;
+  }
+
+  private void receive() throws IOException {
+    Optional<VectorSchemaRoot> next = from.next();
+    ended = next.isEmpty();
+    if (ended) {
+      return;
+    }
+    VectorSchemaRoot block = next.get();
+    if (block.getRowCount() == 0) {
+      block.close();
+      return;
+    }
+    ahead.add(block);
+    List<String> given = block.getSchema().getFields().stream().map(Field::getName).toList();
+    if (given.size() != names.size() || !Set.copyOf(given).containsAll(names)) {
+      throw EngineException.of(
+          ErrorCode.NOT_FOUND_COLUMN_IN_BLOCK,
+          "a block of the INSERT has the columns %s, expected %s",
+          given,
+          names);
+    }
+    long bytes = block.getFieldVectors().stream().mapToLong(FieldVector::getBufferSize).sum();
+    sizeBytes += bytes;
+    context.read().add(block.getRowCount(), bytes);
+  }
+
+  @Override
+  public void close() {
+    ahead.forEach(VectorSchemaRoot::close);
+    ahead.clear();
+  }
+}

@@ -1,0 +1,34 @@
+package io.coppice.server.tcp;
+
+import io.coppice.parts.table.SettingsRegistry;
+import io.coppice.protocol.QueryPacket;
+import io.coppice.protocol.Revision;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/** Which settings of a Query packet apply to its statement. Stateless. */
+final class ClientSettings {
+  private ClientSettings() {}
+
+  /**
+   * All but those that are unknown and not marked as important: a client may be newer or older than
+   * the server.
+   */
+  static Map<String, String> accepted(QueryPacket packet) {
+    Map<String, String> accepted = new LinkedHashMap<>(packet.settings().values());
+    accepted
+        .keySet()
+        .removeIf(
+            name ->
+                !SettingsRegistry.ofQueries().containsKey(name)
+                    && !packet.settings().important().contains(name));
+    return accepted;
+  }
+
+  /** Whether the client computes the defaults of fields that its rows omit. */
+  static boolean wantsDefaults(QueryPacket packet, int revision) {
+    return revision >= Revision.SETTINGS_AS_STRINGS
+        || "1".equals(packet.settings().values().get("insert_sample_with_metadata"))
+        || "1".equals(packet.settings().values().get("input_format_defaults_for_omitted_fields"));
+  }
+}

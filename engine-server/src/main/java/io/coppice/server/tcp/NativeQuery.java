@@ -1,0 +1,465 @@
+package io.coppice.server.tcp;
+
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.Closing;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.InsertResult;
+import io.coppice.language.statement.Insert;
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.SetSettings;
+import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.UseDatabase;
+import io.coppice.language.text.ByteText;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.protocol.BlockChannel;
+import io.coppice.protocol.ClientInfo;
+import io.coppice.protocol.ClientPacket;
+import io.coppice.protocol.Connection;
+import io.coppice.protocol.ProfileInfo;
+import io.coppice.protocol.Progress;
+import io.coppice.protocol.QueryPacket;
+import io.coppice.protocol.Revision;
+import io.coppice.protocol.ServerException;
+import io.coppice.protocol.ServerPacket;
+import io.coppice.protocol.Timeouts;
+import io.coppice.query.Caller;
+import io.coppice.query.InsertBlocks;
+import io.coppice.query.QueryResult;
+import io.coppice.query.Session;
+import io.coppice.query.system.ProcessList;
+import io.coppice.server.admission.Admission;
+import io.coppice.server.admission.ClientStatement;
+import io.coppice.server.admission.QuerySlots;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.IntStream;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.Schema;
+
+/**
+ * One statement on the native port, from its Query packet to the last packet of its answer. For the
+ * connection's thread, but for {@link #watch} and {@link #cancel}.
+ *
+ * <pre>
+ *   client                               server
+ *   Query, external tables, empty Data
+ *     a query                            header, Data and Progress, ProfileInfo, EndOfStream
+ *     an INSERT of blocks                TableColumns, header
+ *   Data ..., empty Data                 ProfileEvents for each, EndOfStream
+ * </pre>
+ *
+ * <p>An Exception takes the place of EndOfStream, and the connection stays usable. Only a packet
+ * that was left half read or half written ends it: {@link #run} throws then.
+ */
+final class NativeQuery implements AutoCloseable {
+  private static final long TIMEOUT_SECONDS = 300;
+  private static final int DATA = ServerPacket.DATA.number();
+
+  private final ClientConnection.Client client;
+  private final Connection connection;
+  private final QueryPacket packet;
+  private final BlockChannel blocks;
+  private final ExternalTables externalTables = new ExternalTables();
+  private final Cancellation cancellation = new Cancellation();
+  private final long begunNanos;
+  private final LongAdder resultRows = new LongAdder();
+  private volatile Optional<Session> session = Optional.empty();
+  private volatile Optional<ProcessList.Running> listed = Optional.empty();
+  private volatile Optional<InsertResult> inserted = Optional.empty();
+  private volatile boolean cancelledByClient;
+  private boolean givesRows;
+  private boolean awaitsBlocks;
+  private boolean logged;
+
+  /** Held for each whole packet, so that the watching thread comes only between packets. */
+  private final ReentrantLock wire = new ReentrantLock();
+
+  /** These four are guarded by {@link #wire}. */
+  private boolean watched;
+
+  private boolean reportsProgress;
+  private Progress reported = Progress.NONE;
+  private Damage damage = Damage.NONE;
+
+  /** Which direction of the connection was left amid a packet. */
+  private enum Damage {
+    NONE,
+    INPUT,
+    OUTPUT
+  }
+
+  NativeQuery(ClientConnection.Client client, QueryPacket packet) {
+    this.client = client;
+    this.connection = client.connection();
+    this.packet = packet;
+    this.begunNanos = nowNanos();
+    this.blocks =
+        new BlockChannel(connection, client.revision(), packet.codec(), client.allocator());
+  }
+
+  static EngineException unexpected(ClientPacket packet, String when) {
+    return EngineException.of(
+        ErrorCode.UNEXPECTED_PACKET_FROM_CLIENT, "the client sent the packet %s %s", packet, when);
+  }
+
+  /** The timeouts that a session's settings ask for. */
+  static Timeouts timeouts(Session session) {
+    return new Timeouts(
+        Duration.ZERO,
+        seconds(session, "send_timeout", TIMEOUT_SECONDS),
+        seconds(session, "receive_timeout", TIMEOUT_SECONDS));
+  }
+
+  /** A setting in seconds, of which 0 means no limit. */
+  static Duration seconds(Session session, String name, long otherwise) {
+    double seconds =
+        session
+            .setting(name)
+            .filter(text -> text.matches("[0-9]+(\\.[0-9]*)?"))
+            .map(Double::parseDouble)
+            .orElse((double) otherwise);
+    return Duration.ofMillis(seconds > 0 ? (long) (seconds * 1000) : Long.MAX_VALUE);
+  }
+
+  /** Answers the statement. */
+  void run() throws IOException {
+    connection.whileWaiting(
+        () -> {
+          if (!cancelledByClient) { // that client reads on, to the end of the answer
+            cancellation.check();
+          }
+        });
+    externalTables.receive(connection, blocks);
+    Optional<EngineException> failure = Optional.empty();
+    try (QuerySlots.Slot slot = client.admission().slot();
+        Cancellation.Binding bound = cancellation.bind()) {
+      execute(slot);
+    } catch (IOException | RuntimeException | StackOverflowError | OutOfMemoryError e) {
+      failure = Optional.of(Admission.typed(e));
+    } finally {
+      wire.lock();
+      watched = false;
+      wire.unlock();
+      connection.whileWaiting(() -> {});
+    }
+    if (listed.isPresent()) {
+      listed.get().end(counts(), failure, packet.text(), logged);
+    }
+    finish(failure);
+  }
+
+  private void execute(QuerySlots.Slot slot) throws IOException {
+    Session lasting = client.session();
+    Caller caller =
+        new Caller(
+            client.admission().server(),
+            client.user().name(),
+            lasting.readOnly(),
+            Admission.queryId(Optional.of(packet.queryId()).filter(id -> !id.isEmpty())),
+            () -> {},
+            secondary() ? Math.max(1, packet.client().distributedDepth()) : 0);
+    Session own = lasting.copyFor(caller);
+    session = Optional.of(own);
+    Admission.configure(own, ClientSettings.accepted(packet));
+    connection.timeouts(timeouts(own));
+    externalTables.addTo(own);
+    ClientStatement text =
+        ClientStatement.read(
+            Optional.empty(),
+            new ByteArrayInputStream(ByteText.bytes(packet.text())),
+            packet.parameters(),
+            own.maxQueryBytes());
+    Statement statement = withoutClientFiles(text.item().statement());
+    logged = own.logs(statement);
+    slot.admit(statement, own.database());
+    list(caller, own.database(), text.item().text().strip());
+
+    byte[] inline = text.data().readAllBytes();
+    boolean ofBlocks =
+        statement instanceof Insert insert
+            && insert.source() instanceof Insert.Source.Data
+            && (isBlank(inline) || client.hello().alwaysSendsBlocks());
+    startWatching(!ofBlocks); // old clients refuse progress amid an INSERT
+    try (QueryResult result =
+        ofBlocks
+            ? own.execute((Insert) statement, new ClientBlocks())
+            : text.item().data().isPresent()
+                ? own.execute(text.item(), new ByteArrayInputStream(inline))
+                : execute(statement, own)) {
+      inserted = result.inserted();
+      if (result.givesRows()) {
+        sendRows(result);
+      }
+    }
+  }
+
+  private QueryResult execute(Statement statement, Session own) throws IOException {
+    if (statement instanceof SetSettings || statement instanceof UseDatabase) {
+      return client.session().execute(statement);
+    }
+    givesRows = statement instanceof Query;
+    if (givesRows && packet.stage() != QueryPacket.Stage.COMPLETE) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED, "the query stage %s is not supported", packet.stage());
+    }
+    return own.execute(statement);
+  }
+
+  private boolean secondary() {
+    return packet.client().kind() == ClientInfo.Kind.SECONDARY;
+  }
+
+  private void list(Caller caller, String database, String text) {
+    String initialId = secondary() ? packet.client().initialQueryId() : "";
+    ProcessList.Origin origin =
+        new ProcessList.Origin(
+            caller.queryId(),
+            caller.user(),
+            Admission.address(client.from()),
+            database,
+            text,
+            Admission.queryId(Optional.of(initialId.isEmpty() ? caller.queryId() : initialId)));
+    listed = Optional.of(caller.server().processes().begin(origin, cancellation));
+  }
+
+  /** INTO OUTFILE and FROM INFILE name files of the client, which reads and writes them itself. */
+  private static Statement withoutClientFiles(Statement statement) {
+    if (statement instanceof Query query) {
+      return new Query(query.body(), Optional.empty(), query.settings(), query.format());
+    }
+    if (statement instanceof Insert insert) {
+      return new Insert(
+          insert.table(),
+          insert.function(),
+          insert.columns(),
+          Optional.empty(),
+          Optional.empty(),
+          insert.settings(),
+          insert.source());
+    }
+    return statement;
+  }
+
+  private static boolean isBlank(byte[] inline) {
+    return IntStream.range(0, inline.length).allMatch(i -> " \t\r\n;".indexOf(inline[i]) >= 0);
+  }
+
+  private void sendRows(QueryResult result) throws IOException {
+    send(() -> blocks.writeHeader(DATA, "", result.schema()));
+    long count = 0;
+    long bytes = 0;
+    while (result.next()) {
+      VectorSchemaRoot batch = result.batch();
+      send(() -> blocks.write(DATA, "", batch));
+      resultRows.add(batch.getRowCount());
+      count++;
+      bytes += batch.getFieldVectors().stream().mapToLong(FieldVector::getBufferSize).sum();
+      watch();
+    }
+    ProfileInfo info = new ProfileInfo(resultRows.sum(), count, bytes);
+    transfer(
+        Damage.OUTPUT,
+        () -> {
+          connection.write(info.packet(client.revision()));
+          blocks.writeHeader(DATA, "", BlockChannel.END);
+          return true;
+        });
+  }
+
+  /** The rows of an INSERT, as the client sends them. */
+  private final class ClientBlocks implements InsertBlocks {
+    @Override
+    public void begin(Schema expected, List<ColumnDefinition> table) throws IOException {
+      send(
+          () -> {
+            if (!secondary() && ClientSettings.wantsDefaults(packet, client.revision())) {
+              blocks.writeTableColumns(ColumnDescriptions.text(table));
+            }
+            blocks.writeHeader(DATA, "", expected);
+          });
+      awaitsBlocks = true;
+    }
+
+    @Override
+    public Optional<VectorSchemaRoot> next() throws IOException {
+      Optional<VectorSchemaRoot> block = transfer(Damage.INPUT, NativeQuery.this::receiveBlock);
+      try {
+        if (cancelledByClient) {
+          cancellation.check();
+        }
+        if (block.isPresent() && acknowledgesBlocks()) {
+          send(blocks::writeProfileEvents);
+        }
+        return block;
+      } catch (IOException | RuntimeException e) {
+        block.ifPresent(VectorSchemaRoot::close);
+        throw e;
+      }
+    }
+  }
+
+  private boolean acknowledgesBlocks() {
+    return !secondary() && client.revision() >= Revision.PROFILE_EVENTS_IN_INSERT;
+  }
+
+  /** The next block of an INSERT; empty at its end, and when the client has cancelled it. */
+  private Optional<VectorSchemaRoot> receiveBlock() throws IOException {
+    while (!cancelledByClient) {
+      ClientPacket next = ClientPacket.of(connection.reader().varUInt());
+      switch (next) {
+        case DATA -> {
+          connection.reader().name();
+          VectorSchemaRoot block = blocks.read();
+          awaitsBlocks = !block.getFieldVectors().isEmpty();
+          return Optional.of(block).filter(one -> awaitsBlocks);
+        }
+        case CANCEL -> cancelByClient();
+        case PING -> connection.send(ServerPacket.PONG.begin());
+        case KEEP_ALIVE -> {}
+        case HELLO, QUERY, TABLES_STATUS_REQUEST, SCALAR ->
+            throw unexpected(next, "amid an INSERT");
+      }
+    }
+    awaitsBlocks = false;
+    return Optional.empty();
+  }
+
+  private void finish(Optional<EngineException> failure) throws IOException {
+    if (damage == Damage.INPUT && failure.isPresent()) {
+      throw failure.get();
+    }
+    if (damage != Damage.NONE) {
+      throw new IOException("the connection is broken", failure.orElse(null));
+    }
+    if (failure.isPresent() && !(cancelledByClient && givesRows)) {
+      connection.send(ServerException.packet(failure.get()));
+      // A client that has not seen the error yet sends on; one that has may begin anew.
+      while (awaitsBlocks
+          && connection.awaitInput(timeouts(client.session()).receive())
+          && connection.peek() == ClientPacket.DATA.number()) {
+        receiveBlock().ifPresent(VectorSchemaRoot::close);
+      }
+      return;
+    }
+    if (reportsProgress) {
+      connection.write(progress().since(reported).packet(client.revision()));
+    } else if (acknowledgesBlocks()) {
+      blocks.writeProfileEvents();
+    }
+    connection.send(ServerPacket.END_OF_STREAM.begin());
+  }
+
+  @FunctionalInterface
+  private interface Writing {
+    void run() throws IOException;
+  }
+
+  @FunctionalInterface
+  private interface Transfer<T> {
+    T run() throws IOException;
+  }
+
+  private void send(Writing packets) throws IOException {
+    transfer(
+        Damage.OUTPUT,
+        () -> {
+          packets.run();
+          connection.flush();
+          return true;
+        });
+  }
+
+  private <T> T transfer(Damage ifItFails, Transfer<T> packets) throws IOException {
+    wire.lock();
+    try {
+      if (damage != Damage.NONE) {
+        cancellation.check(); // the watching thread has met the damage, and said why
+      }
+      damage = ifItFails;
+      T result = packets.run();
+      damage = Damage.NONE;
+      return result;
+    } finally {
+      wire.unlock();
+    }
+  }
+
+  private void startWatching(boolean withProgress) {
+    wire.lock();
+    watched = true;
+    reportsProgress = withProgress;
+    wire.unlock();
+  }
+
+  /** Looks for a Cancel packet or the end of the connection, and sends progress. Never waits. */
+  void watch() {
+    listed.ifPresent(running -> running.progress(counts()));
+    if (!wire.tryLock()) {
+      return;
+    }
+    try {
+      if (watched && damage == Damage.NONE) {
+        if (connection.peek() == ClientPacket.CANCEL.number()) {
+          connection.reader().varUInt();
+          cancelByClient();
+        }
+        Progress now = progress();
+        if (reportsProgress
+            && now.readRows() > reported.readRows()
+            && connection.offer(now.since(reported).packet(client.revision()))) {
+          reported = now;
+        }
+      }
+    } catch (IOException | EngineException e) {
+      damage = e instanceof IOException ? Damage.OUTPUT : Damage.INPUT;
+      cancel(e instanceof IOException ? "the client has closed its connection" : e.getMessage());
+    } finally {
+      wire.unlock();
+    }
+  }
+
+  private void cancelByClient() {
+    cancelledByClient = true;
+    cancel("the client has cancelled the statement");
+  }
+
+  void cancel(String why) {
+    cancellation.cancel(why);
+  }
+
+  private long nowNanos() {
+    return client.admission().engine().config().time().monotonicNanos();
+  }
+
+  private Progress progress() {
+    ProcessList.Counts now = counts();
+    return new Progress(
+        now.readRows(),
+        now.readBytes(),
+        now.writtenRows(),
+        now.writtenBytes(),
+        nowNanos() - begunNanos);
+  }
+
+  private ProcessList.Counts counts() {
+    long written = inserted.map(InsertResult::rows).orElse(0L);
+    return new ProcessList.Counts(
+        session.map(own -> own.read().rows()).orElse(0L),
+        session.map(own -> own.read().bytes()).orElse(0L),
+        written,
+        inserted.map(InsertResult::sizeBytes).orElse(0L),
+        resultRows.sum() + written);
+  }
+
+  @Override
+  public void close() throws IOException {
+    Closing.all(blocks, externalTables);
+  }
+}
