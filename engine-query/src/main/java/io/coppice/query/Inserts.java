@@ -111,6 +111,7 @@ final class Inserts {
     Optional<String> token = token();
     // 26.7 looks at insert_deduplicate for replicated tables only.
     if (!deduplicated
+        || ReplicationSettings.deduplicationDisabled(context.settings())
         || (table.replica().isPresent() && InsertSetting.DEDUPLICATE.of(context.settings()) == 0)) {
       into.withoutDeduplication();
     }

@@ -8,6 +8,7 @@ import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.text.BatchReader;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.query.settings.InsertSetting;
+import io.coppice.query.settings.ReplicationSettings;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.time.Duration;
@@ -32,7 +33,8 @@ final class QueuedInsert {
   static boolean wanted(Insert insert, Context context) {
     return InsertSetting.ASYNC.of(context.settings()) == 1
         && insert.source() instanceof Insert.Source.Data
-        && insert.infile().isEmpty();
+        && insert.infile().isEmpty()
+        && !ReplicationSettings.deduplicationDisabled(context.settings());
   }
 
   /** The most data that is gathered; an INSERT of more is large enough by itself. */

@@ -260,6 +260,18 @@ class NativePortTest {
   }
 
   @Test
+  void aSenderCanDisableDeduplication() throws IOException {
+    start("");
+    ask("ALTER TABLE t MODIFY SETTING non_replicated_deduplication_window = 10");
+    try (NativeClient client = connect()) {
+      for (String mode : List.of("enable", "enable", "disable")) {
+        client.execute(with("INSERT INTO t VALUES (1, 'a')", "deduplicate_insert", mode));
+      }
+    }
+    assertThat(ask("SELECT count() FROM t")).isEqualTo("2\n");
+  }
+
+  @Test
   void tlsCarriesLargeBlocksAndChecksTheCertificate() throws Exception {
     Path store = directory.resolve("keys.p12");
     SSLContext trusting = Keys.make(store);

@@ -25,6 +25,11 @@ public final class ReplicationSettings {
   private static final String OF_SELECT = "deduplicate_insert_select";
   private static final long SYNC_SECONDS = 300;
 
+  private enum OfAny {
+    ENABLE,
+    DISABLE
+  }
+
   private enum OfSelect {
     DISABLE,
     FORCE_ENABLE,
@@ -38,6 +43,12 @@ public final class ReplicationSettings {
   public static void check(Map<String, Literal> settings) {
     choice(settings, VERSION, DedupIds.Version.COMPATIBLE_DOUBLE_HASHES);
     choice(settings, OF_SELECT, OfSelect.ENABLE_WHEN_POSSIBLE);
+    deduplicationDisabled(settings);
+  }
+
+  /** Whether no table is to deduplicate an INSERT. ClickHouse sends that with rows of a query. */
+  public static boolean deduplicationDisabled(Map<String, Literal> settings) {
+    return choice(settings, "deduplicate_insert", OfAny.ENABLE) == OfAny.DISABLE;
   }
 
   public static ReplicatedInsert insert(Map<String, Literal> settings) {
