@@ -3,5 +3,7 @@
  * columns and pages, without Hadoop: files, row groups, compression and nesting are handled here.
  * Owns no files; readers and writers are confined to one thread. Start at {@link
  * io.coppice.parquet.ParquetFormat}.
+ *
+ * <p>Internal package.
  */
 package io.coppice.parquet;

@@ -6,5 +6,7 @@
  * expressions run first, and a chain of {@code Rows} is made of it: scan, filter, groups, columns,
  * distinct rows, order, limits. Each link hands batches on that it owns until the next one. A
  * session and its results belong to one thread at a time; the threads of a scan are the engine's.
+ *
+ * <p>Public API.
  */
 package io.coppice.query;

@@ -1,2 +1,6 @@
-/** Guards of public entries and of invariants, always on. Any thread may call them. */
+/**
+ * Guards of public entries and of invariants, always on. Any thread may call them.
+ *
+ * <p>Internal package.
+ */
 package io.coppice.base.check;

@@ -4,5 +4,7 @@
  * io.coppice.base.hash.FileHash} is what {@code checksums.txt} holds.
  *
  * <p>Static functions may be called from any thread; incremental hashes are confined to one.
+ *
+ * <p>Internal package.
  */
 package io.coppice.base.hash;

@@ -3,5 +3,7 @@
  * writes rows of an Arrow vector to sinks and appends rows from sources to a vector. Start with
  * {@link io.coppice.parts.column.Encoding}. An encoding has state and belongs to one reader or
  * writer.
+ *
+ * <p>Internal package.
  */
 package io.coppice.parts.column;

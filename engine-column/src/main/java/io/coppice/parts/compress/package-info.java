@@ -6,5 +6,7 @@
  *
  * <p>The only package that knows zstd and lz4. Compressors, decompressors and growing buffers are
  * confined to one thread each; everything else is immutable.
+ *
+ * <p>Internal package.
  */
 package io.coppice.parts.compress;

@@ -7,5 +7,7 @@
  * io.coppice.base.error.EngineException} that names file and place. Counts and sizes are compared
  * with what is there before anything is allocated. Values are immutable and may be used from any
  * thread, unless a class says otherwise.
+ *
+ * <p>Internal package.
  */
 package io.coppice.parts.format;

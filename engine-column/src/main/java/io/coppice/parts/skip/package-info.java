@@ -7,5 +7,7 @@
  * io.coppice.parts.skip.SkipIndex.Kind#OTHER}: their files are carried, not read.
  *
  * <p>Everything is confined to one thread unless it says otherwise; vectors are borrowed.
+ *
+ * <p>Internal package.
  */
 package io.coppice.parts.skip;

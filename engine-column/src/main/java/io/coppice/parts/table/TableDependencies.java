@@ -265,18 +265,4 @@ public final class TableDependencies {
   public Expression withoutAliases(Expression expression, Function<Expression, DataType> typeOf) {
     return AliasExpansion.exact(columns, typeOf).of(expression);
   }
-
-  /** Forwards to {@code Aliases.expand} of engine-expression. Use that method; this one will go. */
-  public Expression withoutAliases(Expression expression) {
-    try {
-      return (Expression)
-          Class.forName("io.coppice.parts.expression.Aliases")
-              .getMethod("expand", TableDefinition.class, Expression.class)
-              .invoke(null, table, expression);
-    } catch (ReflectiveOperationException e) {
-      throw e.getCause() instanceof RuntimeException cause
-          ? cause
-          : new IllegalStateException("engine-expression is missing", e);
-    }
-  }
 }

@@ -5,5 +5,7 @@
  * io.coppice.parts.aggregate.Groups} numbers rows by their keys.
  *
  * <p>Nothing here knows of statements; each object is confined to one thread.
+ *
+ * <p>Internal package.
  */
 package io.coppice.parts.aggregate;

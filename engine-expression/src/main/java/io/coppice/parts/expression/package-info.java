@@ -6,5 +6,7 @@
  * io.coppice.parts.expression.TypedExpression}, which any thread may evaluate over Arrow batches.
  * Functions live in one {@link io.coppice.parts.expression.FunctionRegistry}, a class per family;
  * they work on {@link io.coppice.parts.expression.Values}, plain arrays by physical kind.
+ *
+ * <p>Public API.
  */
 package io.coppice.parts.expression;

@@ -6,5 +6,7 @@
  * two doubles ({@link io.coppice.parts.floating.Twofold}) carry what one cannot; tables are
  * computed from series when a class is first used. Everything is stateless: any thread may call it.
  * Start with {@link io.coppice.parts.floating.Circle}.
+ *
+ * <p>Internal package.
  */
 package io.coppice.parts.floating;

@@ -6,5 +6,7 @@
  *
  * <p>Start at {@link io.coppice.merge.select.MergeChooser}, which puts the pieces together as
  * ClickHouse 26.7 does; the rule itself is {@link io.coppice.merge.select.SimpleMergeSelector}.
+ *
+ * <p>Public API.
  */
 package io.coppice.merge.select;

@@ -7,5 +7,7 @@
  * <p>Opens files, writes none, starts no thread. Parts and scans may be used by any thread, a
  * stream by one; what a stream took of an allocator comes back when it is closed. Every checksum of
  * what is read is verified.
+ *
+ * <p>Public API.
  */
 package io.coppice.parts.scan;

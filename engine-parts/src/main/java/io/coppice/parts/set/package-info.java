@@ -6,5 +6,7 @@
  * <p>Owns the names in the table's directory: parts, {@code tmp_…}, {@code delete_tmp_…}, {@code
  * detached/}, {@code format_version.txt}. Any thread may call it; it starts none. Start reading at
  * {@code PartState}, then {@code PartSet}.
+ *
+ * <p>Public API.
  */
 package io.coppice.parts.set;

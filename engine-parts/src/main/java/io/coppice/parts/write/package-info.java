@@ -5,5 +5,7 @@
  *
  * <p>Owns the directories {@code tmp_insert_…} while it writes them. Confined to one thread;
  * batches are borrowed for the call.
+ *
+ * <p>Public API.
  */
 package io.coppice.parts.write;

@@ -3,5 +3,7 @@
  * {@link io.coppice.base.disk.sim.FaultyDisk} fails the operation it is told to, {@link
  * io.coppice.base.disk.sim.TrackingDisk} remembers who opened what. All pass the contract of {@link
  * io.coppice.base.disk.Disk} and may be called from any thread.
+ *
+ * <p>Internal package.
  */
 package io.coppice.base.disk.sim;

@@ -1,0 +1,53 @@
+package io.coppice.architecture;
+
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+/** The rules for the packages of all modules. */
+class PackagesTest {
+  private static final Pattern MARK =
+      Pattern.compile("^ \\* <p>(Public API|Internal package)\\.", Pattern.MULTILINE);
+
+  @Test
+  void packagesFormNoCycle() {
+    List<ProjectModule> modules = ProjectModule.built();
+    JavaClasses classes =
+        new ClassFileImporter().importPaths(modules.stream().map(ProjectModule::classes).toList());
+    assertThat(classes.stream().map(JavaClass::getPackageName).distinct())
+        .as("compiled packages; each module must be a dependency of the module architecture")
+        .containsAll(modules.stream().flatMap(module -> module.packages().stream()).toList());
+    slices().matching("io.coppice.(**)").should().beFreeOfCycles().check(classes);
+  }
+
+  @Test
+  void noPackageSpansTwoModules() {
+    assertThat(ProjectModule.all().stream().flatMap(module -> module.packages().stream()))
+        .doesNotHaveDuplicates();
+  }
+
+  @Test
+  void everyPackageIsMarkedAsPublicOrInternal() {
+    List<Path> unmarked =
+        ProjectModule.all().stream()
+            .flatMap(module -> module.sources().stream())
+            .map(file -> file.resolveSibling("package-info.java"))
+            .distinct()
+            .filter(
+                info ->
+                    !Files.exists(info)
+                        || MARK.matcher(ProjectModule.text(info)).results().count() != 1)
+            .toList();
+    assertThat(unmarked)
+        .as("these need one paragraph '<p>Public API.' or '<p>Internal package.'")
+        .isEmpty();
+  }
+}
