@@ -2,6 +2,7 @@ package io.coppice.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.fixtures.Sweep;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -16,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -110,15 +112,16 @@ class FullHeapTest {
     return inserts;
   }
 
+  @Tag("sweep")
   @Test
   void statementsThatWouldOutgrowTheHeapFailWhilePingsAndSmallInsertsGoOn() throws Exception {
     start(Main.class, "-Xmx400m");
     send("CREATE TABLE t (x UInt64) ENGINE = MergeTree ORDER BY x").join();
     int inserts = 0;
-    for (String statement : TOO_LARGE) {
-      inserts += refusedBesideSmallRequests(List.of(statement));
+    for (int i = 0; i < TOO_LARGE.size(); i += Sweep.size(14, 1)) {
+      inserts += refusedBesideSmallRequests(List.of(TOO_LARGE.get(i)));
     }
-    inserts += refusedBesideSmallRequests(TOO_LARGE.subList(0, 14));
+    inserts += refusedBesideSmallRequests(TOO_LARGE.subList(0, Sweep.size(2, 14)));
 
     assertThat(send("SELECT count() FROM t FORMAT TSV").join().body()).isEqualTo(inserts + "\n");
     String fits = "SELECT count() FROM t WHERE x IN (SELECT number FROM numbers(2000000))";

@@ -6,6 +6,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.fixtures.Sweep;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.parse.Parser;
@@ -31,13 +32,14 @@ import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Whatever its arguments are, a function gives a value or an error with a code of its own. */
 class AwkwardArgumentsTest {
   private static final long SEED = Long.getLong("coppice.seed", 20261226L);
-  private static final int TRIES = Integer.getInteger("coppice.tries", 150);
+  private static final int TRIES = Integer.getInteger("coppice.tries", Sweep.size(20, 150));
 
   /** On each line a column's type and its three values. */
   private static final String COLUMNS =
@@ -152,6 +154,7 @@ class AwkwardArgumentsTest {
     engine.close();
   }
 
+  @Tag("sweep")
   @Test
   void functionsFailOnlyWithCodes() throws IOException {
     Map<String, Expression> parsed = new HashMap<>();
@@ -190,6 +193,7 @@ class AwkwardArgumentsTest {
     assertNoFaults(10_000);
   }
 
+  @Tag("sweep")
   @Test
   void aggregatesFailOnlyWithCodes() {
     List<String> endings =
@@ -218,6 +222,7 @@ class AwkwardArgumentsTest {
     assertNoFaults(300);
   }
 
+  @Tag("sweep")
   @Test
   void clausesFailOnlyWithCodes() {
     for (String argument : arguments) {

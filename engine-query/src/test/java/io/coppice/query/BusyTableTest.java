@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.fixtures.Sweep;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -13,13 +14,15 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Inserts beside each other and beside merges: every row is counted once, at every moment. */
+@Tag("sweep")
 class BusyTableTest {
   private static final int THREADS = 6;
-  private static final int INSERTS = 150;
+  private static final int INSERTS = Sweep.size(20, 150);
 
   @TempDir Path directory;
 

@@ -7,10 +7,12 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.fixtures.Sweep;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -40,6 +42,7 @@ class FinalTest {
     }
   }
 
+  @Tag("sweep")
   @Test
   void whatIsReadIsWhatAMergeLeaves() {
     System.out.println("seed: -Dcoppice.seed=" + SEED);
@@ -48,7 +51,7 @@ class FinalTest {
     try (Engine engine =
         Engine.open(EngineConfig.at(directory).withBackgroundThreads(0).withThreads(2))) {
       Session session = new Session(engine);
-      for (int round = 0; round < 24; round++) {
+      for (int round = 0; round < Sweep.size(ENGINES.size(), 24); round++) {
         String kind = ENGINES.get(round % ENGINES.size());
         String key = List.of("k", "(k, g)", "(k % 7, g)", "(g, k DESC)").get(random.nextInt(4));
         String table = "t" + round;

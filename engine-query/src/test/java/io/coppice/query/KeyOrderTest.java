@@ -8,6 +8,7 @@ import io.coppice.engine.EngineConfig;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** ORDER BY that begins as the sorting key: rows as of sorting them all, of which few are read. */
@@ -118,6 +119,7 @@ class KeyOrderTest {
     }
   }
 
+  @Tag("slow")
   @Test
   void anOrderOfTheKeyNeedsLittleMemory() throws IOException {
     try (Engine engine =

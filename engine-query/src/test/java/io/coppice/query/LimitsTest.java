@@ -11,6 +11,7 @@ import io.coppice.fixtures.ForkedJvm;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,12 +21,14 @@ class LimitsTest {
 
   @TempDir Path directory;
 
+  @Tag("slow")
   @Test
   void tenThousandColumnsAreInsertedAndSelectedInHalfAGigabyte() throws Exception {
     System.out.print(
         ForkedJvm.run(ManyColumns.class, 512, 512, directory.toString(), "10000", "1000", "480"));
   }
 
+  @Tag("slow")
   @Test
   void aHundredMillionRowsInFewGroupsFit() throws IOException {
     try (Engine engine =
@@ -39,6 +42,7 @@ class LimitsTest {
     }
   }
 
+  @Tag("slow")
   @Test
   void aHundredMillionGroupsAreRefusedWithinTheBudget() throws IOException {
     try (Engine engine =

@@ -8,6 +8,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.fixtures.Sweep;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -16,6 +17,7 @@ import java.util.Arrays;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -146,6 +148,7 @@ class ParquetTest {
         "INSERT INTO t FROM INFILE '" + file + "'");
   }
 
+  @Tag("sweep")
   @Test
   void damageIsATypedErrorAndNothingElse() throws IOException {
     Random random = new Random(SEED);
@@ -161,7 +164,7 @@ class ParquetTest {
                       + "'"));
       Path damaged = directory.resolve("damaged.parquet");
       int footer = whole.length / 3;
-      for (int i = 0; i < 150; i++) {
+      for (int i = 0; i < Sweep.size(15, 150); i++) {
         byte[] bytes = whole.clone();
         if (i % 10 == 0) {
           bytes = Arrays.copyOf(bytes, random.nextInt(bytes.length));
@@ -186,7 +189,7 @@ class ParquetTest {
       }
     }
     System.out.printf("parquet: seed %d, %d damaged files refused, %d read%n", SEED, refused, read);
-    assertThat(refused).isGreaterThan(200);
+    assertThat(refused).isGreaterThan(Sweep.size(20, 200));
   }
 
   @Test

@@ -7,6 +7,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
 import io.coppice.engine.Event;
+import io.coppice.fixtures.Sweep;
 import io.coppice.parts.text.FileCompression;
 import io.coppice.server.http.User;
 import java.io.BufferedReader;
@@ -33,6 +34,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -383,12 +385,13 @@ class HttpInterfaceTest {
                 .isEqualTo(bytes("default.r:\tis readonly.\n")));
   }
 
+  @Tag("sweep")
   @Test
   void damagedRequestsAreAnsweredOrHungUpOn() throws IOException {
     System.out.println("seed: -Dcoppice.seed=" + SEED);
     start("");
     Random random = new Random(SEED);
-    for (int i = 0; i < 1000; i++) {
+    for (int i = 0; i < Sweep.size(50, 1000); i++) {
       byte[] request =
           bytes(
               "POST /?param_a=1&max_memory_usage=99999999&session_id=1&decompress=%d&query=SELECT+%%7Ba:Int8%%7D HTTP/1.1\r\nHost: x\r\nAuthorization: Basic ZGVmYXVsdDo=\r\nContent-Encoding: %s\r\nTransfer-Encoding: chunked\r\n\r\n6\r\nFROM t\r\n0\r\n\r\n"
@@ -658,6 +661,7 @@ class HttpInterfaceTest {
     assertThatThrownBy(endless::join).isInstanceOf(java.util.concurrent.CompletionException.class);
   }
 
+  @Tag("sweep")
   @Test
   void damagedRequestsForAPartAreAnsweredOrHungUpOnAndHoldNothing() throws IOException {
     System.out.println("seed: -Dcoppice.seed=" + SEED);
@@ -672,7 +676,7 @@ class HttpInterfaceTest {
       String good =
           "POST /?endpoint=DataPartsExchange:%2Fr/replicas/a&part=all_0_0_0&client_protocol_version=9 HTTP/1.1\r\nHost: x\r\nAuthorization: Basic YTpi\r\nContent-Length: 0\r\n\r\n";
       Random random = new Random(SEED);
-      for (int i = 0; i < 1000; i++) {
+      for (int i = 0; i < Sweep.size(50, 1000); i++) {
         byte[] request = bytes(good);
         request[random.nextInt(request.length)] = (byte) random.nextInt(i % 2 == 0 ? 128 : 256);
         assertThat(answer(port, request)).matches("(?s)|HTTP/1.*").doesNotContain("\tat ");

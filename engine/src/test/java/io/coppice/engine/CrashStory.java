@@ -238,10 +238,15 @@ final class CrashStory {
   private record Seen(String state, Set<String> frozen) {}
 
   /**
-   * Cuts at every operation with the first seed, and with {@code shortSweeps} further ones at some
-   * of them; {@code -Dcoppice.crash.seeds=n} cuts at every operation with n seeds.
+   * Where the power is cut.
+   *
+   * @param stride the first seed cuts one operation of so many
+   * @param furtherSeeds each of them cuts one operation of {@link #STRIDE}
    */
-  void cutEverywhere(int shortSweeps) throws IOException {
+  record Cuts(int stride, int furtherSeeds) {}
+
+  /** Cuts as asked; {@code -Dcoppice.crash.seeds=n} cuts at every operation with n seeds. */
+  void cut(Cuts asked) throws IOException {
     List<Seen> states = new ArrayList<>();
     states.add(new Seen("", Set.of()));
     run(new SimDisk(0), states);
@@ -249,16 +254,15 @@ final class CrashStory {
     SimDisk rehearsal = new SimDisk(0);
     assertThat(run(rehearsal, null)).isEqualTo(steps.size());
     long operations = rehearsal.operations();
-    int seeds = FULL_SWEEPS > 0 ? FULL_SWEEPS : 1 + shortSweeps;
+    int seeds = FULL_SWEEPS > 0 ? FULL_SWEEPS : 1 + asked.furtherSeeds();
     System.out.printf(
         "crash sweep %s: seeds %d to %d (-Dcoppice.seed=%d -Dcoppice.crash.seeds=%d)%n",
         name, FIRST_SEED, FIRST_SEED + seeds - 1, FIRST_SEED, seeds);
     int cuts = 0;
     int tried = 0;
     for (long seed = FIRST_SEED; seed < FIRST_SEED + seeds; seed++) {
-      boolean everywhere = seed == FIRST_SEED || FULL_SWEEPS > 0;
-      long step = everywhere ? 1 : STRIDE;
-      for (long at = everywhere ? 1 : 1 + Math.floorMod(seed, step); at <= operations; at += step) {
+      long step = FULL_SWEEPS > 0 ? 1 : seed == FIRST_SEED ? asked.stride() : STRIDE;
+      for (long at = 1 + Math.floorMod(seed, step); at <= operations; at += step) {
         tried++;
         SimDisk disk = new SimDisk(seed * 1_000_003 + at).crashAt(at);
         int done = run(disk, null);
@@ -269,7 +273,7 @@ final class CrashStory {
       }
     }
     System.out.printf("crash sweep %s: %d operations, %d cuts%n", name, operations, cuts);
-    assertThat(cuts).isGreaterThan(tried * 9 / 10);
+    assertThat(cuts).isPositive().isGreaterThanOrEqualTo(tried * 9 / 10);
   }
 
   /** Whether some parts have gone through a mutation of rows and others have yet to. */

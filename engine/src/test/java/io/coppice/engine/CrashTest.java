@@ -3,6 +3,7 @@ package io.coppice.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.fixtures.Sweep;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.TableName;
@@ -14,14 +15,17 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The power is cut at every operation of a story of statements. After it the directory opens, what
  * was acknowledged is there, and the statement that was cut is there whole or not at all.
  */
+@Tag("sweep")
 class CrashTest {
-  private static final int SHORT_SWEEPS = 2;
+  private static final CrashStory.Cuts CUTS =
+      new CrashStory.Cuts(Sweep.size(47, 1), Sweep.size(0, 2));
 
   /** Each cut is logged by what it cut; a thousand of them say nothing to a reader. */
   private static final Logger LOG = Logger.getLogger("io.coppice.engine");
@@ -65,7 +69,7 @@ class CrashTest {
         .insert("t", 10)
         .then(engine -> engine.dropTable(named("t"), false))
         .then(engine -> engine.dropDatabase("e", false))
-        .cutEverywhere(SHORT_SWEEPS);
+        .cut(CUTS);
   }
 
   /** Between the two the next start brings the database back, as it does in ClickHouse. */
@@ -92,7 +96,7 @@ class CrashTest {
                     "ATTACH TABLE e.u UUID '" + "0".repeat(8) + "-0000-0000-0000-00000000000a'"))
         .insert("e.u", 3)
         .then(engine -> engine.dropDatabase("e", false))
-        .cutEverywhere(SHORT_SWEEPS);
+        .cut(CUTS);
   }
 
   @Test
@@ -109,7 +113,7 @@ class CrashTest {
           .alter("ALTER TABLE t ADD COLUMN b Int64 DEFAULT 7")
           .alter("ALTER TABLE t MODIFY COLUMN c Int32, CLEAR COLUMN b")
           .alter("ALTER TABLE t DROP COLUMN c, ADD COLUMN c Int64 DEFAULT 8")
-          .cutEverywhere(SHORT_SWEEPS);
+          .cut(CUTS);
     }
   }
 
@@ -122,7 +126,7 @@ class CrashTest {
         .alter("ALTER TABLE t RENAME COLUMN b TO c")
         .alter("ALTER TABLE t MODIFY COLUMN c Int32, ADD COLUMN b Int64 DEFAULT 7")
         .alter("ALTER TABLE t ATTACH PARTITION ALL")
-        .cutEverywhere(SHORT_SWEEPS);
+        .cut(CUTS);
   }
 
   @Test
@@ -137,7 +141,7 @@ class CrashTest {
         .update("UPDATE t SET b = b + 1 WHERE b > 100")
         .then(engine -> engine.table("t").optimize(OptimizeOptions.FINAL))
         .update("UPDATE t SET b = 7 WHERE a = 1")
-        .cutEverywhere(SHORT_SWEEPS);
+        .cut(CUTS);
   }
 
   @Test
@@ -150,7 +154,7 @@ class CrashTest {
           .alter("ALTER TABLE t UPDATE b = b + 100 WHERE a > 1")
           .alter("ALTER TABLE t UPDATE _row_exists = 0 WHERE a = 2")
           .alter("ALTER TABLE t DELETE WHERE a = 3")
-          .cutEverywhere(SHORT_SWEEPS);
+          .cut(CUTS);
     }
   }
 
@@ -183,7 +187,7 @@ class CrashTest {
         .alter("ALTER TABLE t UNFREEZE PARTITION 1 WITH NAME 'b'")
         .alter("ALTER TABLE t UNFREEZE WITH NAME 'b'")
         .then(engine -> engine.truncateTable(named("t"), false))
-        .cutEverywhere(SHORT_SWEEPS);
+        .cut(CUTS);
   }
 
   @Test
@@ -200,7 +204,7 @@ class CrashTest {
         .insert("t", 1)
         .insert("t", 1)
         .repeatingTheStepThatWasCut()
-        .cutEverywhere(SHORT_SWEEPS);
+        .cut(CUTS);
   }
 
   @Test
@@ -218,7 +222,7 @@ class CrashTest {
           .insertParted("t", 1, 11)
           .alter("ALTER TABLE t ADD COLUMN c Int64 DEFAULT a")
           .then(engine -> engine.table("t").optimize(OptimizeOptions.FINAL))
-          .cutEverywhere(SHORT_SWEEPS);
+          .cut(CUTS);
     }
   }
 
@@ -237,20 +241,20 @@ class CrashTest {
         .later(Duration.ofDays(8))
         .then(engine -> expect(engine, "a"))
         .insert("t", 20)
-        .cutEverywhere(SHORT_SWEEPS);
+        .cut(CUTS);
     new CrashStory("TTL of a column")
         .create(create("t").replace("DEFAULT a", "TTL " + end) + wide)
         .insert("t", 1, 3)
         .alter("ALTER TABLE t UPDATE b = 7 WHERE 1")
         .later(Duration.ofDays(2))
         .then(engine -> expect(engine, "b", 0L, 7L))
-        .cutEverywhere(SHORT_SWEEPS);
+        .cut(CUTS);
     new CrashStory("TTL with GROUP BY")
         .create(create("t") + " TTL " + end + " GROUP BY a SET b = sum(b)" + wide)
         .insert("t", 1, 1, 3, 3)
         .later(Duration.ofDays(2))
         .then(engine -> expect(engine, "b", 2L, 3L, 3L))
-        .cutEverywhere(SHORT_SWEEPS);
+        .cut(CUTS);
   }
 
   /** Where rows are summed, a source that came back beside its result would show. */
@@ -264,7 +268,7 @@ class CrashTest {
         .insert("t", 3)
         .optimize("t", OptimizeOptions.FINAL)
         .then(engine -> expect(engine, "b", 1L, 4L, 6L))
-        .cutEverywhere(SHORT_SWEEPS);
+        .cut(CUTS);
     new CrashStory("OPTIMIZE column by column, and DEDUPLICATE")
         .create(
             create("t")
@@ -276,7 +280,7 @@ class CrashTest {
         .optimize("t", OptimizeOptions.FINAL)
         .optimize("t", new OptimizeOptions(Optional.of("all"), true, false, List.of("a"), false))
         .then(engine -> expect(engine, "b", 1L, 2L, 3L))
-        .cutEverywhere(SHORT_SWEEPS);
+        .cut(CUTS);
   }
 
   /** Makes sure that a story tells what it is meant to. */
@@ -299,6 +303,6 @@ class CrashTest {
         .insert("t", 4)
         .then(engine -> engine.restoreTable(backup, named("t"), named("t"), true))
         .then(engine -> assertThat(engine.table("t").rowCount()).isEqualTo(7))
-        .cutEverywhere(SHORT_SWEEPS);
+        .cut(CUTS);
   }
 }

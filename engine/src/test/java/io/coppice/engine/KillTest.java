@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.disk.Disk;
 import io.coppice.fixtures.ForkedJvm;
+import io.coppice.fixtures.Sweep;
 import io.coppice.parts.scan.BatchStream;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -16,6 +17,7 @@ import java.util.Random;
 import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.arrow.vector.BigIntVector;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,9 +26,10 @@ import org.junit.jupiter.api.io.TempDir;
  * again on the same directory: each time all that it had acknowledged is there, once, and nothing
  * is left lying about. {@code -Dcoppice.kills=200} for as many kills.
  */
+@Tag("sweep")
 class KillTest {
   private static final long SEED = Long.getLong("coppice.seed", 20261224L);
-  private static final int KILLS = Integer.getInteger("coppice.kills", 4);
+  private static final int KILLS = Integer.getInteger("coppice.kills", Sweep.size(1, 4));
 
   @TempDir Path directory;
 

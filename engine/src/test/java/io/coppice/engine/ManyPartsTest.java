@@ -35,6 +35,7 @@ class ManyPartsTest {
     return table;
   }
 
+  @Tag("slow")
   @Test
   void twoThousandPartsOpenAndTellHowFarTheyAre() throws IOException {
     int count = 2000;

@@ -24,11 +24,13 @@ class MergeMemoryTest {
             Integer.toString(budget)));
   }
 
+  @Tag("slow")
   @Test
   void tenPartsOfTenThousandColumnsAreMergedInHalfAGigabyte() throws Exception {
     merge(512, 512, 10, 10_000, 500, 448);
   }
 
+  @Tag("slow")
   @Test
   void manyRowsAreMergedWithTheMemoryOfFew() throws Exception {
     merge(200, 128, 5, 2, 2_000_000, 96);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.error.EngineException;
 import io.coppice.fixtures.Golden;
+import io.coppice.fixtures.Sweep;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.compress.Decompressor;
@@ -22,6 +23,7 @@ import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -65,10 +67,11 @@ class DamagedFilesTest {
 
   private void sweep(String kind, byte[] good, Random random, Consumer<byte[]> reader) {
     reader.accept(good);
-    for (int size = 0; size < good.length; size++) {
+    int stride = Sweep.size(11, 1);
+    for (int size = 0; size < good.length; size += stride) {
       tryIt(kind, Arrays.copyOf(good, size), reader);
     }
-    for (int at = 0; at < good.length; at++) {
+    for (int at = 0; at < good.length; at += stride) {
       byte[] flipped = good.clone();
       flipped[at] ^= (byte) (1 << random.nextInt(8));
       tryIt(kind, flipped, reader);
@@ -85,7 +88,7 @@ class DamagedFilesTest {
       "99999999999999999999".getBytes(StandardCharsets.US_ASCII)
     };
     for (byte[] number : absurd) {
-      for (int at = 0; at <= good.length - number.length; at++) {
+      for (int at = 0; at <= good.length - number.length; at += stride) {
         byte[] written = good.clone();
         System.arraycopy(number, 0, written, at, number.length);
         tryIt(kind, written, reader);
@@ -110,6 +113,7 @@ class DamagedFilesTest {
     return new GoldenParts.Part(golden, golden.unpackParts(temp.resolve(name)).get(0));
   }
 
+  @Tag("sweep")
   @Test
   void filesAreReadOrRefused() {
     String given = System.getProperty("coppice.seed", "");

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ParserTest {
@@ -150,6 +151,7 @@ class ParserTest {
         .hasMessageContaining("more than one ORDER BY");
   }
 
+  @Tag("slow")
   @Test
   void hostileTextEndsInATreeOrATypedError() {
     List<String> pieces =
@@ -282,6 +284,7 @@ class ParserTest {
     }
   }
 
+  @Tag("slow")
   @Test
   void tenThousandColumnsAreRead() {
     String columns =

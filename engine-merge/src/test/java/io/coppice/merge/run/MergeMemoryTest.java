@@ -20,6 +20,7 @@ import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.BaseIntVector;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -34,6 +35,7 @@ class MergeMemoryTest {
 
   @TempDir Path directory;
 
+  @Tag("slow")
   @Test
   void aThousandColumnsOfTenPartsAreMergedOneByOneInAFifthOfTheirSize() throws Exception {
     LocalDisk disk = new LocalDisk(directory);

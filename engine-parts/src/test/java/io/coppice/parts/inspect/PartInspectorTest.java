@@ -23,6 +23,7 @@ import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.UInt4Vector;
 import org.apache.arrow.vector.VectorSchemaRoot;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -164,6 +165,7 @@ class PartInspectorTest {
     }
   }
 
+  @Tag("slow")
   @Test
   void everyFlippedByteAndEveryCutOfAListedFileIsFoundWithItsName() throws Exception {
     System.out.println("inspect: seed " + SEED);

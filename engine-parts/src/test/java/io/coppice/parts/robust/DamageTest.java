@@ -6,6 +6,7 @@ import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.fixtures.Column;
+import io.coppice.fixtures.Sweep;
 import io.coppice.parts.format.ChecksumsFile;
 import io.coppice.parts.inspect.PartInspector;
 import io.coppice.parts.nativeformat.NativeWriter;
@@ -236,6 +237,7 @@ class DamageTest {
         "damage: %s: %d parts%n", what, counts.values().stream().mapToInt(c -> c[0] + c[1]).sum());
   }
 
+  @Tag("sweep")
   @Test
   void noByteThatAChecksumCoversGivesAWrongRowWhenItIsFlipped() {
     Random random = new Random(SEED);
@@ -243,7 +245,7 @@ class DamageTest {
       for (Map.Entry<String, byte[]> file : subject.files().entrySet()) {
         int size = file.getValue().length;
         int tries = Math.min(size, 16);
-        for (int i = 0; i < tries; i++) {
+        for (int i = 0; i < tries; i += Sweep.size(9, 1)) {
           int at = size <= 16 || i < 8 ? i : random.nextInt(size);
           byte[] flipped = file.getValue().clone();
           flipped[at] ^= (byte) (1 << random.nextInt(8));
@@ -259,12 +261,13 @@ class DamageTest {
     print("a bit flipped");
   }
 
+  @Tag("sweep")
   @Test
   void aFileCutAtAnyLengthOrMadeLongerIsRefused() {
     for (Subject subject : subjects) {
       for (Map.Entry<String, byte[]> file : subject.files().entrySet()) {
         int size = file.getValue().length;
-        for (int to = 0; to < size; to += size > 400 ? 7 : 1) {
+        for (int to = 0; to < size; to += Sweep.size(19, 1) * (size > 400 ? 7 : 1)) {
           attempt(
               subject,
               with(subject.files(), file.getKey(), Arrays.copyOf(file.getValue(), to)),
@@ -285,6 +288,7 @@ class DamageTest {
     print("cut");
   }
 
+  @Tag("slow")
   @Test
   void aFileThatIsMissingOrAnothersIsRefused() throws IOException {
     for (Subject subject : subjects) {
@@ -344,9 +348,10 @@ class DamageTest {
     print("data files of equal size swapped");
   }
 
+  @Tag("sweep")
   @Test
   void nonsenseUnderRightChecksumsIsReadAsSomethingOrRefused() {
-    sealed(1_500, SEED);
+    sealed(Sweep.size(150, 1_500), SEED);
     print("nonsense under right checksums");
   }
 

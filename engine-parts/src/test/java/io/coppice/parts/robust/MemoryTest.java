@@ -28,6 +28,7 @@ class MemoryTest {
 
   @TempDir Path directory;
 
+  @Tag("slow")
   @Test
   void tenThousandColumnsFitIntoHalfAGigabyteAsACompactPart() throws Exception {
     System.out.print(
@@ -42,6 +43,7 @@ class MemoryTest {
             "min_bytes_for_wide_part = 1099511627776"));
   }
 
+  @Tag("slow")
   @Test
   void tenThousandColumnsFitIntoHalfAGigabyteAsAWidePart() throws Exception {
     System.out.print(
@@ -56,6 +58,7 @@ class MemoryTest {
             "min_bytes_for_wide_part = 0"));
   }
 
+  @Tag("slow")
   @Test
   void manyRowsAreBuiltWithTheMemoryOfABlock() throws Exception {
     System.out.print(

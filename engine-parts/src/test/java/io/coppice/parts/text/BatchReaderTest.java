@@ -7,6 +7,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.fixtures.Column;
 import io.coppice.fixtures.RandomData;
+import io.coppice.fixtures.Sweep;
 import io.coppice.parts.table.TableDefinition;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -21,6 +22,7 @@ import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class BatchReaderTest {
@@ -409,9 +411,11 @@ class BatchReaderTest {
     }
   }
 
+  @Tag("sweep")
   @Test
   void damagedInputIsReadOrRefusedAndNothingElse() throws IOException {
     Random random = new Random(SEED);
+    int tries = Sweep.size(20, 400);
     int refused = 0;
     int read = 0;
     List<Column> columns = Batches.columns(Batches.TYPES);
@@ -424,7 +428,7 @@ class BatchReaderTest {
               .toList();
       for (DataFormat format : inputs) {
         byte[] whole = Batches.write(format, batch, allocator);
-        for (int i = 0; i < 400; i++) {
+        for (int i = 0; i < tries; i++) {
           byte[] bytes = whole.clone();
           if (i % 2 == 0) {
             bytes = java.util.Arrays.copyOf(bytes, random.nextInt(bytes.length));
@@ -445,6 +449,6 @@ class BatchReaderTest {
     }
     System.out.printf(
         "formats: seed %d, damaged inputs: %d refused, %d read, none else%n", SEED, refused, read);
-    assertThat(refused).isGreaterThan(500);
+    assertThat(refused).isGreaterThan(tries * 5 / 4);
   }
 }

@@ -32,6 +32,7 @@ import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.Float8Vector;
 import org.apache.arrow.vector.VectorSchemaRoot;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Parts that several threads write are those that one writes. */
@@ -134,6 +135,7 @@ class ThreadsTest {
     }
   }
 
+  @Tag("slow")
   @Test
   void whoAsksWorksAloneWhenNoThreadIsFreeOrTheExecutorEnds() throws IOException {
     Executor busy = task -> {};

@@ -7,6 +7,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.fixtures.Sweep;
 import io.coppice.parts.text.BatchWriter;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.query.QueryResult;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,9 +35,10 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>{@code -Dcoppice.seeds=N} runs N seeds, from {@code -Dcoppice.seed} on.
  */
+@Tag("sweep")
 class PruningPropertyTest {
   private static final long FIRST = Long.getLong("coppice.seed", 1);
-  private static final int SEEDS = Integer.getInteger("coppice.seeds", 300);
+  private static final int SEEDS = Integer.getInteger("coppice.seeds", Sweep.size(20, 300));
   private static final int MAX_FAILURES = 12;
   private static final List<String> ZONES =
       List.of("UTC", "UTC", "UTC", "UTC", "Asia/Dubai", "America/New_York");

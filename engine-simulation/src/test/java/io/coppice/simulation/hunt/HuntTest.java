@@ -2,6 +2,7 @@ package io.coppice.simulation.hunt;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.fixtures.Sweep;
 import io.coppice.simulation.SimWorld;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -17,36 +18,49 @@ import org.junit.jupiter.api.Test;
 class HuntTest {
   private static final long FIRST = Long.getLong("coppice.seed", 0);
 
+  @Tag("sweep")
   @Test
-  void fiveHundredStoriesEndWellAndTakeEveryRarePath() {
+  void storiesEndWellAndTakeEveryRarePath() {
     Hunt hunt = new Hunt(Variant.SOUND);
-    assertThat(hunt.run(FIRST, 500, Optional.empty())).as("seeds that failed").isEmpty();
-    assertThat(hunt.neverHit()).isEmpty();
+    assertThat(hunt.run(FIRST, Sweep.size(15, 500), Optional.empty()))
+        .as("seeds that failed")
+        .isEmpty();
+    if (Sweep.isLong()) { // a few seeds cannot reach every rare path
+      assertThat(hunt.neverHit()).isEmpty();
+    }
   }
 
+  @Tag("sweep")
   @Test
-  void aHundredRestoresInBadWeatherEndWell() {
-    assertThat(new Hunt(Variant.SOUND).run(Hunt.FIRST_RESTORE_SEED + FIRST, 100, Optional.empty()))
+  void restoresInBadWeatherEndWell() {
+    assertThat(
+            new Hunt(Variant.SOUND)
+                .run(Hunt.FIRST_RESTORE_SEED + FIRST, Sweep.size(5, 100), Optional.empty()))
         .as("seeds that failed")
         .isEmpty();
   }
 
+  @Tag("sweep")
   @Test
-  void fiftyStoriesBesideAServerEndWell() {
-    assertThat(new Hunt(Variant.SOUND).run(Hunt.FIRST_SERVER_SEED + FIRST, 50, Optional.empty()))
+  void storiesBesideAServerEndWell() {
+    assertThat(
+            new Hunt(Variant.SOUND)
+                .run(Hunt.FIRST_SERVER_SEED + FIRST, Sweep.size(5, 50), Optional.empty()))
         .as("seeds that failed")
         .isEmpty();
   }
 
+  @Tag("sweep")
   @Test
   void aSeedTellsTheSameStoryEachTime() {
+    int seeds = Sweep.size(2, 15);
     Set<List<String>> stories = new HashSet<>();
-    for (long seed = FIRST; seed < FIRST + 15; seed++) {
+    for (long seed = FIRST; seed < FIRST + seeds; seed++) {
       List<String> once = trace(seed);
       assertThat(trace(seed)).as("seed %d", seed).hasSizeGreaterThan(50).isEqualTo(once);
       stories.add(once);
     }
-    assertThat(stories).hasSize(15);
+    assertThat(stories).hasSize(seeds);
   }
 
   /** Spares the stories in which a flaw can hardly matter. */
@@ -70,6 +84,7 @@ class HuntTest {
     return lines;
   }
 
+  @Tag("slow")
   @Test
   void everyBrokenProtocolIsCaughtInAStoryThatTheSoundOnePasses() {
     for (Variant variant : EnumSet.complementOf(EnumSet.of(Variant.SOUND))) {

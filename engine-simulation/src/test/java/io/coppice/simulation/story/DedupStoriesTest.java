@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -137,6 +138,7 @@ class DedupStoriesTest extends TwoReplicas {
         .allMatch(result -> result.rows() == 0);
   }
 
+  @Tag("slow")
   @Test
   void anInsertOfManyBlocksThatIsCutAtAThousandPointsAndSentAgainHasEachRowOnce() {
     b.stop();

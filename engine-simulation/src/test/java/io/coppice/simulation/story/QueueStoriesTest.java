@@ -6,6 +6,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.MultiResult.Committed;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.sim.SimEnsemble;
+import io.coppice.fixtures.Sweep;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.exchange.SimPartTransport;
 import io.coppice.replicated.probe.Probe;
@@ -14,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -60,13 +62,14 @@ class QueueStoriesTest extends TwoReplicas {
     assertThat(world.running().get(0).parts("t")).containsExactly("0_0_1_1");
   }
 
+  @Tag("sweep")
   @Test
   void aThousandReplacementsWhosePartsAreGoneEverywhereLeaveAnEmptyQueue() {
     create();
     a.sql("CREATE TABLE source " + COLUMNS + " ENGINE = MergeTree PARTITION BY p ORDER BY x");
     a.sql("INSERT INTO source VALUES (0, 1, 1)");
     b.sql("SYSTEM STOP PULLING REPLICATION LOG t");
-    for (int i = 0; i < 1000; i++) {
+    for (int i = 0; i < Sweep.size(100, 1000); i++) {
       a.sql("ALTER TABLE t REPLACE PARTITION 0 FROM source");
     }
     a.sql("DROP TABLE t");
@@ -318,6 +321,7 @@ class QueueStoriesTest extends TwoReplicas {
     assertThat(detached(a)).isEmpty();
   }
 
+  @Tag("slow")
   @Test
   void aThousandTablesAreReadDuringAnOutageAndWritableAfterIt() {
     twoParts();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.sim.Fault;
+import io.coppice.fixtures.Sweep;
 import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
 import java.util.List;
@@ -106,10 +107,11 @@ class RestoreStoriesTest extends TwoReplicas {
     return second ? b : a;
   }
 
+  @Tag("sweep")
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aRestoreSurvivesAPowerCutAtEveryDiskOperation(boolean second) {
-    for (int step = 0; ; step++) {
+    for (int step = 0; ; step += Sweep.size(17, 1)) {
       SimReplica cut = next(second);
       cut.disk().crashAt(cut.disk().operations() + step);
       attempt(cut);
@@ -124,12 +126,13 @@ class RestoreStoriesTest extends TwoReplicas {
     }
   }
 
+  @Tag("sweep")
   @ParameterizedTest
   @EnumSource
   void aRestoreSurvivesAFaultAtEveryTransaction(Fault fault) {
     for (boolean second : List.of(false, true)) {
       boolean reached = true;
-      for (int step = 0; reached; step++) {
+      for (int step = 0; reached; step += Sweep.size(4, 1)) {
         SimReplica cut = next(second);
         AtomicInteger left = new AtomicInteger(step);
         cut.ensemble().failNext(fault, ops -> !ops.isEmpty() && left.getAndDecrement() == 0);
