@@ -33,7 +33,9 @@
     <module>engine-simulation</module>
     <module>engine-server</module>
     <module>engine-cli</module>
-    <module>bench</module>
+    <module>bom</module>
+    <module>distribution</module>
+    <module>architecture</module>
   </modules>
 
   <properties>
@@ -52,9 +54,14 @@
     <jvm.flags.newer/>
     <jvm.flags>--add-opens=java.base/java.nio=ALL-UNNAMED ${jvm.flags.newer}</jvm.flags>
     <test.heap>-Xmx1536m</test.heap>
+    <!-- Quick tests end before the optimizing compiler would pay. -->
+    <test.jit>-XX:TieredStopAtLevel=1</test.jit>
     <test.flags/>
+    <test.tmpdir>${java.io.tmpdir}</test.tmpdir>
     <test.groups/>
-    <test.excludedGroups>peer,hunt</test.excludedGroups>
+    <test.excludedGroups>slow,peer,hunt</test.excludedGroups>
+    <forkCount>2</forkCount>
+    <coppice.sweep>quick</coppice.sweep>
     <coppice.seed/>
   </properties>
 
@@ -157,6 +164,11 @@
       <dependency>
         <groupId>io.coppice</groupId>
         <artifactId>engine-server</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.coppice</groupId>
+        <artifactId>engine-simulation</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -416,13 +428,14 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>${jvm.flags} ${test.heap} -XX:+UseSerialGC ${test.flags} -Duser.language=en -Duser.country=US -Dfile.encoding=UTF-8</argLine>
+            <argLine>${jvm.flags} ${test.heap} -XX:+UseSerialGC ${test.jit} ${test.flags} "-Djava.io.tmpdir=${test.tmpdir}" -Duser.language=en -Duser.country=US -Dfile.encoding=UTF-8</argLine>
             <groups>${test.groups}</groups>
             <excludedGroups>${test.excludedGroups}</excludedGroups>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>false</redirectTestOutputToFile>
             <systemPropertyVariables>
               <coppice.seed>${coppice.seed}</coppice.seed>
+              <coppice.sweep>${coppice.sweep}</coppice.sweep>
               <coppice.root>${maven.multiModuleProjectDirectory}</coppice.root>
             </systemPropertyVariables>
           </configuration>
@@ -431,6 +444,18 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
           <version>3.4.2</version>
+          <executions>
+            <execution>
+              <id>default-jar</id>
+              <configuration>
+                <archive>
+                  <manifestEntries>
+                    <Automatic-Module-Name>${module.name}</Automatic-Module-Name>
+                  </manifestEntries>
+                </archive>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.antlr</groupId>
@@ -605,7 +630,76 @@
       <properties>
         <test.groups>peer</test.groups>
         <test.excludedGroups>hunt</test.excludedGroups>
+        <test.jit/>
       </properties>
+    </profile>
+    <profile>
+      <!-- The slow tests, and the sweeps at their full size: mvn -B -ntp verify -Plong -->
+      <id>long</id>
+      <properties>
+        <test.groups>slow,sweep</test.groups>
+        <test.excludedGroups>peer,hunt</test.excludedGroups>
+        <test.jit/>
+        <coppice.sweep>long</coppice.sweep>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Another place for the tests' files. A file system in memory makes them faster. -->
+      <id>test-tmpdir</id>
+      <activation>
+        <property>
+          <name>env.COPPICE_TEST_TMPDIR</name>
+        </property>
+      </activation>
+      <properties>
+        <test.tmpdir>${env.COPPICE_TEST_TMPDIR}</test.tmpdir>
+      </properties>
+    </profile>
+    <profile>
+      <!-- The benchmarks. They need JMH and DuckDB, which other builds need not download. -->
+      <id>bench</id>
+      <modules>
+        <module>bench</module>
+      </modules>
+    </profile>
+    <profile>
+      <!-- Source and Javadoc jars: mvn -B -ntp -Prelease -DskipTests install -->
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-source-plugin</artifactId>
+            <version>3.3.1</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>jar-no-fork</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <version>3.11.2</version>
+            <configuration>
+              <doclint>none</doclint>
+              <quiet>true</quiet>
+              <legacyMode>true</legacyMode>
+              <detectOfflineLinks>false</detectOfflineLinks>
+              <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
+            </configuration>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>jar</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
   </profiles>
 </project>

@@ -10,6 +10,12 @@
   <artifactId>bench</artifactId>
   <description>Measurements.</description>
 
+  <properties>
+    <module.name>io.coppice.bench</module.name>
+    <maven.install.skip>true</maven.install.skip>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.coppice</groupId>
@@ -104,6 +110,14 @@
 
   <build>
     <plugins>
+      <plugin>
+        <!-- The quick build leaves this module out, so the long run takes its untagged tests too. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <groups combine.self="override"/>
+        </configuration>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>

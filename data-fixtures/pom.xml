@@ -10,6 +10,10 @@
   <artifactId>data-fixtures</artifactId>
   <description>Data, never fakes: generators, golden parts made by real ClickHouse, a real data set.</description>
 
+  <properties>
+    <module.name>io.coppice.fixtures</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.coppice</groupId>

@@ -10,6 +10,10 @@
   <artifactId>engine-backup</artifactId>
   <description>Backups in ClickHouse's form: one manifest, each file once, all verified.</description>
 
+  <properties>
+    <module.name>io.coppice.backup</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.coppice</groupId>

@@ -10,6 +10,10 @@
   <artifactId>engine-base</artifactId>
   <description>The ground: disk, time, hashing, bytes, errors, settings.</description>
 
+  <properties>
+    <module.name>io.coppice.base</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>com.google.errorprone</groupId>

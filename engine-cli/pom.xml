@@ -10,6 +10,10 @@
   <artifactId>engine-cli</artifactId>
   <description>The coppice command line.</description>
 
+  <properties>
+    <module.name>io.coppice.cli</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.coppice</groupId>

@@ -10,6 +10,10 @@
   <artifactId>engine-column</artifactId>
   <description>Columns on Arrow and their bytes: encodings, compression, Native blocks, index and metadata files.</description>
 
+  <properties>
+    <module.name>io.coppice.column</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.coppice</groupId>

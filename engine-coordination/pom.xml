@@ -10,6 +10,10 @@
   <artifactId>engine-coordination</artifactId>
   <description>Sessions with ZooKeeper or Keeper, real and simulated.</description>
 
+  <properties>
+    <module.name>io.coppice.coordination</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.coppice</groupId>

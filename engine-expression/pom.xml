@@ -10,6 +10,10 @@
   <artifactId>engine-expression</artifactId>
   <description>ClickHouse's functions and aggregate functions over Arrow batches.</description>
 
+  <properties>
+    <module.name>io.coppice.expression</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.coppice</groupId>

@@ -10,6 +10,10 @@
   <artifactId>engine-language</artifactId>
   <description>ClickHouse's dialect as typed trees and back to its canonical text.</description>
 
+  <properties>
+    <module.name>io.coppice.language</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.coppice</groupId>

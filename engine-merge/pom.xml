@@ -10,6 +10,10 @@
   <artifactId>engine-merge</artifactId>
   <description>Which parts to merge, and merging them.</description>
 
+  <properties>
+    <module.name>io.coppice.merge</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.coppice</groupId>

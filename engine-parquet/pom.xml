@@ -10,6 +10,10 @@
   <artifactId>engine-parquet</artifactId>
   <description>The format Parquet, found on the class path by those who read and write formats.</description>
 
+  <properties>
+    <module.name>io.coppice.parquet</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.coppice</groupId>

@@ -10,6 +10,10 @@
   <artifactId>engine-parts</artifactId>
   <description>A part: its name, its files, writing it, scanning it, the set of live ones.</description>
 
+  <properties>
+    <module.name>io.coppice.parts</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.apache.arrow</groupId>

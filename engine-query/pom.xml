@@ -10,6 +10,10 @@
   <artifactId>engine-query</artifactId>
   <description>Statements carried out: SELECT over the tables of an engine, column-wise on Arrow.</description>
 
+  <properties>
+    <module.name>io.coppice.query</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.coppice</groupId>

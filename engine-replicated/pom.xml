@@ -10,6 +10,10 @@
   <artifactId>engine-replicated</artifactId>
   <description>Replicas of one table agree: log, queue, insert, fetch, quorum.</description>
 
+  <properties>
+    <module.name>io.coppice.replicated</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.coppice</groupId>

@@ -10,6 +10,10 @@
   <artifactId>engine-server</artifactId>
   <description>An engine on the network: ClickHouse's HTTP interface and interserver port.</description>
 
+  <properties>
+    <module.name>io.coppice.server</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.coppice</groupId>

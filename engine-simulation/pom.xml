@@ -10,6 +10,12 @@
   <artifactId>engine-simulation</artifactId>
   <description>Replicas on simulated disks, coordinator, network and time, all from one seed.</description>
 
+  <properties>
+    <module.name>io.coppice.simulation</module.name>
+    <maven.install.skip>true</maven.install.skip>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.coppice</groupId>

@@ -10,6 +10,10 @@
   <artifactId>engine</artifactId>
   <description>What an embedder holds: an engine over a data directory, its databases and tables.</description>
 
+  <properties>
+    <module.name>io.coppice.engine</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.coppice</groupId>
