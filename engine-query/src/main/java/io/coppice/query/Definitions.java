@@ -3,13 +3,15 @@ package io.coppice.query;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
-import io.coppice.engine.Table;
+import io.coppice.engine.Storage;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.AttachTable;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.Definition;
 import io.coppice.language.statement.DeleteRows;
 import io.coppice.language.statement.Detach;
 import io.coppice.language.statement.Drop;
@@ -47,7 +49,7 @@ final class Definitions {
   void run(Statement statement) {
     if (statement instanceof CreateTable create) {
       create.orderBy().ifPresent(Definitions::refuseAlias);
-      engine.createTable(here(create), Settings.allowing(context.settings()));
+      engine.createStorage(here(create), Settings.allowing(context.settings()));
     } else if (statement instanceof CreateDatabase create) {
       engine.createDatabase(create);
     } else if (statement instanceof Drop drop) {
@@ -61,7 +63,7 @@ final class Definitions {
     } else if (statement instanceof Detach detach) {
       engine.detachTable(here(detach.name()), detach.ifExists(), detach.permanently());
     } else if (statement instanceof AttachTable attach && attach.from().isEmpty()) {
-      engine.attachTable(here(attach.table()), attach.ifNotExists());
+      engine.attachStorage(here(attach.table()), attach.ifNotExists());
     } else if (statement instanceof Alter alter) {
       for (Alter.Command command : alter.commands()) {
         if (command instanceof Alter.ModifyOrderBy order) {
@@ -123,15 +125,34 @@ final class Definitions {
         : source;
   }
 
+  /** A stored definition cannot depend on a session, so currentDatabase() becomes a name. */
+  private Definition here(Definition named) {
+    return new Definition(
+        named.name(),
+        named.arguments().stream()
+            .map(
+                argument ->
+                    argument instanceof Expression.FunctionCall call
+                            && call.name().matches("(?i)(current_?)?database")
+                        ? new Literal.StringLiteral(context.database())
+                        : argument)
+            .toList());
+  }
+
   private CreateTable here(CreateTable create) {
     return create
+        .engine()
+        .filter(named -> named.name().equals("Distributed"))
+        .map(named -> create.with(here(named)))
+        .orElse(create)
         .in(here(create.name()).database().orElseThrow())
         .from(create.source().map(this::here));
   }
 
   /** Makes the table of CREATE … AS SELECT; empty if it is there already and that is fine. */
-  Optional<Table> createAs(CreateTable create, CreateTable.Source.Rows source) throws IOException {
-    boolean there = engine.findTable(here(create.name())).isPresent();
+  Optional<Storage> createAs(CreateTable create, CreateTable.Source.Rows source)
+      throws IOException {
+    boolean there = engine.findStorage(here(create.name())).isPresent();
     if (there && create.ifNotExists()) {
       return Optional.empty();
     }
@@ -153,7 +174,7 @@ final class Definitions {
       }
     }
     return Optional.of(
-        engine.createTable(
+        engine.createStorage(
             here(create).with(columns).from(Optional.empty()),
             Settings.allowing(context.settings())));
   }
@@ -201,7 +222,7 @@ final class Definitions {
         if (!absent || !pair.ifExists()) {
           engine.renameDatabase(pair.from().table(), pair.to().table());
         }
-      } else if (!pair.ifExists() || engine.findTable(here(pair.from())).isPresent()) {
+      } else if (!pair.ifExists() || engine.findStorage(here(pair.from())).isPresent()) {
         engine.renameTable(here(pair.from()), here(pair.to()));
       }
     }

@@ -2,7 +2,7 @@ package io.coppice.query;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.engine.Table;
+import io.coppice.engine.Storage;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -65,7 +65,7 @@ final class Descriptions {
         if (database.equals(SystemTables.DATABASE)) {
           SystemTables.all().forEach(table -> names.add(table.name()));
         }
-        for (Table table : context.engine().tables()) {
+        for (Storage table : context.engine().storages()) {
           if (table.name().database().orElseThrow().equals(database)) {
             names.add(table.name().table());
           }
@@ -84,7 +84,7 @@ final class Descriptions {
                   List.of(
                       context
                           .engine()
-                          .table(show.name().orElseThrow().in(context.database()))
+                          .storage(show.name().orElseThrow().in(context.database()))
                           .create()
                           .text())),
               context.allocator());
@@ -211,7 +211,7 @@ final class Descriptions {
     List<List<String>> rows = new ArrayList<>();
     if (describe.source() instanceof Select.Source.Table named
         && !named.name().in(context.database()).database().get().equals(SystemTables.DATABASE)) {
-      Table table = context.engine().table(named.name().in(context.database()));
+      Storage table = context.engine().storage(named.name().in(context.database()));
       table.create().columns().forEach(column -> rows.add(described(column)));
     } else {
       try (Source source = QueryPlanner.of(context).source(describe.source())) {
@@ -251,7 +251,7 @@ final class Descriptions {
                       .anyMatch(table -> table.name().equals(exists.name().table()))
                   || List.of("one", "numbers").contains(exists.name().table())
               : context.engine().databases().contains(database)
-                  && context.engine().findTable(exists.name().in(database)).isPresent();
+                  && context.engine().findStorage(exists.name().in(database)).isPresent();
     }
     return FixedRows.number("result", found ? 1 : 0, context.allocator());
   }

@@ -2,9 +2,14 @@ package io.coppice.query;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.insert.InsertOptions;
+import io.coppice.distributed.link.BlockIds;
+import io.coppice.engine.DistributedTable;
 import io.coppice.engine.InsertResult;
+import io.coppice.engine.InsertSettings;
+import io.coppice.engine.Storage;
+import io.coppice.engine.StorageInsert;
 import io.coppice.engine.Table;
-import io.coppice.engine.TableInsert;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Column.DefaultKind;
@@ -55,7 +60,7 @@ final class Inserts {
       return new InsertResult(
           intoFunction(insert, insert.function().get(), data), List.of(), 0, 0, 0);
     }
-    Table table = context.engine().table(insert.table().orElseThrow().in(context.database()));
+    Storage table = context.engine().storage(insert.table().orElseThrow().in(context.database()));
     List<ColumnDefinition> columns = columns(table, insert.columns());
     if (insert.source() instanceof Insert.Source.Rows rows) {
       return insert(table, columns, rows.query().body());
@@ -64,16 +69,17 @@ final class Inserts {
       return insert(insert, table, columns, data.blocks().get());
     }
     Optional<InputStream> all = data.stream();
-    if (QueuedInsert.wanted(insert, context)) {
+    if (queues(insert, table)) {
       QueuedInsert queued = new QueuedInsert(context);
       InputStream in = all.orElse(InputStream.nullInputStream());
       byte[] head = in.readNBytes(queued.mostBytes() + 1);
       if (head.length <= queued.mostBytes()) {
-        return queued.insert(insert, table, columns, format(insert), head, token());
+        return queued.insert(
+            insert, table.table().orElseThrow(), columns, format(insert), head, token());
       }
       all = Optional.of(new SequenceInputStream(new ByteArrayInputStream(head), in));
     }
-    try (TableInsert into = begin(table, columns, true)) {
+    try (StorageInsert into = begin(table, columns, true)) {
       read(insert, all, table.definition(), columns, into::add);
       return into.finish();
     }
@@ -81,42 +87,67 @@ final class Inserts {
 
   /** Inserts the blocks of the native protocol. */
   private InsertResult insert(
-      Insert insert, Table table, List<ColumnDefinition> columns, InsertBlocks from)
+      Insert insert, Storage table, List<ColumnDefinition> columns, InsertBlocks from)
       throws IOException {
     try (ReceivedBlocks blocks =
         new ReceivedBlocks(context, from, columns, table.definition().columns())) {
       QueuedInsert queued = new QueuedInsert(context);
-      if (QueuedInsert.wanted(insert, context) && blocks.endWithin(queued.mostBytes())) {
+      if (queues(insert, table) && blocks.endWithin(queued.mostBytes())) {
         return queued.insert(
             insert,
-            table,
+            table.table().orElseThrow(),
             columns,
             DataFormat.NATIVE,
             blocks.takeAll(),
             blocks.sizeBytes(),
             token());
       }
-      try (TableInsert into = begin(table, columns, true)) {
+      try (StorageInsert into = begin(table, columns, true)) {
         blocks.forEach(into::add);
         return into.finish();
       }
     }
   }
 
-  private TableInsert begin(Table table, List<ColumnDefinition> columns, boolean deduplicated) {
-    TableInsert into =
-        table
-            .insert(InsertSetting.insert(context.settings()))
-            .ofColumns(columns.stream().map(ColumnDefinition::name).toList());
+  private StorageInsert begin(Storage table, List<ColumnDefinition> columns, boolean deduplicated) {
+    StorageInsert into =
+        begin(table).ofColumns(columns.stream().map(ColumnDefinition::name).toList());
     Optional<String> token = token();
     // 26.7 looks at insert_deduplicate for replicated tables only.
     if (!deduplicated
         || ReplicationSettings.deduplicationDisabled(context.settings())
-        || (table.replica().isPresent() && InsertSetting.DEDUPLICATE.of(context.settings()) == 0)) {
+        || (table.table().flatMap(Table::replica).isPresent()
+            && InsertSetting.DEDUPLICATE.of(context.settings()) == 0)) {
       into.withoutDeduplication();
     }
     token.ifPresent(into::withToken);
     return into;
+  }
+
+  private StorageInsert begin(Storage table) {
+    InsertSettings settings = InsertSetting.insert(context.settings());
+    InsertOptions options =
+        new InsertOptions(
+            context.settings(),
+            context.client().map(Caller::user).orElse("default"),
+            context.client().map(Caller::distributedDepth).orElse(0));
+    if (fromSpool()) {
+      return context.engine().distribution().receive(table.name(), settings, options);
+    }
+    return table instanceof DistributedTable distributed
+        ? distributed.insert(options, context.surroundings(), context.allocator())
+        : table.insert(settings);
+  }
+
+  /** Whether the blocks are files of another server's spool, each with an id of its own. */
+  private boolean fromSpool() {
+    return context.settings().get(BlockIds.SETTING) instanceof Literal.StringLiteral ids
+        && !ids.value().isEmpty();
+  }
+
+  /** A Distributed table needs no async inserts: its sender batches. */
+  private boolean queues(Insert insert, Storage table) {
+    return QueuedInsert.wanted(insert, context) && table.table().isPresent() && !fromSpool();
   }
 
   private Optional<String> token() {
@@ -218,11 +249,11 @@ final class Inserts {
   }
 
   /** Puts the rows of a query into all columns of a table. */
-  InsertResult insert(Table table, Query.Body query) throws IOException {
+  InsertResult insert(Storage table, Query.Body query) throws IOException {
     return insert(table, columns(table, List.of()), query);
   }
 
-  private InsertResult insert(Table table, List<ColumnDefinition> columns, Query.Body query)
+  private InsertResult insert(Storage table, List<ColumnDefinition> columns, Query.Body query)
       throws IOException {
     List<OutputColumn> named =
         columns.stream().map(column -> new OutputColumn(column.name(), column.type())).toList();
@@ -233,7 +264,7 @@ final class Inserts {
         throw mismatch(table.name().text(), rows.columns().size(), columns.size());
       }
       rows = planner.converted(rows, named);
-      try (TableInsert into =
+      try (StorageInsert into =
           begin(
               table,
               columns,
@@ -249,7 +280,7 @@ final class Inserts {
   }
 
   /** Adds a batch whose columns have the table's types, but names of their own, as blocks. */
-  private void add(VectorSchemaRoot batch, List<OutputColumn> named, TableInsert into)
+  private void add(VectorSchemaRoot batch, List<OutputColumn> named, StorageInsert into)
       throws IOException {
     for (int from = 0; from < batch.getRowCount(); from += context.blockRows()) {
       add(batch, from, Math.min(context.blockRows(), batch.getRowCount() - from), named, into);
@@ -257,7 +288,7 @@ final class Inserts {
   }
 
   private void add(
-      VectorSchemaRoot batch, int from, int count, List<OutputColumn> named, TableInsert into)
+      VectorSchemaRoot batch, int from, int count, List<OutputColumn> named, StorageInsert into)
       throws IOException {
     List<FieldVector> vectors = Batches.vectors(named, context.allocator());
     try {
@@ -271,7 +302,7 @@ final class Inserts {
     }
   }
 
-  private static List<ColumnDefinition> columns(Table table, List<Insert.InsertColumn> listed) {
+  private static List<ColumnDefinition> columns(Storage table, List<Insert.InsertColumn> listed) {
     List<ColumnDefinition> all =
         table.definition().columns().stream()
             .filter(column -> column.defaultKind() == DefaultKind.DEFAULT)

@@ -7,7 +7,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineStatistics;
 import io.coppice.engine.Event;
-import io.coppice.engine.Table;
+import io.coppice.engine.Storage;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Script;
 import io.coppice.language.statement.BackupTable;
@@ -376,7 +376,7 @@ public final class Session {
     Definitions definitions = new Definitions(context);
     if (statement instanceof CreateTable create
         && create.source().orElse(null) instanceof CreateTable.Source.Rows source) {
-      Optional<Table> made = definitions.createAs(create, source);
+      Optional<Storage> made = definitions.createAs(create, source);
       return made.isPresent() && !source.empty()
           ? QueryResult.inserted(new Inserts(context).insert(made.get(), source.body()))
           : QueryResult.written(0);

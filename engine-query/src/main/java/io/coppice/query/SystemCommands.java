@@ -2,6 +2,8 @@ package io.coppice.query;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.DistributedTable;
+import io.coppice.engine.Storage;
 import io.coppice.engine.Table;
 import io.coppice.language.statement.SystemCommand;
 import java.util.List;
@@ -49,6 +51,10 @@ final class SystemCommands {
    *     command that is not supported
    */
   void run(SystemCommand system) {
+    if (system.command().matches("FLUSH DISTRIBUTED|(STOP|START) DISTRIBUTED SENDS")) {
+      distributed(system);
+      return;
+    }
     Optional<Table> table =
         system.table().map(name -> context.engine().table(name.in(context.database())));
     String command = system.command().replaceFirst("^DROP (.* CACHE)$", "CLEAR $1");
@@ -81,6 +87,23 @@ final class SystemCommands {
           "SYSTEM %s is not supported; there are STOP MERGES, START MERGES, FLUSH LOGS,"
               + " FLUSH ASYNC INSERT QUEUE, CLEAR MARK CACHE and those about replicas",
           command);
+    }
+  }
+
+  private void distributed(SystemCommand system) {
+    Optional<Storage> named =
+        system.table().map(name -> context.engine().storage(name.in(context.database())));
+    if (!system.command().startsWith("FLUSH")) {
+      for (Storage table : named.map(List::of).orElseGet(context.engine()::storages)) {
+        if (table instanceof DistributedTable distributed) {
+          distributed.stopSends(system.command().startsWith("STOP"));
+        }
+      }
+    } else if (named.orElse(null) instanceof DistributedTable distributed) {
+      distributed.flush(context.settings());
+    } else {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS, "%s: expected the name of a Distributed table", system.text());
     }
   }
 }

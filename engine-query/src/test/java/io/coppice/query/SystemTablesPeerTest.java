@@ -113,6 +113,7 @@ class SystemTablesPeerTest {
         + " WHERE database = 'system' AND table = '"
         + table
         + "' AND NOT (table LIKE '%settings' AND name IN ('status', 'status_reason'))" // our own
+        + " AND name != 'oldest_file_time'" // our own
         + " ORDER BY position";
   }
 

@@ -65,6 +65,7 @@ public final class CoppiceServer implements AutoCloseable {
                 config.text("path").orElseThrow(() -> config.wrong("path", "the data directory"))));
     local =
         local
+            .withDistribution(RemoteServers.of(config))
             .withMemoryBytes(
                 config.number("max_server_memory_usage", local.memoryBytes(), 1, Long.MAX_VALUE))
             .withDurability(
@@ -87,7 +88,7 @@ public final class CoppiceServer implements AutoCloseable {
               new ProcessList(
                   engine.config().time(),
                   (int) config.number("query_log/max_size_rows", 10_000, 0, 10_000_000)),
-              clusters(config));
+              List.of());
       Admission admission =
           new Admission(engine, state, settings.users().values(), settings.mostQueries());
       tcp = new TcpInterface(admission, tcp(config, settings));
@@ -144,30 +145,6 @@ public final class CoppiceServer implements AutoCloseable {
     }
     return new TcpSettings(
         ports, shared.mostConnections(), shared.mostRequestBytes(), shared.grace());
-  }
-
-  private static List<ServerState.Host> clusters(ServerConfig config) {
-    List<ServerState.Host> hosts = new ArrayList<>();
-    for (String cluster : config.names("remote_servers")) {
-      List<String> shards = config.items("remote_servers/" + cluster + "/shard");
-      for (String shard : shards) {
-        List<String> replicas = config.items(shard + "/replica");
-        for (String replica : replicas) {
-          hosts.add(
-              new ServerState.Host(
-                  cluster,
-                  shards.indexOf(shard) + 1,
-                  (int) config.number(shard + "/weight", 1, 0, Integer.MAX_VALUE),
-                  config.text(shard + "/internal_replication").orElse("").matches("1|true"),
-                  replicas.indexOf(replica) + 1,
-                  config
-                      .text(replica + "/host")
-                      .orElseThrow(() -> config.wrong(replica + "/host", "a name or an address")),
-                  config.port(replica + "/port", 9000)));
-        }
-      }
-    }
-    return hosts;
   }
 
   private static Map<String, User> users(ServerConfig config) {

@@ -49,7 +49,7 @@ public record ServerConfig(SortedMap<String, String> values) {
                   + "(secure|node/([0-9]+/)?secure|(trust|key)_store(_password)?|max_request_size)",
               "compatibility",
               "macros/[^/]+",
-              "remote_servers/[^/]+/shard/([0-9]+/)?(weight|internal_replication|replica/([0-9]+/)?(host|port))",
+              "remote_servers/[^/]+/shard/([0-9]+/)?(weight|internal_replication|replica/([0-9]+/)?(host|port|user|password|default_database|secure|priority))",
               "query_log/max_size_rows",
               "users/[^/]+/(password|password_sha256_hex|profile)",
               "profiles/[^/]+/\\w+",

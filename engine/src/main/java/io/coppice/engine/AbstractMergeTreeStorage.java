@@ -154,6 +154,11 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
   }
 
   @Override
+  public TableDefinition definition() {
+    return table.definition();
+  }
+
+  @Override
   public Optional<Table> table() {
     return Optional.of(facade);
   }

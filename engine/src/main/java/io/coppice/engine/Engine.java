@@ -21,7 +21,6 @@ import io.coppice.merge.select.MergePool;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -79,7 +78,7 @@ public final class Engine implements AutoCloseable {
 
   private Engine(EngineConfig config) throws IOException {
     this.config = config;
-    resources = new EngineResources(config, this::openTables);
+    resources = new EngineResources(config, this::registry);
     boolean opened = false;
     try {
       registry = new TableRegistry(resources);
@@ -91,8 +90,8 @@ public final class Engine implements AutoCloseable {
     }
   }
 
-  private Collection<ManagedStorage> openTables() {
-    return registry.open();
+  private TableRegistry registry() {
+    return registry;
   }
 
   private void start() {
@@ -126,13 +125,18 @@ public final class Engine implements AutoCloseable {
   }
 
   private void cleanTables() {
-    for (ManagedStorage table : openTables()) {
+    for (ManagedStorage table : registry.open()) {
       try {
         table.clean();
       } catch (RuntimeException e) {
         LOG.log(System.Logger.Level.WARNING, "old parts of " + table.name().text(), e);
       }
     }
+  }
+
+  /** Its clusters and Distributed tables. */
+  public Distribution distribution() {
+    return resources.distribution();
   }
 
   /** What its replicated tables share; empty if it has no ZooKeeper, or only reads. */
@@ -315,11 +319,15 @@ public final class Engine implements AutoCloseable {
 
   /** Makes a table from the text of a CREATE TABLE. */
   public Table createTable(String createTable) {
+    return createTable(parsed(createTable));
+  }
+
+  private static CreateTable parsed(String createTable) {
     CreateTable create = Parser.createTable(createTable);
     if (!create.attach()) {
       TableProtection.checkSettings(create.settings(), Replication.of(create));
     }
-    return createTable(create);
+    return create;
   }
 
   /**
@@ -339,8 +347,28 @@ public final class Engine implements AutoCloseable {
    *     {@code allow_suspicious_codecs}
    */
   public Table createTable(CreateTable create, Map<String, Literal> allowing) {
+    if (registry.isDistributed(create)) {
+      throw EngineException.of(
+          ErrorCode.UNKNOWN_STORAGE,
+          "table %s would be no MergeTree table; create it with createStorage",
+          create.table());
+    }
+    return table(created(create, allowing));
+  }
+
+  /** Makes a table of any engine from the text of a CREATE TABLE. */
+  public Storage createStorage(String createTable) {
+    return createStorage(parsed(createTable), Map.of());
+  }
+
+  /** Makes a table of any engine, as {@link #createTable(CreateTable, Map)} makes a MergeTree. */
+  public Storage createStorage(CreateTable create, Map<String, Literal> allowing) {
+    return created(create, allowing);
+  }
+
+  private ManagedStorage created(CreateTable create, Map<String, Literal> allowing) {
     refuseIfReadOnly("create table " + inDefault(create.name()).text());
-    return table(registry.create(create, allowing));
+    return registry.create(create, allowing);
   }
 
   /**
@@ -376,7 +404,13 @@ public final class Engine implements AutoCloseable {
     registry.detachTable(name, ifExists, permanently);
   }
 
-  /** Brings a detached table back. */
+  /** Brings a detached table of any engine back. */
+  public Storage attachStorage(TableName name, boolean ifNotExists) {
+    refuseIfReadOnly("attach table " + inDefault(name).text());
+    return registry.attachTable(name, ifNotExists);
+  }
+
+  /** Brings a detached MergeTree table back. */
   public Table attachTable(TableName name, boolean ifNotExists) {
     refuseIfReadOnly("attach table " + inDefault(name).text());
     return table(registry.attachTable(name, ifNotExists));
@@ -570,6 +604,7 @@ public final class Engine implements AutoCloseable {
   @Override
   public void close() {
     resources.asyncInserts().close();
+    resources.distribution().beginClose();
     Optional<List<ManagedStorage>> retired = registry.close();
     if (retired.isPresent()) {
       try {

@@ -4,6 +4,8 @@ import io.coppice.base.check.Check;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.time.TimeSource;
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.distributed.cluster.Clusters;
 import io.coppice.engine.runtime.MemoryBudget;
 import io.coppice.merge.run.GraphiteRollup;
 import io.coppice.parts.table.TableSettings.Profile;
@@ -32,6 +34,7 @@ import java.util.function.Supplier;
  * @param graphiteRollups how GraphiteMergeTree tables thin out what is old, by the names that their
  *     engines give
  * @param replication what replicated tables need; without it they are only read
+ * @param distribution what Distributed tables need
  */
 public record EngineConfig(
     Optional<Path> path,
@@ -46,13 +49,46 @@ public record EngineConfig(
     Supplier<UUID> uuids,
     LoadProgress loading,
     Map<String, GraphiteRollup> graphiteRollups,
-    Optional<ReplicationConfig> replication) {
+    Optional<ReplicationConfig> replication,
+    DistributionConfig distribution) {
 
   public EngineConfig {
     Check.argument(memoryBytes > 0, "memory budget of %d bytes", memoryBytes);
     Check.argument(threads > 0, "%d threads", threads);
     Check.argument(backgroundThreads >= 0, "%d background threads", backgroundThreads);
     graphiteRollups = Map.copyOf(graphiteRollups);
+  }
+
+  /** A configuration without clusters. */
+  public EngineConfig(
+      Optional<Path> path,
+      Disk disk,
+      boolean readOnly,
+      Durability durability,
+      long memoryBytes,
+      int threads,
+      int backgroundThreads,
+      Profile profile,
+      TimeSource time,
+      Supplier<UUID> uuids,
+      LoadProgress loading,
+      Map<String, GraphiteRollup> graphiteRollups,
+      Optional<ReplicationConfig> replication) {
+    this(
+        path,
+        disk,
+        readOnly,
+        durability,
+        memoryBytes,
+        threads,
+        backgroundThreads,
+        profile,
+        time,
+        uuids,
+        loading,
+        graphiteRollups,
+        replication,
+        DistributionConfig.NONE);
   }
 
   /** The defaults over a directory of this machine. */
@@ -107,7 +143,32 @@ public record EngineConfig(
         uuids,
         loading,
         graphiteRollups,
-        Optional.of(other));
+        Optional.of(other),
+        distribution);
+  }
+
+  /** What Distributed tables need. */
+  public EngineConfig withDistribution(DistributionConfig other) {
+    return new EngineConfig(
+        path,
+        disk,
+        readOnly,
+        durability,
+        memoryBytes,
+        threads,
+        backgroundThreads,
+        profile,
+        time,
+        uuids,
+        loading,
+        graphiteRollups,
+        replication,
+        other);
+  }
+
+  /** The clusters that Distributed tables can name, as {@code remote_servers} lists them. */
+  public EngineConfig withClusters(Cluster... clusters) {
+    return withDistribution(distribution.withClusters(Clusters.of(clusters)));
   }
 
   /** Whether nothing is changed. */
@@ -125,7 +186,8 @@ public record EngineConfig(
         uuids,
         loading,
         graphiteRollups,
-        replication);
+        replication,
+        distribution);
   }
 
   /** When inserts are acknowledged. */
@@ -143,7 +205,8 @@ public record EngineConfig(
         uuids,
         loading,
         graphiteRollups,
-        replication);
+        replication,
+        distribution);
   }
 
   /** Most bytes outside the heap. */
@@ -161,7 +224,8 @@ public record EngineConfig(
         uuids,
         loading,
         graphiteRollups,
-        replication);
+        replication,
+        distribution);
   }
 
   /** Threads for scans and loading. */
@@ -179,7 +243,8 @@ public record EngineConfig(
         uuids,
         loading,
         graphiteRollups,
-        replication);
+        replication,
+        distribution);
   }
 
   /** Threads that merge and mutate; 0 for none. */
@@ -197,7 +262,8 @@ public record EngineConfig(
         uuids,
         loading,
         graphiteRollups,
-        replication);
+        replication,
+        distribution);
   }
 
   /** Which ClickHouse's parts are written. */
@@ -215,7 +281,8 @@ public record EngineConfig(
         uuids,
         loading,
         graphiteRollups,
-        replication);
+        replication,
+        distribution);
   }
 
   /** The clock. */
@@ -233,7 +300,8 @@ public record EngineConfig(
         uuids,
         loading,
         graphiteRollups,
-        replication);
+        replication,
+        distribution);
   }
 
   /** Identities of new databases and tables. */
@@ -251,7 +319,8 @@ public record EngineConfig(
         other,
         loading,
         graphiteRollups,
-        replication);
+        replication,
+        distribution);
   }
 
   /** Who wants to know how far tables have come when they are opened. */
@@ -269,7 +338,8 @@ public record EngineConfig(
         uuids,
         other,
         graphiteRollups,
-        replication);
+        replication,
+        distribution);
   }
 
   /**
@@ -290,6 +360,7 @@ public record EngineConfig(
         uuids,
         loading,
         byName,
-        replication);
+        replication,
+        distribution);
   }
 }

@@ -6,7 +6,6 @@ import io.coppice.base.disk.ReadOnlyDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.background.BackgroundPool;
-import io.coppice.engine.background.WorkSource;
 import io.coppice.engine.runtime.BufferPool;
 import io.coppice.engine.runtime.DirectoryLock;
 import io.coppice.parts.scan.MarkCache;
@@ -14,7 +13,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.time.Instant;
-import java.util.Collection;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -44,12 +42,12 @@ final class EngineResources {
   private final AsyncInserts asyncInserts;
   private final BackgroundPool background;
   private final Optional<Replication> replication;
+  private final Distribution distribution;
 
   /**
-   * @param tables the open tables, which the background pool looks at
+   * @param tables asked only after they have been opened
    */
-  EngineResources(EngineConfig config, Supplier<? extends Collection<? extends WorkSource>> tables)
-      throws IOException {
+  EngineResources(EngineConfig config, Supplier<TableRegistry> tables) throws IOException {
     this.config = config;
     disk = config.readOnly() ? new ReadOnlyDisk(config.disk()) : config.disk();
     if (config.readOnly() && !disk.exists("")) {
@@ -83,7 +81,7 @@ final class EngineResources {
     background =
         new BackgroundPool(
             config.time(),
-            tables,
+            () -> tables.get().open(),
             task -> thread(task, "coppice-merges"),
             config.readOnly() ? 0 : config.backgroundThreads());
     replication =
@@ -91,6 +89,7 @@ final class EngineResources {
             .replication()
             .filter(any -> !config.readOnly())
             .map(given -> new Replication(given, config));
+    distribution = new Distribution(this, tables);
   }
 
   private static Thread thread(Runnable task, String name) {
@@ -143,6 +142,10 @@ final class EngineResources {
     return replication;
   }
 
+  Distribution distribution() {
+    return distribution;
+  }
+
   long takenBytes() {
     return memory.getAllocatedMemory();
   }
@@ -158,6 +161,7 @@ final class EngineResources {
 
   /** Stops the threads and frees the memory and the directory. */
   void close() {
+    distribution.close();
     replication.ifPresent(Replication::close);
     background.close();
     housekeeping.shutdown();

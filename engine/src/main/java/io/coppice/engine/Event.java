@@ -34,7 +34,22 @@ public enum Event {
   /** The rows that they read. */
   MERGED_ROWS("MergedRows", "Rows that merges have read."),
   /** The parts that they read. */
-  MERGE_SOURCE_PARTS("MergeSourceParts", "Source parts of merges.");
+  MERGE_SOURCE_PARTS("MergeSourceParts", "Source parts of merges."),
+  /** Sends of spool files that failed, and files that were moved to broken/. */
+  DISTRIBUTED_ASYNC_INSERTION_FAILURES(
+      "DistributedAsyncInsertionFailures", "Sends of spool files that failed."),
+  /** Inserts into Distributed tables that waited, because the spool was full. */
+  DISTRIBUTED_DELAYED_INSERTS(
+      "DistributedDelayedInserts", "Inserts that waited, because the spool was full."),
+  /** How long they waited. */
+  DISTRIBUTED_DELAYED_INSERTS_MILLISECONDS(
+      "DistributedDelayedInsertsMilliseconds", "Milliseconds that inserts waited for the spool."),
+  /** Inserts into Distributed tables that were refused, because the spool was full. */
+  DISTRIBUTED_REJECTED_INSERTS(
+      "DistributedRejectedInserts", "Inserts that were refused, because the spool was full."),
+  /** Foreground inserts into Distributed tables that ran out of time. */
+  DISTRIBUTED_SYNC_INSERTION_TIMEOUT_EXCEEDED(
+      "DistributedSyncInsertionTimeoutExceeded", "Foreground inserts that ran out of time.");
 
   private final String text;
   private final String description;

@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.language.statement.TableName;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.PartBuilder;
@@ -82,14 +83,21 @@ final class InsertPipeline {
   void admit(InsertSettings settings) {
     table.refuseIfReadOnly("insert into");
     TableProtection.requireFreeSpace(table, table.create().settings());
-    List<String> views = settings.withoutViews() ? List.of() : tables.viewsFedBy(table.name());
+    if (!settings.withoutViews()) {
+      refuseViews(table.name(), tables);
+    }
+  }
+
+  /** Throws if materialized views are to get the rows of a table. */
+  static void refuseViews(TableName table, TableRegistry tables) {
+    List<String> views = tables.viewsFedBy(table);
     if (!views.isEmpty()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
           "insert into %s: its rows must also go into %s, a materialized view, which is not supported"
               + " here; insert through ClickHouse, or leave the view without them by"
               + " materialized_views_ignore_errors = 1",
-          table.name().text(),
+          table.text(),
           String.join(", ", views));
     }
   }

@@ -3,6 +3,7 @@ package io.coppice.engine;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableDefinition;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -25,6 +26,9 @@ public interface Storage {
 
   /** All columns in their order. */
   List<ColumnDefinition> columns();
+
+  /** Columns, constraints and keys. A table of another engine than MergeTree has no keys. */
+  TableDefinition definition();
 
   /** This table as a MergeTree table; empty if it has another engine. */
   Optional<Table> table();

@@ -69,7 +69,7 @@ final class TableRegistry {
   TableRegistry(EngineResources resources) throws IOException {
     EngineConfig config = resources.config();
     disk = resources.disk();
-    factories = List.of(new ReplicatedFactory(), new MergeTreeFactory());
+    factories = List.of(new ReplicatedFactory(), new MergeTreeFactory(), new DistributedFactory());
     catalog =
         Catalog.load(
             disk,
@@ -110,6 +110,10 @@ final class TableRegistry {
                     : Optional.empty())
         .flatMap(engine -> factory(engine.name()))
         .orElseGet(MergeTreeFactory::new);
+  }
+
+  boolean isDistributed(CreateTable create) {
+    return factory(create) instanceof DistributedFactory;
   }
 
   private void openTables(DatabaseEntry database) {

@@ -17,26 +17,26 @@ import java.util.TreeMap;
  * What a statement asks of an insert into a Distributed table. Immutable.
  *
  * @param settings of the statement
- * @param deduplicated whether a repetition of this insert is to be dropped by the shards
  * @param user who inserts
  * @param depth how many Distributed tables the rows have passed already
  */
-public record InsertOptions(
-    Map<String, Literal> settings, boolean deduplicated, String user, long depth) {
-  /** An insert without settings. */
-  public static final InsertOptions DEFAULT = new InsertOptions(Map.of(), true, "default", 0);
-
+public record InsertOptions(Map<String, Literal> settings, String user, long depth) {
   private static final long MOST_SECONDS = Duration.ofDays(36_500).toSeconds();
 
   public InsertOptions {
     settings = Map.copyOf(settings);
   }
 
+  /** Those of an insert that begins here, by the default user. */
+  public static InsertOptions of(Map<String, Literal> settings) {
+    return new InsertOptions(settings, "default", 0);
+  }
+
   /** The same with one more setting. */
   public InsertOptions with(String name, Literal value) {
     Map<String, Literal> more = new LinkedHashMap<>(settings);
     more.put(name, value);
-    return new InsertOptions(more, deduplicated, user, depth);
+    return new InsertOptions(more, user, depth);
   }
 
   boolean foreground() {
@@ -82,7 +82,7 @@ public record InsertOptions(
   }
 
   boolean deduplicates() {
-    return deduplicated && flag(true, RemoteSettings.DEDUPLICATE);
+    return RemoteSettings.deduplicate(travelling());
   }
 
   Optional<String> token() {
@@ -90,16 +90,22 @@ public record InsertOptions(
   }
 
   /** The settings that travel with the rows, but for those about deduplication. */
-  Map<String, String> remoteSettings() {
+  public Map<String, String> remoteSettings() {
+    Map<String, String> remote = travelling();
+    remote.remove(RemoteSettings.DEDUPLICATE_MODE);
+    remote.remove(RemoteSettings.TOKEN);
+    remote.remove(RemoteSettings.DEDUPLICATE);
+    remote.remove(BlockIds.SETTING);
+    return remote;
+  }
+
+  private Map<String, String> travelling() {
     Map<String, String> remote = new TreeMap<>();
     for (String name : settings.keySet()) {
       if (RemoteSettings.travels(name)) {
         remote.put(name, text(name).orElseThrow());
       }
     }
-    remote.remove(RemoteSettings.TOKEN);
-    remote.remove(RemoteSettings.DEDUPLICATE);
-    remote.remove(BlockIds.SETTING);
     return remote;
   }
 

@@ -33,8 +33,7 @@ final class Batch {
           header.columns(),
           header.depth(),
           !token(header).isEmpty(),
-          stored.containsKey(BlockIds.SETTING)
-              || !stored.getOrDefault(RemoteSettings.DEDUPLICATE, "1").matches("(?i)0|false"));
+          stored.containsKey(BlockIds.SETTING) || RemoteSettings.deduplicate(stored));
     }
   }
 

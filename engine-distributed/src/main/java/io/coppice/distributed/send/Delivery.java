@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.apache.arrow.memory.BufferAllocator;
 
@@ -25,12 +26,6 @@ public final class Delivery {
   private final BufferAllocator allocator;
   private volatile Optional<ShardConnection> open = Optional.empty();
   private volatile boolean aborted;
-
-  /** Runs when a replica is about to get rows. */
-  @FunctionalInterface
-  interface Preparation {
-    void run() throws IOException;
-  }
 
   /** A delivery that takes memory from {@code allocator} to decode and convert blocks. */
   public Delivery(ShardConnector connector, Route route, BufferAllocator allocator) {
@@ -47,11 +42,17 @@ public final class Delivery {
    */
   public void send(SpoolReader reader, SpoolFile file, Map<String, String> overrides)
       throws IOException {
-    send(reader, new Batch(file), overrides, () -> {});
+    send(reader, new Batch(file), overrides, () -> true);
   }
 
-  /** Sends a batch as one INSERT; false, with nothing sent, if its files must go one by one. */
-  boolean send(SpoolReader reader, Batch batch, Map<String, String> overrides, Preparation before)
+  /**
+   * Sends a batch as one INSERT.
+   *
+   * @param prepared asked when a replica is about to get rows
+   * @return false if the batch was not sent, because its files must go one by one
+   */
+  boolean send(
+      SpoolReader reader, Batch batch, Map<String, String> overrides, BooleanSupplier prepared)
       throws IOException {
     List<EngineException> failures = new ArrayList<>();
     for (Replica replica : route.candidates()) {
@@ -60,10 +61,9 @@ public final class Delivery {
       try (ShardConnection connection = connector.connect(replica)) {
         open = Optional.of(connection);
         requireNotAborted();
-        if (!batch.fitsOneInsert(connection.coppice())) {
+        if (!batch.fitsOneInsert(connection.coppice()) || !prepared.getAsBoolean()) {
           return false;
         }
-        before.run();
         List<ShardConnection.Column> wanted =
             connection.begin(batch.request(connection.coppice(), overrides));
         writing = true;

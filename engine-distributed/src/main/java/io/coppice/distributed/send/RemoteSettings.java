@@ -19,12 +19,16 @@ public final class RemoteSettings {
   /** 0 if equal rows are to be inserted again. */
   public static final String DEDUPLICATE = "insert_deduplicate";
 
+  /** The newer form of {@link #DEDUPLICATE}, which ClickHouse sets for the rows of a query. */
+  public static final String DEDUPLICATE_MODE = "deduplicate_insert";
+
   /** Of the settings that Coppice honours, those that act after the rows have been read. */
   private static final Set<String> HONOURED =
       Set.of(
           BlockIds.SETTING,
           TOKEN,
           DEDUPLICATE,
+          DEDUPLICATE_MODE,
           "insert_deduplication_version",
           "insert_quorum",
           "insert_quorum_parallel",
@@ -48,6 +52,12 @@ public final class RemoteSettings {
   public static boolean travels(String name) {
     RegisteredSetting known = SettingsRegistry.ofQueries().get(name);
     return known == null || HONOURED.contains(name) || GROUPS.contains(known.group());
+  }
+
+  /** Whether settings let a shard drop rows that it has taken before. */
+  public static boolean deduplicate(Map<String, String> settings) {
+    return !settings.getOrDefault(DEDUPLICATE, "1").matches("(?i)0|false")
+        && !settings.getOrDefault(DEDUPLICATE_MODE, "").equalsIgnoreCase("disable");
   }
 
   /** The settings that travel, without the ids of blocks. */

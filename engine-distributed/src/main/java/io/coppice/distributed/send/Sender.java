@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Supplier;
 
 /**
  * Drains one spool directory in the background. A new file wakes it at once; it waits only after a
@@ -27,7 +28,7 @@ final class Sender {
   private final Route route;
   private final Delivery delivery;
   private final SpoolDrain drain;
-  private final SpoolSettings settings;
+  private final Supplier<SpoolSettings> settings;
   private final SpoolServices services;
   private final Duty duty;
   private final Cancellation cancellation = new Cancellation();
@@ -67,7 +68,7 @@ final class Sender {
   Sender(
       SpoolDirectory directory,
       Route route,
-      SpoolSettings settings,
+      Supplier<SpoolSettings> settings,
       SpoolServices services,
       Signal changed) {
     this.directory = directory;
@@ -131,7 +132,7 @@ final class Sender {
       synchronized (this) {
         decay();
         errorCount++;
-        Duration wait = settings.backoff().after((int) Math.min(errorCount, 31));
+        Duration wait = settings.get().backoff().after((int) Math.min(errorCount, 31));
         retryNanos = OptionalLong.of(nowNanos() + wait.toNanos());
       }
       throw e;

@@ -35,7 +35,7 @@ public final class Spool {
 
   private final Disk disk;
   private final Supplier<Cluster> cluster;
-  private final SpoolSettings settings;
+  private final Supplier<SpoolSettings> settings;
   private final SpoolServices services;
   private final Signal changed;
 
@@ -53,6 +53,9 @@ public final class Spool {
   private boolean stopped;
 
   @GuardedBy("this")
+  private boolean refusing;
+
+  @GuardedBy("this")
   private boolean closed;
 
   /**
@@ -66,7 +69,10 @@ public final class Spool {
   private record Link(Sender sender, long number, long sizeBytes) {}
 
   private Spool(
-      Disk disk, Supplier<Cluster> cluster, SpoolSettings settings, SpoolServices services) {
+      Disk disk,
+      Supplier<Cluster> cluster,
+      Supplier<SpoolSettings> settings,
+      SpoolServices services) {
     this.disk = disk;
     this.cluster = cluster;
     this.settings = settings;
@@ -78,12 +84,13 @@ public final class Spool {
    * Reads the directory of a table. Nothing is sent before {@link #start}.
    *
    * @param cluster asked at each send, so that a table opens without its cluster
+   * @param settings asked at each use, so that an ALTER takes effect at once
    * @param writing whether to delete the temporary files of inserts that a crash has ended
    */
   public static Spool open(
       Disk disk,
       Supplier<Cluster> cluster,
-      SpoolSettings settings,
+      Supplier<SpoolSettings> settings,
       SpoolServices services,
       boolean writing)
       throws IOException {
@@ -126,7 +133,8 @@ public final class Spool {
     if (sender == null) {
       sender =
           new Sender(
-              new SpoolDirectory(disk.within(destination.name()), settings.syncDirectories()),
+              new SpoolDirectory(
+                  disk.within(destination.name()), () -> settings.get().syncDirectories()),
               new Route(() -> replicas(destination), services.time()),
               settings,
               services,
@@ -177,7 +185,7 @@ public final class Spool {
   }
 
   public SpoolSettings settings() {
-    return settings;
+    return settings.get();
   }
 
   public SpoolServices services() {
@@ -195,7 +203,7 @@ public final class Spool {
     String temporary = destination.name() + "/" + SpoolDirectory.TEMPORARY;
     if (!prepared.contains(destination) || !disk.exists(temporary)) {
       disk.createDirectories(temporary);
-      if (settings.syncDirectories()) {
+      if (settings.get().syncDirectories()) {
         disk.syncDirectory("");
       }
       prepared.add(destination);
@@ -267,12 +275,12 @@ public final class Spool {
   }
 
   /**
-   * Refuses further inserts after {@link #close}.
+   * Fails after {@link #refuseInserts}.
    *
    * @throws EngineException UNKNOWN_TABLE
    */
   public synchronized void requireOpen() {
-    if (closed) {
+    if (refusing) {
       throw new EngineException(
           ErrorCode.UNKNOWN_TABLE, "the table was dropped, detached or closed meanwhile");
     }
@@ -285,13 +293,14 @@ public final class Spool {
    */
   public void admit() {
     SpoolDirectory.Totals pending = pending();
-    if (settings.bytesToThrow() > 0 && pending.sizeBytes() > settings.bytesToThrow()) {
-      throw refusal("bytes_to_throw_insert is " + settings.bytesToThrow());
+    if (settings.get().bytesToThrow() > 0 && pending.sizeBytes() > settings.get().bytesToThrow()) {
+      throw refusal("bytes_to_throw_insert is " + settings.get().bytesToThrow());
     }
     if (pending.files() >= MOST_FILES) {
       throw refusal("the limit is " + MOST_FILES + " files");
     }
-    if (settings.bytesToDelay() == 0 || pending.sizeBytes() <= settings.bytesToDelay()) {
+    if (settings.get().bytesToDelay() == 0
+        || pending.sizeBytes() <= settings.get().bytesToDelay()) {
       return;
     }
     services.events().accept(SpoolServices.Event.DELAYED_INSERT, 1);
@@ -300,10 +309,10 @@ public final class Spool {
         Cancellation.current()
             .await(
                 changed,
-                settings.mostDelay(),
+                settings.get().mostDelay(),
                 () -> {
                   requireOpen();
-                  return pending().sizeBytes() <= settings.bytesToDelay();
+                  return pending().sizeBytes() <= settings.get().bytesToDelay();
                 });
     services
         .events()
@@ -314,7 +323,7 @@ public final class Spool {
       Cancellation.current().check();
       throw refusal(
           "bytes_to_delay_insert is %d, and the insert has waited %d s"
-              .formatted(settings.bytesToDelay(), settings.mostDelay().toSeconds()));
+              .formatted(settings.get().bytesToDelay(), settings.get().mostDelay().toSeconds()));
     }
   }
 
@@ -390,19 +399,23 @@ public final class Spool {
     senders.values().forEach(sender -> sender.setStopped(stop));
   }
 
-  /** Makes all senders try at once if {@code flush_on_detach} is on; see {@link #awaitDrained}. */
-  public void beginDraining() {
-    if (settings.flushOnDetach()) {
-      senders().forEach(Sender::hurry);
+  /** Accepts no further file. */
+  public void refuseInserts() {
+    synchronized (this) {
+      refusing = true;
     }
+    changed.raise();
+  }
+
+  /** Makes all senders try at once, also if they were stopped; see {@link #awaitDrained}. */
+  public void beginDraining() {
+    senders().forEach(Sender::hurry);
   }
 
   /** Waits until each sender has finished or failed, at most for {@code limit}. */
   public void awaitDrained(Duration limit) {
-    if (settings.flushOnDetach()) {
-      Cancellation.current()
-          .await(changed, limit, () -> senders().stream().allMatch(Sender::drainedOrFailing));
-    }
+    Cancellation.current()
+        .await(changed, limit, () -> senders().stream().allMatch(Sender::drainedOrFailing));
   }
 
   /** Accepts no further file and starts no further send. Never waits; see {@link #awaitClosed}. */
@@ -411,7 +424,7 @@ public final class Spool {
       closed = true;
       senders.values().forEach(Sender::close);
     }
-    changed.raise();
+    refuseInserts();
   }
 
   /** Waits for the sends that are running; after {@code grace} their connections are broken. */

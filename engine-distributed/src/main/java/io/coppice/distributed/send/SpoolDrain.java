@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.arrow.memory.BufferAllocator;
 
 /**
@@ -37,7 +38,7 @@ public final class SpoolDrain {
 
   private final SpoolDirectory directory;
   private final Delivery delivery;
-  private final SpoolSettings settings;
+  private final Supplier<SpoolSettings> settings;
   private final BufferAllocator allocator;
   private final Consumer<EngineException> onBroken;
 
@@ -55,7 +56,7 @@ public final class SpoolDrain {
   /** So many of the next files go one by one. */
   private int singles;
 
-  private int fileLimit;
+  private int fileLimit = MOST_FILES;
   private int successes;
 
   /**
@@ -66,7 +67,7 @@ public final class SpoolDrain {
   public SpoolDrain(
       SpoolDirectory directory,
       Delivery delivery,
-      SpoolSettings settings,
+      Supplier<SpoolSettings> settings,
       BufferAllocator allocator,
       Consumer<EngineException> onBroken) {
     this.directory = directory;
@@ -74,11 +75,6 @@ public final class SpoolDrain {
     this.settings = settings;
     this.allocator = allocator;
     this.onBroken = onBroken;
-    this.fileLimit = mostFiles();
-  }
-
-  private int mostFiles() {
-    return settings.batching() ? MOST_FILES : 1;
   }
 
   /**
@@ -94,7 +90,9 @@ public final class SpoolDrain {
       recover();
       unlinkAcknowledged();
       List<Long> numbers =
-          repeated.isEmpty() ? directory.first(singles > 0 ? 1 : fileLimit, highest) : repeated;
+          repeated.isEmpty()
+              ? directory.first(singles > 0 || !settings.get().batching() ? 1 : fileLimit, highest)
+              : repeated;
       if (numbers.isEmpty()) {
         return false;
       }
@@ -204,34 +202,40 @@ public final class SpoolDrain {
     acknowledged = numbers;
     repeated = List.of();
     singles = Math.max(0, singles - 1);
-    if (++successes % SUCCESSES_TO_GROW == 0) {
-      fileLimit = Math.min(mostFiles(), fileLimit * 2);
+    if (numbers.size() >= fileLimit && ++successes % SUCCESSES_TO_GROW == 0) {
+      fileLimit = Math.min(MOST_FILES, fileLimit * 2);
     }
     unlinkAcknowledged();
   }
 
-  private void remember(List<Long> numbers) throws IOException {
+  /** False if the batch cannot be recorded. Single files need no record, so a full disk drains. */
+  private boolean remember(List<Long> numbers) {
     if (numbers.size() > 1 && !numbers.equals(repeated)) {
       recorded = true;
       try {
         directory.recordBatch(numbers);
       } catch (IOException e) {
-        // Single files need no record, so a full disk can still be drained.
-        dissolve(1);
-        throw e;
+        LOG.log(System.Logger.Level.WARNING, Destination.masked("can't record a batch: " + e));
+        return false;
       }
     }
     repeated = numbers;
+    return true;
   }
 
   private void failed(SpoolReader reader, Batch batch, List<Long> numbers, EngineException error)
       throws IOException {
     if (numbers.size() > 1) {
-      if (error.code() == ErrorCode.MEMORY_LIMIT_EXCEEDED) {
+      boolean tooManyFiles = error.code() == ErrorCode.TOO_MANY_ROWS_OR_BYTES;
+      if (tooManyFiles || error.code() == ErrorCode.MEMORY_LIMIT_EXCEEDED) {
         fileLimit = Math.max(1, Math.min(fileLimit, numbers.size() / 2));
         successes = 0;
       }
-      if (!settings.splitting() || !SendErrors.splitsBatch(error)) {
+      if (tooManyFiles) {
+        dissolve(0); // for the shard's deduplication window: half as many will do
+        return;
+      }
+      if (!settings.get().splitting() || !SendErrors.splitsBatch(error)) {
         throw error;
       }
       dissolve(numbers.size());

@@ -56,8 +56,7 @@ public record SpoolSettings(
           "flush_on_detach",
           "fsync_after_insert",
           "fsync_directories",
-          "max_delay_to_insert",
-          "skip_unavailable_shards");
+          "max_delay_to_insert");
 
   /**
    * Reads the SETTINGS of a table.
@@ -70,14 +69,8 @@ public record SpoolSettings(
     Map<String, SettingValue> values = new HashMap<>();
     settings.forEach(
         (written, value) -> {
+          requireKnown(written);
           String name = ALIASES.getOrDefault(written, written);
-          if (!NAMES.contains(name)) {
-            throw EngineException.of(
-                ErrorCode.UNKNOWN_SETTING,
-                "a Distributed table has no setting %s; it has %s",
-                written,
-                String.join(", ", NAMES));
-          }
           values.put(name, new SettingValue(written, value));
         });
     long toDelay = whole(values, "bytes_to_delay_insert", 0);
@@ -110,6 +103,22 @@ public record SpoolSettings(
         toThrow,
         Duration.ofSeconds(Math.min(delaySeconds, MOST_MILLIS / 1000)),
         flag(values, "flush_on_detach", true));
+  }
+
+  /** Whether a Distributed table has a setting of this name. */
+  public static boolean knows(String name) {
+    return NAMES.contains(name) || ALIASES.containsKey(name);
+  }
+
+  /** Refuses any other name with UNKNOWN_SETTING. */
+  public static void requireKnown(String name) {
+    if (!knows(name)) {
+      throw EngineException.of(
+          ErrorCode.UNKNOWN_SETTING,
+          "a Distributed table has no setting %s; it has %s",
+          name,
+          String.join(", ", NAMES));
+    }
   }
 
   private static boolean flag(Map<String, SettingValue> values, String name, boolean otherwise) {

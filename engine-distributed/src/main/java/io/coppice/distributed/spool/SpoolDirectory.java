@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -49,7 +50,7 @@ public final class SpoolDirectory {
   private static final System.Logger LOG = System.getLogger(SpoolDirectory.class.getName());
 
   private final Disk disk;
-  private final boolean syncing;
+  private final BooleanSupplier syncing;
 
   /** Sizes in bytes, by number. */
   @GuardedBy("this")
@@ -73,7 +74,7 @@ public final class SpoolDirectory {
    * @param disk whose root is the directory
    * @param syncing whether changes of names are made durable
    */
-  public SpoolDirectory(Disk disk, boolean syncing) {
+  public SpoolDirectory(Disk disk, BooleanSupplier syncing) {
     this.disk = disk;
     this.syncing = syncing;
   }
@@ -217,7 +218,7 @@ public final class SpoolDirectory {
             .map(number -> number + "\n")
             .collect(Collectors.joining())
             .getBytes(StandardCharsets.UTF_8);
-    if (syncing) {
+    if (syncing.getAsBoolean()) {
       AtomicFile.write(disk, BATCH, lines);
     } else {
       write(BATCH + AtomicFile.TEMPORARY_SUFFIX, lines);
@@ -308,7 +309,7 @@ public final class SpoolDirectory {
   }
 
   private void sync(String directory) throws IOException {
-    if (syncing) {
+    if (syncing.getAsBoolean()) {
       disk.syncDirectory(directory);
     }
   }
@@ -317,7 +318,7 @@ public final class SpoolDirectory {
     deleteIfExists(path);
     try (WritableFile file = disk.create(path)) {
       file.write(ByteBuffer.wrap(content));
-      if (syncing) {
+      if (syncing.getAsBoolean()) {
         file.sync();
       }
     }

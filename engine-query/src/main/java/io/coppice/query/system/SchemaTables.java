@@ -1,8 +1,11 @@
 package io.coppice.query.system;
 
+import io.coppice.engine.DistributedTable;
 import io.coppice.engine.Engine;
+import io.coppice.engine.Storage;
 import io.coppice.engine.Table;
 import io.coppice.engine.catalog.DatabaseEntry;
+import io.coppice.engine.catalog.Layout;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.CreateTable;
@@ -61,7 +64,8 @@ final class SchemaTables {
   }
 
   private static List<SystemRow> tables(Engine engine) throws IOException {
-    List<SystemRow> rows = ServedTables.rows(engine.tables(), (table, to) -> to.add(table(table)));
+    List<SystemRow> rows =
+        ServedTables.rows(engine.storages(), (table, to) -> to.add(table(engine, table)));
     for (SystemTables.SystemTable table : SystemTables.all()) {
       rows.add(
           new SystemRow()
@@ -80,25 +84,38 @@ final class SchemaTables {
     return camel.toString();
   }
 
-  private static SystemRow table(Table table) {
+  private static SystemRow table(Engine engine, Storage table) {
     CreateTable create = table.create();
-    TableDefinition definition = table.definition();
     SystemRow row = new SystemRow();
     row.set("database", table.name().database());
     row.set("name", table.name().table());
     row.set("uuid", table.uuid());
-    row.set("engine", PartTables.engineName(table));
-    row.set("data_paths", List.of(table.directory().describe("") + "/"));
+    row.set("engine", create.engine().map(Definition::name));
+    row.set(
+        "data_paths", List.of(engine.config().disk().describe(Layout.store(table.uuid())) + "/"));
     String text = oneLine(create.text());
     row.set("create_table_query", text);
     row.set("engine_full", engineFull(create, text));
+    row.set("storage_policy", "default");
+    row.set("comment", create.comment().orElse(""));
+    row.set("has_own_data", true);
+    table.table().ifPresent(mergeTree -> addParts(mergeTree, row));
+    if (table instanceof DistributedTable distributed) {
+      row.set(
+          "total_bytes",
+          distributed.queues().stream().mapToLong(queue -> queue.pending().sizeBytes()).sum());
+    }
+    return row;
+  }
+
+  private static void addParts(Table table, SystemRow row) {
+    CreateTable create = table.create();
+    TableDefinition definition = table.definition();
+    row.set("engine", PartTables.engineName(table));
     row.set("partition_key", create.partitionBy().map(Expression::text).orElse(""));
     row.set("sorting_key", texts(definition.sortingKey()));
     row.set("primary_key", texts(definition.primaryKey()));
     row.set("sampling_key", create.sampleBy().map(Expression::text).orElse(""));
-    row.set("storage_policy", "default");
-    row.set("comment", create.comment().orElse(""));
-    row.set("has_own_data", true);
     long rowsTotal = 0;
     long bytes = 0;
     long uncompressed = 0;
@@ -123,7 +140,6 @@ final class SchemaTables {
     row.set("parts", parts.size());
     row.set("active_parts", active);
     row.set("total_marks", marks);
-    return row;
   }
 
   private static String texts(List<Expression> expressions) {
@@ -155,7 +171,7 @@ final class SchemaTables {
 
   private static List<SystemRow> columns(Engine engine) throws IOException {
     List<SystemRow> rows =
-        ServedTables.rows(engine.tables(), (table, to) -> columns(engine, table, to));
+        ServedTables.rows(engine.storages(), (table, to) -> columns(engine, table, to));
     for (SystemTables.SystemTable table : SystemTables.all()) {
       int position = 0;
       for (SystemTables.SystemColumn column : table.columns()) {
@@ -173,11 +189,13 @@ final class SchemaTables {
     return rows;
   }
 
-  private static void columns(Engine engine, Table table, List<SystemRow> rows) throws IOException {
+  private static void columns(Engine engine, Storage table, List<SystemRow> rows)
+      throws IOException {
     TableDefinition definition = table.definition();
     Map<String, Column> written = new HashMap<>();
     table.create().columns().forEach(column -> written.put(column.name(), column));
-    Map<String, long[]> sizes = sizes(engine, table);
+    Map<String, long[]> sizes =
+        table.table().isPresent() ? sizes(engine, table.table().get()) : Map.of();
     Set<String> partition = named(definition.partitionKey());
     Set<String> sorting = named(definition.sortingKey());
     Set<String> primary = named(definition.primaryKey());

@@ -10,7 +10,7 @@ public record ServerState(ProcessList processes, List<Host> clusters) {
     clusters = List.copyOf(clusters);
   }
 
-  /** A replica that {@code remote_servers} names; numbers begin at 1. */
+  /** A row of {@code system.clusters} beside those of the engine; numbers begin at 1. */
   public record Host(
       String cluster,
       int shard,
@@ -24,13 +24,12 @@ public record ServerState(ProcessList processes, List<Host> clusters) {
   static void addTo(Map<String, SystemTables.Source> sources) {
     Map.<String, Function<ServerState, List<SystemRow>>>of(
             "processes", server -> server.processes.runningRows(),
-            "query_log", server -> server.processes.logRows(),
-            "clusters", server -> server.clusters.stream().map(ServerState::row).toList())
+            "query_log", server -> server.processes.logRows())
         .forEach(
             (name, rows) -> sources.put(name, asked -> asked.server().map(rows).orElse(List.of())));
   }
 
-  private static SystemRow row(Host host) {
+  static SystemRow row(Host host) {
     return new SystemRow()
         .set("cluster", host.cluster())
         .set("shard_num", host.shard())

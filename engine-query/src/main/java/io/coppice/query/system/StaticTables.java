@@ -110,6 +110,11 @@ final class StaticTables {
                 .set("supports_ttl", true));
       }
     }
+    rows.add(
+        new SystemRow()
+            .set("name", "Distributed")
+            .set("supports_settings", true)
+            .set("supports_parallel_insert", true));
     return rows;
   }
 

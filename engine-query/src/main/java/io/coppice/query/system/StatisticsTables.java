@@ -89,7 +89,7 @@ final class StatisticsTables {
     long active = parts.getOrDefault(PartState.ACTIVE, 0L);
     long outdated = parts.getOrDefault(PartState.OUTDATED, 0L);
     rows.add(metric("AttachedDatabase", engine.databases().size(), "Databases."));
-    rows.add(metric("AttachedTable", engine.tables().size(), "Open tables."));
+    rows.add(metric("AttachedTable", engine.storages().size(), "Open tables."));
     rows.add(
         metric(
             "MemoryTracking", engine.takenBytes(), "Bytes of the memory budget that are taken."));
@@ -108,6 +108,7 @@ final class StatisticsTables {
             "BackgroundMergesAndMutationsPoolTask",
             pool.busy(),
             "Merges and mutations that are running."));
+    rows.addAll(DistributedTables.metrics(engine));
     rows.add(metric("Merge", merges, "Merges that are running."));
     rows.add(
         metric(
@@ -119,7 +120,7 @@ final class StatisticsTables {
     return rows;
   }
 
-  private static SystemRow metric(String name, long value, String description) {
+  static SystemRow metric(String name, long value, String description) {
     return new SystemRow().set("metric", name).set("value", value).set("description", description);
   }
 

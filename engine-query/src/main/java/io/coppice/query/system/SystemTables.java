@@ -140,6 +140,7 @@ public final class SystemTables {
     StaticTables.addTo(sources);
     SettingTables.addTo(sources);
     ServerState.addTo(sources);
+    DistributedTables.addTo(sources);
     StatisticsTables.addTo(sources);
     Map<String, SystemTable> tables = new LinkedHashMap<>();
     columns.forEach(

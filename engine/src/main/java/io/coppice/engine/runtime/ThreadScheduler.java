@@ -36,11 +36,22 @@ public final class ThreadScheduler implements Scheduler, AutoCloseable {
 
   /** The numbers are the most threads of each lane. */
   public ThreadScheduler(TimeSource time, int coordination, int fetch, int merge) {
-    this.time = time;
-    pools.put(Lane.COORDINATION, new Pool("coppice-coordination", coordination));
-    pools.put(Lane.FETCH, new Pool("coppice-fetches", fetch));
-    pools.put(Lane.MERGE, new Pool("coppice-replicated-merges", merge));
+    this(
+        time,
+        Map.of(
+            Lane.COORDINATION, new Threads("coppice-coordination", coordination),
+            Lane.FETCH, new Threads("coppice-fetches", fetch),
+            Lane.MERGE, new Threads("coppice-replicated-merges", merge)));
   }
+
+  /** A scheduler that has only the given lanes. */
+  public ThreadScheduler(TimeSource time, Map<Lane, Threads> lanes) {
+    this.time = time;
+    lanes.forEach((lane, threads) -> pools.put(lane, new Pool(threads.name(), threads.most())));
+  }
+
+  /** What the threads of a lane are called, and how many there may be. */
+  public record Threads(String name, int most) {}
 
   @Override
   public void execute(Lane lane, Duration delay, Runnable task) {

@@ -1,0 +1,209 @@
+package io.coppice.engine;
+
+import io.coppice.base.error.Closing;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.insert.InsertOptions;
+import io.coppice.distributed.link.BlockIds;
+import io.coppice.distributed.send.RemoteSettings;
+import io.coppice.engine.runtime.BatchCopy;
+import io.coppice.language.expression.Literal;
+import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.table.SettingValue;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.VectorSchemaRoot;
+
+/**
+ * An insert from another server's spool, in which each block is deduplicated by itself. Blocks
+ * still share parts in a replicated table. If it fails, some blocks may have been committed; they
+ * are dropped when they come again. Confined to one thread.
+ */
+final class BlockwiseInsert implements StorageInsert {
+  /** Bounds the ids in one transaction of the coordinator. */
+  private static final int MOST_BLOCKS = 256;
+
+  private static final long MOST_BYTES = 256 << 20;
+
+  /** The ids of one batch may fill this share of the window, for one partition each. */
+  private static final int WINDOW_SHARE = 4;
+
+  private final ManagedStorage table;
+  private final InsertSettings settings;
+  private final InsertOptions options;
+  private final BlockIds ids;
+  private final BufferAllocator allocator;
+  private final List<VectorSchemaRoot> block = new ArrayList<>();
+  private final List<AsyncInsertBatch.Entry> blocks = new ArrayList<>();
+  private List<String> columns = List.of();
+  private int blockCount;
+  private long heldBytes;
+  private long rows;
+  private long duplicateRows;
+
+  private BlockwiseInsert(
+      ManagedStorage table,
+      InsertSettings settings,
+      InsertOptions options,
+      BlockIds ids,
+      BufferAllocator allocator) {
+    this.table = table;
+    this.settings = settings;
+    this.options = options;
+    this.ids = ids;
+    this.allocator = allocator;
+  }
+
+  /**
+   * Begins an insert; an ordinary one if the table does not deduplicate.
+   *
+   * @throws EngineException TOO_MANY_ROWS_OR_BYTES if the table could not remember so many blocks
+   */
+  static StorageInsert begin(
+      ManagedStorage table,
+      InsertSettings settings,
+      InsertOptions options,
+      EngineResources resources) {
+    BlockIds ids =
+        BlockIds.parse(
+            new SettingValue(BlockIds.SETTING, options.settings().get(BlockIds.SETTING)).text());
+    if (table instanceof AbstractMergeTreeStorage mergeTree) {
+      long window = mergeTree.deduplicationWindow();
+      if (window == 0) {
+        return table.insert(settings);
+      }
+      if (ids.tokens().size() > Math.max(1, window / WINDOW_SHARE)) {
+        throw EngineException.of(
+            ErrorCode.TOO_MANY_ROWS_OR_BYTES,
+            "a batch of %d blocks is too large for the deduplication window of table %s, %d",
+            ids.tokens().size(),
+            table.name().text(),
+            window);
+      }
+      mergeTree.inserts().admit(settings);
+    }
+    return new BlockwiseInsert(table, settings, options, ids, resources.allocator());
+  }
+
+  @Override
+  public void add(VectorSchemaRoot batch) throws IOException {
+    add(batch, true);
+  }
+
+  @Override
+  public void add(VectorSchemaRoot batch, boolean ends) throws IOException {
+    if (batch.getRowCount() > 0) {
+      block.add(BatchCopy.of(batch, allocator));
+      heldBytes += BatchCopy.sizeBytes(batch);
+    }
+    if (ends) {
+      endBlock();
+      if (blocks.size() >= MOST_BLOCKS || heldBytes >= MOST_BYTES) {
+        write();
+      }
+    }
+  }
+
+  private void endBlock() {
+    if (!block.isEmpty()) {
+      blocks.add(
+          new AsyncInsertBatch.Entry(
+              List.copyOf(block), 0, ids.token(blockCount++), new CompletableFuture<>()));
+      block.clear();
+    }
+  }
+
+  private void write() throws IOException {
+    if (table instanceof DistributedTable next) {
+      passOn(next);
+    } else if (!blocks.isEmpty()) {
+      commit(table.table().orElseThrow());
+    }
+    heldBytes = 0;
+  }
+
+  private void commit(Table into) {
+    AsyncInsertBatch batch =
+        new AsyncInsertBatch(new AsyncInsertBatch.Key(into, columns, "", "", settings, true), 0, 0);
+    List<AsyncInsertBatch.Entry> taken = List.copyOf(blocks);
+    blocks.clear();
+    taken.forEach(batch::add);
+    batch.write();
+    for (AsyncInsertBatch.Entry entry : taken) {
+      try {
+        InsertResult result = entry.result().join();
+        rows += result.rows();
+        duplicateRows += result.duplicateRows();
+      } catch (CompletionException e) {
+        throw e.getCause() instanceof RuntimeException cause
+            ? cause
+            : new EngineException(
+                ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR,
+                "can't insert into " + table.name().text() + ": " + e.getCause(),
+                e.getCause());
+      }
+    }
+  }
+
+  /** Each block becomes an insert with its id as the token; all are admitted before one ends. */
+  private void passOn(DistributedTable next) throws IOException {
+    List<StorageInsert> inserts = new ArrayList<>();
+    try {
+      for (AsyncInsertBatch.Entry entry : blocks) {
+        InsertOptions own =
+            options
+                .with(RemoteSettings.DEDUPLICATE, Literal.IntegerLiteral.of(1))
+                .with(RemoteSettings.DEDUPLICATE_MODE, new Literal.StringLiteral("enable"))
+                .with(RemoteSettings.TOKEN, new Literal.StringLiteral(entry.token().orElse("")));
+        StorageInsert insert = next.insert(own, Surroundings.system().atThisMoment(), allocator);
+        inserts.add(insert);
+        for (VectorSchemaRoot batch : entry.batches()) {
+          insert.add(batch, false);
+        }
+      }
+      for (StorageInsert insert : inserts) {
+        rows += insert.finish().rows();
+      }
+    } finally {
+      close();
+      Closing.all(inserts);
+    }
+  }
+
+  @Override
+  public StorageInsert ofColumns(List<String> given) {
+    columns = List.copyOf(given);
+    return this;
+  }
+
+  /** The ids of the blocks take precedence. */
+  @Override
+  public StorageInsert withToken(String text) {
+    return this;
+  }
+
+  /** The ids of the blocks take precedence. */
+  @Override
+  public StorageInsert withoutDeduplication() {
+    return this;
+  }
+
+  @Override
+  public InsertResult finish() throws IOException {
+    endBlock();
+    write();
+    return new InsertResult(rows, List.of(), 0, duplicateRows, 0);
+  }
+
+  @Override
+  public void close() {
+    block.forEach(VectorSchemaRoot::close);
+    block.clear();
+    blocks.forEach(AsyncInsertBatch.Entry::close);
+    blocks.clear();
+  }
+}

@@ -1,0 +1,159 @@
+package io.coppice.engine;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.insert.DistributedInsert;
+import io.coppice.distributed.send.SpoolSettings;
+import io.coppice.engine.alter.Alteration;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.Definition;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableSettings.Profile;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * What {@code ENGINE = Distributed(cluster, database, table[, key[, policy]])} says. Immutable.
+ *
+ * @param cluster its name, perhaps with macros
+ * @param columns the table as a MergeTree table without keys
+ */
+record DistributedDefinition(
+    CreateTable create,
+    String cluster,
+    TableName remote,
+    Optional<Expression> shardingKey,
+    TableDefinition columns,
+    SpoolSettings settings) {
+  static final String ENGINE = "Distributed";
+
+  private static final List<String> NAMES = List.of("cluster", "database", "table");
+
+  /**
+   * Reads a complete CREATE TABLE. Settings that are unknown here are left out.
+   *
+   * @param durable whether the spool syncs unless the table says otherwise
+   */
+  static DistributedDefinition of(CreateTable create, boolean durable) {
+    List<Expression> arguments = arguments(create);
+    if (arguments.size() == 5 && !name(arguments.get(4), "policy").equals("default")) {
+      throw EngineException.of(
+          ErrorCode.UNKNOWN_POLICY,
+          "table %s: there is no storage policy %s, only 'default'",
+          create.table(),
+          arguments.get(4).text());
+    }
+    String database = name(arguments.get(1), "database");
+    String table = name(arguments.get(2), "table");
+    if (table.isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "table %s: the name of the remote table is empty",
+          create.table());
+    }
+    Map<String, Literal> known = new LinkedHashMap<>(create.settings());
+    known.keySet().removeIf(setting -> !SpoolSettings.knows(setting));
+    return new DistributedDefinition(
+        create,
+        name(arguments.get(0), "cluster"),
+        database.isEmpty() ? TableName.of(table) : TableName.of(database, table),
+        arguments.stream().skip(3).findFirst(),
+        TableDefinition.of(asMergeTree(create), Profile.MODERN),
+        SpoolSettings.of(known, durable));
+  }
+
+  private static List<Expression> arguments(CreateTable create) {
+    List<Expression> arguments = create.engine().orElseThrow().arguments();
+    if (arguments.size() < 3 || arguments.size() > 5) {
+      throw EngineException.of(
+          ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH,
+          "table %s: expected Distributed(cluster, database, table[, sharding key[, policy]]),"
+              + " found %d arguments",
+          create.table(),
+          arguments.size());
+    }
+    return arguments;
+  }
+
+  private static String name(Expression argument, String what) {
+    if (argument instanceof Literal.StringLiteral text) {
+      return text.value();
+    }
+    if (argument instanceof Expression.Identifier identifier) {
+      return identifier.name();
+    }
+    throw EngineException.of(
+        ErrorCode.BAD_ARGUMENTS,
+        "the %s of a Distributed table is %s, expected a name; put it in single quotes",
+        what,
+        argument.text());
+  }
+
+  /** The engine as ClickHouse stores it: with the three names as strings. */
+  static Definition withQuotedNames(CreateTable create) {
+    List<Expression> arguments = new ArrayList<>(arguments(create));
+    for (int i = 0; i < NAMES.size(); i++) {
+      arguments.set(i, new Literal.StringLiteral(name(arguments.get(i), NAMES.get(i))));
+    }
+    return new Definition(ENGINE, arguments);
+  }
+
+  static CreateTable asMergeTree(CreateTable create) {
+    return create.with(new Definition("MergeTree", List.of())).with(Map.<String, Literal>of());
+  }
+
+  /** Refuses a sharding key that does not compile or is no integer. */
+  void checkKey() {
+    shardingKey.ifPresent(
+        key -> DistributedInsert.shardingKey(key, columns, Surroundings.system()));
+  }
+
+  /** Whether a command changes only what a Distributed table has. */
+  static boolean supports(Alter.Command command) {
+    return (command instanceof Alter.AddColumn add && add.column().ttl().isEmpty())
+        || (command instanceof Alter.ModifyColumn modify && modify.column().ttl().isEmpty())
+        || (command instanceof Alter.DropElement drop
+            && (drop.element() == Alter.Element.COLUMN
+                || drop.element() == Alter.Element.CONSTRAINT))
+        || command instanceof Alter.RenameColumn
+        || command instanceof Alter.CommentColumn
+        || command instanceof Alter.RemoveProperty
+        || command instanceof Alter.AddConstraint
+        || command instanceof Alter.ModifyComment
+        || command instanceof Alter.ModifySetting
+        || command instanceof Alter.ResetSetting;
+  }
+
+  /** The definition after an ALTER whose commands are all {@linkplain #supports supported}. */
+  DistributedDefinition altered(Alter alter, boolean durable) {
+    Map<String, Literal> newSettings = new LinkedHashMap<>(create.settings());
+    List<Alter.Command> ofColumns = new ArrayList<>();
+    for (Alter.Command command : alter.commands()) {
+      if (command instanceof Alter.ModifySetting modify) {
+        modify.settings().keySet().forEach(SpoolSettings::requireKnown);
+        newSettings.putAll(modify.settings());
+      } else if (command instanceof Alter.ResetSetting reset) {
+        reset.names().stream()
+            .filter(setting -> !newSettings.containsKey(setting))
+            .forEach(SpoolSettings::requireKnown);
+        reset.names().forEach(newSettings::remove);
+      } else {
+        ofColumns.add(command);
+      }
+    }
+    CreateTable changed =
+        Alteration.of(asMergeTree(create), ofColumns, Profile.MODERN, alter.settings()).create();
+    DistributedDefinition altered =
+        of(changed.with(create.engine().orElseThrow()).with(newSettings), durable);
+    altered.checkKey();
+    return altered;
+  }
+}

@@ -1,0 +1,149 @@
+package io.coppice.engine;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.distributed.send.SpoolSettings;
+import io.coppice.engine.catalog.Catalog;
+import io.coppice.engine.catalog.TableEntry;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Column;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.create.CreateCheck;
+import io.coppice.parts.table.SettingsRegistry;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableSettings.Profile;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Checks and opens Distributed tables. Thread-safe. */
+final class DistributedFactory implements StorageFactory {
+  private static final System.Logger LOG = System.getLogger(DistributedFactory.class.getName());
+
+  @Override
+  public boolean supports(String engine) {
+    return engine.equals(DistributedDefinition.ENGINE);
+  }
+
+  @Override
+  public CreateTable define(
+      CreateTable create, TableName name, Map<String, Literal> allowing, StorageContext context) {
+    refuseMergeTreeClauses(create);
+    CreateTable whole =
+        NewTable.complete(
+            create, other -> context.tables().storage(other).create(), Profile.MODERN);
+    if (whole.columns().isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "table %s: taking the columns from a shard is not supported; list them, or write AS table",
+          name.text());
+    }
+    CreateTable complete =
+        withoutMergeTreeClauses(whole)
+            .with(DistributedDefinition.withQuotedNames(whole))
+            .with(tableSettings(whole));
+    DistributedDefinition definition = DistributedDefinition.of(complete, true);
+    if (!create.attach()) {
+      CreateCheck.check(
+          TableDefinition.of(
+              DistributedDefinition.asMergeTree(complete).with(allowing), Profile.MODERN));
+      definition.checkKey();
+      refuseLoop(
+          name, definition, context.resources().distribution().cluster(definition.cluster()));
+    }
+    return complete;
+  }
+
+  private static void refuseMergeTreeClauses(CreateTable create) {
+    if (create.orderBy().isPresent()
+        || create.primaryKey().isPresent()
+        || create.partitionBy().isPresent()
+        || create.sampleBy().isPresent()
+        || !create.ttl().isEmpty()
+        || !create.indexes().isEmpty()
+        || !create.projections().isEmpty()
+        || create.columns().stream().anyMatch(column -> column.ttl().isPresent())) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "table %s: a Distributed table has no ORDER BY, PRIMARY KEY, PARTITION BY, SAMPLE BY, TTL,"
+              + " index or projection; they belong to the table on the shards",
+          create.table());
+    }
+  }
+
+  /** Without what AS has copied from a MergeTree table. */
+  private static CreateTable withoutMergeTreeClauses(CreateTable create) {
+    return new CreateTable(
+        create.attach(),
+        create.orReplace(),
+        create.ifNotExists(),
+        create.database(),
+        create.table(),
+        create.uuid(),
+        create.columns().stream().map(DistributedFactory::withoutTtl).toList(),
+        List.of(),
+        List.of(),
+        create.constraints(),
+        create.engine(),
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        List.of(),
+        create.settings(),
+        create.comment(),
+        Optional.empty());
+  }
+
+  private static Column withoutTtl(Column column) {
+    return new Column(
+        column.name(),
+        column.type(),
+        column.defaults(),
+        column.comment(),
+        column.codecs(),
+        column.statistics(),
+        Optional.empty(),
+        column.settings());
+  }
+
+  /** The SETTINGS clause may also hold settings of the statement, which are not stored. */
+  private static Map<String, Literal> tableSettings(CreateTable create) {
+    Map<String, Literal> own = new LinkedHashMap<>(create.settings());
+    own.keySet()
+        .removeIf(
+            name -> !SpoolSettings.knows(name) && SettingsRegistry.ofQueries().containsKey(name));
+    own.keySet().forEach(SpoolSettings::requireKnown);
+    return own;
+  }
+
+  private static void refuseLoop(TableName name, DistributedDefinition table, Cluster cluster) {
+    if (table.remote().in(Catalog.DEFAULT_DATABASE).equals(name)
+        && cluster.shards().stream()
+            .flatMap(shard -> shard.replicas().stream())
+            .anyMatch(replica -> replica.local() && replica.defaultDatabase().isEmpty())) {
+      throw EngineException.of(
+          ErrorCode.INFINITE_LOOP, "the Distributed table %s would point to itself", name.text());
+    }
+  }
+
+  @Override
+  public ManagedStorage open(TableEntry entry, Disk directory, StorageContext context)
+      throws IOException {
+    for (String setting : entry.create().settings().keySet()) {
+      if (!SpoolSettings.knows(setting)) {
+        LOG.log(
+            System.Logger.Level.WARNING,
+            "table {0} has the setting {1}, which is not honoured",
+            entry.name().text(),
+            setting);
+      }
+    }
+    return new DistributedStorage(entry, directory, context);
+  }
+}

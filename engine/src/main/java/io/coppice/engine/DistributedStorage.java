@@ -1,0 +1,304 @@
+package io.coppice.engine;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.distributed.insert.DistributedInsert;
+import io.coppice.distributed.insert.InsertOptions;
+import io.coppice.distributed.insert.InsertTarget;
+import io.coppice.distributed.send.QueueStatus;
+import io.coppice.distributed.send.SendErrors;
+import io.coppice.distributed.send.Spool;
+import io.coppice.distributed.spool.SpoolDirectory;
+import io.coppice.engine.alter.ViewRules;
+import io.coppice.engine.catalog.TableEntry;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableSettings.Profile;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import org.apache.arrow.memory.BufferAllocator;
+
+/** A Distributed table and its spool. Thread-safe. */
+final class DistributedStorage implements ManagedStorage, DistributedTable {
+  /** How long DROP and DETACH go on sending while the shards take the files. */
+  private static final Duration DRAIN_ON_DETACH = Duration.ofMinutes(10);
+
+  /** How long a closing engine does; the files stay for the next start. */
+  private static final Duration DRAIN_ON_CLOSE = Duration.ofSeconds(2);
+
+  /** How long the last batch is waited for. Breaking it off leaves its outcome unknown. */
+  private static final Duration GRACE = Duration.ofSeconds(2);
+
+  private static final System.Logger LOG = System.getLogger(DistributedStorage.class.getName());
+
+  private final StorageContext context;
+  private final EngineConfig config;
+  private final Distribution distribution;
+  private final Spool spool;
+
+  // Written under the catalog lock.
+  private volatile TableEntry entry;
+  private volatile DistributedDefinition definition;
+  private volatile Optional<Retirement> retirement = Optional.empty();
+  private volatile boolean dropped;
+
+  private record Retirement(String why, long atNanos, Runnable whenUnused) {}
+
+  DistributedStorage(TableEntry entry, Disk directory, StorageContext context) throws IOException {
+    this.context = context;
+    this.config = context.resources().config();
+    this.distribution = context.resources().distribution();
+    this.entry = entry;
+    this.definition = DistributedDefinition.of(entry.create(), durable());
+    distribution.claimSpool(entry.uuid());
+    try {
+      spool =
+          Spool.open(
+              directory,
+              this::cluster,
+              () -> definition.settings(),
+              distribution.services(),
+              !config.readOnly());
+    } catch (IOException | RuntimeException e) {
+      distribution.releaseSpool(entry.uuid());
+      throw SendErrors.typed(e);
+    }
+  }
+
+  private boolean durable() {
+    return config.durability() == Durability.DURABLE;
+  }
+
+  @Override
+  public TableName name() {
+    return entry.name();
+  }
+
+  @Override
+  public UUID uuid() {
+    return entry.uuid();
+  }
+
+  @Override
+  public CreateTable create() {
+    return entry.create().named(false, name(), Optional.empty());
+  }
+
+  @Override
+  public List<ColumnDefinition> columns() {
+    return definition().columns();
+  }
+
+  @Override
+  public TableDefinition definition() {
+    return definition.columns();
+  }
+
+  @Override
+  public Optional<Table> table() {
+    return Optional.empty();
+  }
+
+  @Override
+  public Cluster cluster() {
+    return distribution.cluster(definition.cluster());
+  }
+
+  @Override
+  public TableName remoteTable() {
+    return definition.remote();
+  }
+
+  @Override
+  public Optional<Expression> shardingKey() {
+    return definition.shardingKey();
+  }
+
+  // Statements
+
+  @Override
+  public StorageInsert insert(InsertSettings settings) {
+    return insert(ShardSettings.named(settings));
+  }
+
+  @Override
+  public StorageInsert insert(Map<String, Literal> settings) {
+    return insert(
+        InsertOptions.of(settings),
+        Surroundings.system().atThisMoment(),
+        context.resources().allocator());
+  }
+
+  @Override
+  public StorageInsert insert(
+      InsertOptions options, Surroundings surroundings, BufferAllocator allocator) {
+    requireWritable("insert into");
+    if (!ShardSettings.of(options.settings()).withoutViews()) {
+      InsertPipeline.refuseViews(name(), context.tables());
+    }
+    DistributedDefinition now = definition;
+    InsertTarget target =
+        new InsertTarget(
+            name(),
+            now.columns(),
+            cluster(),
+            now.remote(),
+            now.shardingKey(),
+            config.profile() == Profile.CLASSIC);
+    return new SpooledInsert(
+        name(),
+        options,
+        last -> new DistributedInsert(spool, target, last, surroundings, allocator));
+  }
+
+  private void requireWritable(String what) {
+    if (config.readOnly()) {
+      throw EngineException.of(
+          ErrorCode.READONLY, "can't %s %s: the engine was opened read-only", what, name().text());
+    }
+    if (retirement.isPresent()) {
+      throw EngineException.of(
+          ErrorCode.UNKNOWN_TABLE, "table %s %s", name().text(), retirement.get().why());
+    }
+  }
+
+  @Override
+  public void flush(Map<String, Literal> settings) {
+    requireWritable("flush");
+    try {
+      spool.flush(InsertOptions.of(settings).remoteSettings());
+    } catch (IOException | EngineException e) {
+      throw SendErrors.typed(e).within("can't flush " + name().text());
+    }
+  }
+
+  @Override
+  public void stopSends(boolean stop) {
+    if (!config.readOnly()) {
+      spool.setStopped(stop);
+    }
+  }
+
+  @Override
+  public List<QueueStatus> queues() {
+    return spool.status();
+  }
+
+  @Override
+  public void alter(Alter alter) {
+    for (Alter.Command command : alter.commands()) {
+      if (!DistributedDefinition.supports(command)) {
+        throw unsupported(command.text());
+      }
+    }
+    ViewRules.check(name(), alter.commands(), context.tables().unserved());
+    context
+        .catalog()
+        .change(
+            "alter table " + name().text(),
+            () -> {
+              requireWritable("alter");
+              CreateTable altered = definition.altered(alter, durable()).create();
+              become(context.catalog().get().alterTable(entry, altered, Map.of()));
+            });
+  }
+
+  @Override
+  public void truncate(Map<String, Literal> settings) throws IOException {
+    requireWritable("truncate");
+    spool.truncate();
+  }
+
+  /** The rows of waiting files are not counted; each file, broken ones too, has at least one. */
+  @Override
+  public long rowCount() {
+    return queues().stream()
+        .mapToLong(queue -> queue.pending().files() + queue.broken().files())
+        .sum();
+  }
+
+  // Life cycle
+
+  @Override
+  public void become(TableEntry other) {
+    definition = DistributedDefinition.of(other.create(), durable());
+    entry = other;
+  }
+
+  @Override
+  public void awaitStart() {
+    if (!config.readOnly()) {
+      spool.start();
+    }
+  }
+
+  @Override
+  public void clean() {
+    distribution.closeIdleConnections();
+  }
+
+  @Override
+  public Runnable beginDrop() {
+    dropped = true;
+    return this::shutdown;
+  }
+
+  @Override
+  public void retire(String why, Runnable whenUnused) {
+    retirement = Optional.of(new Retirement(why, config.time().monotonicNanos(), whenUnused));
+    spool.refuseInserts();
+    if (drains()) {
+      spool.beginDraining();
+    } else {
+      spool.close();
+    }
+  }
+
+  private boolean drains() {
+    return definition.settings().flushOnDetach() && !config.readOnly();
+  }
+
+  @Override
+  public void shutdown() {
+    Retirement retired = retirement.orElseThrow();
+    try {
+      if (drains()) {
+        spool.awaitDrained(left(distribution.closing() ? DRAIN_ON_CLOSE : DRAIN_ON_DETACH));
+      }
+    } finally {
+      spool.close();
+      spool.awaitClosed(distribution.closing() ? left(DRAIN_ON_CLOSE.plus(GRACE)) : GRACE);
+      SpoolDirectory.Totals unsent = spool.pending();
+      if (dropped && unsent.files() > 0) {
+        LOG.log(
+            System.Logger.Level.WARNING,
+            "table {0} {1} with {2} unsent files of {3} bytes, which are deleted",
+            name().text(),
+            retired.why(),
+            unsent.files(),
+            unsent.sizeBytes());
+      }
+      distribution.releaseSpool(uuid());
+      retired.whenUnused().run();
+    }
+  }
+
+  /** Counted from the retirement, so that the tables of a closing engine share one deadline. */
+  private Duration left(Duration limit) {
+    Duration left =
+        limit.minusNanos(config.time().monotonicNanos() - retirement.orElseThrow().atNanos());
+    return left.isNegative() ? Duration.ZERO : left;
+  }
+}

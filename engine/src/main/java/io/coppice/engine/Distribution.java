@@ -1,0 +1,175 @@
+package io.coppice.engine;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.distributed.cluster.Clusters;
+import io.coppice.distributed.insert.InsertOptions;
+import io.coppice.distributed.link.NativeConnector;
+import io.coppice.distributed.link.ShardConnection;
+import io.coppice.distributed.link.ShardConnector;
+import io.coppice.distributed.send.SpoolServices;
+import io.coppice.engine.catalog.Catalog;
+import io.coppice.engine.runtime.ThreadScheduler;
+import io.coppice.language.statement.TableName;
+import io.coppice.protocol.Endpoint;
+import io.coppice.protocol.Timeouts;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** What the Distributed tables of an engine share: clusters, connections, threads. Thread-safe. */
+public final class Distribution {
+  private static final int SENDER_THREADS = 16;
+  private static final int FOREGROUND_THREADS = 64;
+  private static final Pattern MACRO = Pattern.compile("\\{([^{}]+)}");
+
+  private final EngineResources resources;
+  private final Supplier<TableRegistry> tables;
+  private final Clusters clusters;
+  private final Map<String, String> macros = new HashMap<>();
+  private final NativeConnector network;
+  private final Optional<ThreadScheduler> threads;
+  private final SpoolServices services;
+
+  /** The tables whose senders may be running. */
+  private final Set<UUID> spools = ConcurrentHashMap.newKeySet();
+
+  private volatile boolean closing;
+
+  Distribution(EngineResources resources, Supplier<TableRegistry> tables) {
+    EngineConfig engine = resources.config();
+    DistributionConfig config = engine.distribution();
+    this.resources = resources;
+    this.tables = tables;
+    clusters = config.clusters();
+    engine.replication().ifPresent(replication -> macros.putAll(replication.macros()));
+    macros.putAll(config.macros());
+    network =
+        new NativeConnector(
+            config.tls(),
+            new Timeouts(config.connectTimeout(), config.receiveTimeout(), config.receiveTimeout()),
+            engine.time(),
+            resources.backgroundAllocator());
+    threads =
+        config.scheduler().isPresent()
+            ? Optional.empty()
+            : Optional.of(
+                new ThreadScheduler(
+                    engine.time(),
+                    Map.of(
+                        SpoolServices.BACKGROUND,
+                        new ThreadScheduler.Threads("coppice-spool", SENDER_THREADS),
+                        SpoolServices.FOREGROUND,
+                        new ThreadScheduler.Threads("coppice-shard-inserts", FOREGROUND_THREADS))));
+    ShardConnector remote = config.connector().orElse(network);
+    services =
+        new SpoolServices(
+            replica -> replica.local() ? connect(replica) : remote.connect(replica),
+            config.scheduler().orElseGet(threads::orElseThrow),
+            engine.time(),
+            resources.backgroundAllocator(),
+            engine.uuids(),
+            (event, count) -> resources.statistics().count(counted(event), count));
+  }
+
+  private static Event counted(SpoolServices.Event event) {
+    return switch (event) {
+      case FAILED_SEND -> Event.DISTRIBUTED_ASYNC_INSERTION_FAILURES;
+      case DELAYED_INSERT -> Event.DISTRIBUTED_DELAYED_INSERTS;
+      case DELAYED_MILLISECONDS -> Event.DISTRIBUTED_DELAYED_INSERTS_MILLISECONDS;
+      case REJECTED_INSERT -> Event.DISTRIBUTED_REJECTED_INSERTS;
+      case FOREGROUND_TIMEOUT -> Event.DISTRIBUTED_SYNC_INSERTION_TIMEOUT_EXCEEDED;
+    };
+  }
+
+  /** The configured clusters. */
+  public Clusters clusters() {
+    return clusters;
+  }
+
+  /**
+   * The cluster with a name, in which macros are expanded.
+   *
+   * @throws EngineException CLUSTER_DOESNT_EXIST
+   */
+  public Cluster cluster(String name) {
+    return clusters.require(
+        MACRO
+            .matcher(name)
+            .replaceAll(
+                macro ->
+                    Matcher.quoteReplacement(macros.getOrDefault(macro.group(1), macro.group()))));
+  }
+
+  /** The open Distributed tables, by database and name. */
+  public List<DistributedTable> tables() {
+    return tables.get().storages().stream()
+        .filter(DistributedTable.class::isInstance)
+        .map(DistributedTable.class::cast)
+        .toList();
+  }
+
+  /** Where and how the native protocol reaches a replica. Internal. */
+  public Endpoint endpoint(Cluster.Replica replica) {
+    return network.endpoint(replica);
+  }
+
+  /** A connection to this engine as the given replica, which the caller closes. Internal. */
+  public ShardConnection connect(Cluster.Replica replica) {
+    return new LocalShardConnection(
+        this,
+        tables.get(),
+        replica.defaultDatabase().isEmpty() ? Catalog.DEFAULT_DATABASE : replica.defaultDatabase());
+  }
+
+  /**
+   * Begins an insert whose blocks are the files of another server's spool, with the ids that the
+   * setting {@code coppice_block_ids} gives them. The caller closes it. Internal.
+   */
+  public StorageInsert receive(TableName table, InsertSettings settings, InsertOptions options) {
+    return BlockwiseInsert.begin(tables.get().storage(table), settings, options, resources);
+  }
+
+  SpoolServices services() {
+    return services;
+  }
+
+  /** Keeps two senders from working on one directory. */
+  void claimSpool(UUID table) {
+    if (!spools.add(table)) {
+      throw new EngineException(
+          ErrorCode.ABORTED, "the table is still being detached; try again when that has ended");
+    }
+  }
+
+  void releaseSpool(UUID table) {
+    spools.remove(table);
+  }
+
+  void closeIdleConnections() {
+    network.closeExpired();
+  }
+
+  /** Tells the tables that the engine is being closed, so they have little time left. */
+  void beginClose() {
+    closing = true;
+  }
+
+  boolean closing() {
+    return closing;
+  }
+
+  /** Ends the threads and connections, after the tables have been shut down. */
+  void close() {
+    threads.ifPresent(ThreadScheduler::close);
+    network.close();
+  }
+}

@@ -1,0 +1,128 @@
+package io.coppice.engine;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.insert.InsertOptions;
+import io.coppice.distributed.link.BlockIds;
+import io.coppice.distributed.link.ShardConnection;
+import io.coppice.distributed.send.SendErrors;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.language.statement.Insert;
+import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.table.ColumnDefinition;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.VectorSchemaRoot;
+
+/** The connection to a replica that is this engine. */
+final class LocalShardConnection implements ShardConnection {
+  private final Distribution distribution;
+  private final TableRegistry tables;
+  private final String database;
+  private Optional<StorageInsert> insert = Optional.empty();
+
+  LocalShardConnection(Distribution distribution, TableRegistry tables, String database) {
+    this.distribution = distribution;
+    this.tables = tables;
+    this.database = database;
+  }
+
+  @Override
+  public boolean coppice() {
+    return true;
+  }
+
+  @Override
+  public List<Column> begin(Request request) {
+    if (!(Parser.statement(request.query()) instanceof Insert statement)
+        || statement.table().isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.INCORRECT_DATA, "expected an INSERT into a table, found %s", request.query());
+    }
+    ManagedStorage table = tables.storage(statement.table().get().in(database));
+    List<ColumnDefinition> columns = columns(table, statement);
+    Map<String, Literal> settings = new HashMap<>();
+    request.settings().forEach((name, text) -> settings.put(name, new Literal.StringLiteral(text)));
+    InsertOptions options = new InsertOptions(settings, request.user(), request.depth());
+    insert = Optional.of(begin(table, options));
+    insert.get().ofColumns(columns.stream().map(ColumnDefinition::name).toList());
+    return columns.stream().map(column -> new Column(column.name(), column.type().text())).toList();
+  }
+
+  /** A sender leaves the ids out only if the rows are not to be deduplicated. */
+  private StorageInsert begin(ManagedStorage table, InsertOptions options) {
+    InsertSettings settings = ShardSettings.of(options.settings());
+    if (options.settings().containsKey(BlockIds.SETTING)) {
+      return distribution.receive(table.name(), settings, options);
+    }
+    BufferAllocator allocator = distribution.services().allocator();
+    return (table instanceof DistributedTable next
+            ? next.insert(options, Surroundings.system().atThisMoment(), allocator)
+            : table.insert(settings))
+        .withoutDeduplication();
+  }
+
+  private static List<ColumnDefinition> columns(Storage table, Insert statement) {
+    if (statement.columns().isEmpty()) {
+      return table.columns().stream()
+          .filter(column -> column.defaultKind() == DefaultKind.DEFAULT)
+          .toList();
+    }
+    List<ColumnDefinition> columns = new ArrayList<>();
+    for (Insert.InsertColumn listed : statement.columns()) {
+      String name = listed instanceof Insert.InsertColumn.Named named ? named.name() : "*";
+      columns.add(
+          table.columns().stream()
+              .filter(column -> column.name().equals(name))
+              .findFirst()
+              .orElseThrow(
+                  () ->
+                      EngineException.of(
+                          ErrorCode.NO_SUCH_COLUMN_IN_TABLE,
+                          "table %s has no column %s",
+                          table.name().text(),
+                          name)));
+    }
+    return columns;
+  }
+
+  @Override
+  public void write(VectorSchemaRoot block) {
+    run(() -> insert.orElseThrow().add(block));
+  }
+
+  @Override
+  public void finish() {
+    run(() -> insert.orElseThrow().finish());
+  }
+
+  @Override
+  public void close() {
+    Optional<StorageInsert> open = insert;
+    insert = Optional.empty();
+    try {
+      if (open.isPresent()) {
+        open.get().close();
+      }
+    } catch (IOException e) {
+      // The outcome of the insert stands; the next start deletes its temporary files.
+      System.getLogger(LocalShardConnection.class.getName())
+          .log(System.Logger.Level.WARNING, "can't delete the temporary files of an insert: " + e);
+    }
+  }
+
+  private static void run(IoAction action) {
+    try {
+      action.run();
+    } catch (IOException e) {
+      throw SendErrors.typed(e);
+    }
+  }
+}

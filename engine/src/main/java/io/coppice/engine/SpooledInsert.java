@@ -1,0 +1,87 @@
+package io.coppice.engine;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.distributed.insert.DistributedInsert;
+import io.coppice.distributed.insert.InsertOptions;
+import io.coppice.distributed.send.RemoteSettings;
+import io.coppice.distributed.send.SendErrors;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.TableName;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import org.apache.arrow.vector.VectorSchemaRoot;
+
+/** An insert into a Distributed table. It begins with its first batch, when all options are set. */
+final class SpooledInsert implements StorageInsert {
+  private final TableName table;
+  private final Function<InsertOptions, DistributedInsert> begin;
+  private InsertOptions options;
+  private Optional<DistributedInsert> begun = Optional.empty();
+
+  SpooledInsert(
+      TableName table, InsertOptions options, Function<InsertOptions, DistributedInsert> begin) {
+    this.table = table;
+    this.options = options;
+    this.begin = begin;
+  }
+
+  private DistributedInsert insert() {
+    if (begun.isEmpty()) {
+      begun = Optional.of(begin.apply(options));
+    }
+    return begun.get();
+  }
+
+  private EngineException failed(Exception cause) {
+    return SendErrors.typed(cause).within("insert into " + table.text());
+  }
+
+  @Override
+  public void add(VectorSchemaRoot batch) {
+    add(batch, true);
+  }
+
+  @Override
+  public void add(VectorSchemaRoot batch, boolean ends) {
+    try {
+      insert().add(batch, ends);
+    } catch (IOException | EngineException e) {
+      throw failed(e);
+    }
+  }
+
+  /** A block is identified by all columns that are sent. */
+  @Override
+  public StorageInsert ofColumns(List<String> given) {
+    return this;
+  }
+
+  @Override
+  public StorageInsert withToken(String text) {
+    options = options.with(RemoteSettings.TOKEN, new Literal.StringLiteral(text));
+    return this;
+  }
+
+  @Override
+  public StorageInsert withoutDeduplication() {
+    options = options.with(RemoteSettings.DEDUPLICATE, Literal.IntegerLiteral.of(0));
+    return this;
+  }
+
+  @Override
+  public InsertResult finish() {
+    try {
+      DistributedInsert.Result result = insert().finish();
+      return new InsertResult(result.rows(), List.of(), result.sizeBytes(), 0, 0);
+    } catch (IOException | EngineException e) {
+      throw failed(e);
+    }
+  }
+
+  @Override
+  public void close() {
+    begun.ifPresent(DistributedInsert::close);
+  }
+}
