@@ -9,6 +9,7 @@ import io.coppice.coordination.ForwardingCoordinator;
 import io.coppice.coordination.MultiResult;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.sim.SimEnsemble;
+import io.coppice.engine.DistributionConfig;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.ReplicationConfig;
@@ -44,6 +45,7 @@ final class SimProcess {
   private final SimDisk disk;
   private final SimEnsemble ensemble;
   private final SimScheduler scheduler;
+  private final SimScheduler senders;
   private final Set<Runnable> served = new LinkedHashSet<>();
   private final List<Timeline.Strand> clients = new ArrayList<>();
   private Optional<Engine> engine = Optional.empty();
@@ -60,6 +62,7 @@ final class SimProcess {
     this.disk = disk;
     ensemble = world.keeper().connect(world.faults());
     scheduler = new SimScheduler(timeline, world.faults()::jitter, this::runTask);
+    senders = new SimScheduler(timeline, world.faults()::jitter, this::runTask);
   }
 
   void open(UnaryOperator<EngineConfig> configure, UnaryOperator<Coordinator> decorator) {
@@ -80,6 +83,10 @@ final class SimProcess {
             .withThreads(1)
             .withBackgroundThreads(0)
             .withUuids(() -> new UUID(random.nextLong(), random.nextLong()))
+            .withDistribution(
+                DistributionConfig.NONE
+                    .withConnector(world.shards().connector(name, this::powered))
+                    .withScheduler(senders))
             .withReplication(replication);
     asClient(SimWorld.PATIENCE, () -> engine = Optional.of(Engine.open(configure.apply(config))));
   }
@@ -193,6 +200,7 @@ final class SimProcess {
         name);
     engine.ifPresent(Engine::close);
     scheduler.stop();
+    senders.stop();
     ensemble.close();
     ended = true;
     world.changed().raise();

@@ -60,6 +60,7 @@ public final class SimWorld implements AutoCloseable {
   private final SplittableRandom random;
   private final DrawnFaults faults;
   private final SimPartTransport transport;
+  private final SimShardNetwork shards;
   private final List<SimReplica> replicas = new ArrayList<>();
   private final List<SimProcess> processes = new ArrayList<>();
   private final Map<Probe, Long> hits = new EnumMap<>(Probe.class);
@@ -92,6 +93,8 @@ public final class SimWorld implements AutoCloseable {
     random = new SplittableRandom(seed);
     faults = new DrawnFaults(timeline, random.split());
     transport = new SimPartTransport(timeline, random.split());
+    // Not split from `random`, whose draws decide what the seeds of other scenarios do.
+    shards = new SimShardNetwork(this, new SplittableRandom(~seed));
     keeper.observe((session, ops, result) -> trace(() -> describe(session, ops, result)));
     if (Boolean.getBoolean("coppice.trace")) {
       traceTo(System.out::println);
@@ -157,6 +160,11 @@ public final class SimWorld implements AutoCloseable {
   /** The way of parts, to give it faults. */
   public SimPartTransport transport() {
     return transport;
+  }
+
+  /** The network between Distributed tables and their shards, to give it faults. */
+  public SimShardNetwork shards() {
+    return shards;
   }
 
   /** The clock of all. */

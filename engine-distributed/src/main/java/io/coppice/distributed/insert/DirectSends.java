@@ -58,18 +58,25 @@ final class DirectSends {
     }
 
     void run() {
-      try (SpoolReader reader = new SpoolReader(services.allocator())) {
-        for (String path : paths) {
-          Cancellation.current().check();
-          spool.requireOpen();
-          delivery.send(reader, reader.open(spool.disk(), path), overrides);
-        }
+      try {
+        spool.sendDirectly(this::sendAll, this::abort);
         acknowledged = true;
-      } catch (IOException | RuntimeException | OutOfMemoryError e) {
+      } catch (RuntimeException | OutOfMemoryError e) {
         failure = Optional.of(SendErrors.typed(e).within(destination.toString()));
       } finally {
         done = true;
         ended.raise();
+      }
+    }
+
+    private void sendAll() {
+      try (SpoolReader reader = new SpoolReader(services.allocator())) {
+        for (String path : paths) {
+          Cancellation.current().check();
+          delivery.send(reader, reader.open(spool.disk(), path), overrides);
+        }
+      } catch (IOException e) {
+        throw SendErrors.typed(e);
       }
     }
 

@@ -46,6 +46,10 @@ public final class Spool {
   @GuardedBy("this")
   private final Set<Destination> prepared = new HashSet<>();
 
+  /** How to abort each send that a statement has started. */
+  @GuardedBy("this")
+  private final List<Runnable> directSends = new ArrayList<>();
+
   @GuardedBy("this")
   private long lastNumber;
 
@@ -287,6 +291,30 @@ public final class Spool {
   }
 
   /**
+   * Runs a send that bypasses the queues. Closing waits for it, and may call {@code abort}.
+   *
+   * @throws EngineException as {@link #requireOpen}
+   */
+  public void sendDirectly(Runnable send, Runnable abort) {
+    synchronized (this) {
+      requireOpen();
+      directSends.add(abort);
+    }
+    try {
+      send.run();
+    } finally {
+      synchronized (this) {
+        directSends.remove(abort);
+      }
+      changed.raise();
+    }
+  }
+
+  private synchronized List<Runnable> directSends() {
+    return List.copyOf(directSends);
+  }
+
+  /**
    * Lets an insert begin, after a delay if too much waits.
    *
    * @throws EngineException DISTRIBUTED_TOO_MANY_PENDING_BYTES
@@ -431,11 +459,12 @@ public final class Spool {
   public void awaitClosed(Duration grace) {
     if (!changed.await(grace, this::idle)) {
       senders().forEach(Sender::abort);
+      directSends().forEach(Runnable::run);
       changed.await(FOR_EVER, this::idle);
     }
   }
 
   private boolean idle() {
-    return senders().stream().allMatch(Sender::idle);
+    return senders().stream().allMatch(Sender::idle) && directSends().isEmpty();
   }
 }

@@ -1,0 +1,225 @@
+package io.coppice.simulation.distributed;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.disk.AtomicFile;
+import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.distributed.cluster.Cluster.Replica;
+import io.coppice.distributed.cluster.Cluster.Shard;
+import io.coppice.distributed.link.ShardConnector;
+import io.coppice.engine.EngineConfig;
+import io.coppice.engine.catalog.Layout;
+import io.coppice.language.statement.TableName;
+import io.coppice.simulation.SimReplica;
+import io.coppice.simulation.SimWorld;
+import io.coppice.simulation.Weather;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+
+/**
+ * One seeded run: clients insert through two Distributed tables into two replicated shards, while
+ * machines crash, disks fill up, files are torn, and the network and ZooKeeper fail. Afterwards
+ * each acknowledged row must be on its shard, and no row may be there twice.
+ */
+final class SpoolRun {
+  private static final int INSERTS = 25;
+
+  private final SimWorld world;
+  private final SplittableRandom random;
+  private final List<SimReplica> machines = new ArrayList<>();
+  private final List<SimReplica> initiators = new ArrayList<>();
+  private final Set<Long> attempted = new HashSet<>();
+  private final Set<Long> acknowledged = new TreeSet<>();
+  private int tornFiles;
+  private long nextKey;
+  private int tokens;
+
+  /** Sets the machines up; {@code flaw} wraps each one's connections. */
+  SpoolRun(SimWorld world, UnaryOperator<ShardConnector> flaw) {
+    this.world = world;
+    this.random = world.random().split();
+    for (String name : List.of("front", "a1", "a2", "b")) {
+      machines.add(world.add(name, config -> configured(config, name, flaw), session -> session));
+    }
+    for (SimReplica shard : machines.subList(1, 4)) {
+      shard.sql(
+          "CREATE TABLE t (k Int64) ENGINE = ReplicatedMergeTree('/%c', '{replica}')"
+                  .formatted(shard.name().charAt(0))
+              + " PARTITION BY k % 3 ORDER BY k");
+    }
+    initiators.addAll(machines.subList(0, 2));
+    for (SimReplica initiator : initiators) {
+      initiator.sql(
+          "CREATE TABLE d (k Int64) ENGINE = Distributed(c, default, t, k) SETTINGS"
+              + " background_insert_batch = %b, background_insert_split_batch_on_failure = %b"
+                  .formatted(random.nextInt(4) > 0, random.nextInt(4) > 0));
+    }
+  }
+
+  private static EngineConfig configured(
+      EngineConfig config, String name, UnaryOperator<ShardConnector> flaw) {
+    Cluster cluster =
+        Cluster.of(
+            "c",
+            Shard.of(Replica.at("a1", 9000).withLocal(name.equals("a1")), Replica.at("a2", 9000))
+                .withInternalReplication(true),
+            Shard.of(Replica.at("b", 9000)));
+    return config
+        .withDistribution(
+            config
+                .distribution()
+                .withConnector(flaw.apply(config.distribution().connector().orElseThrow())))
+        .withClusters(cluster);
+  }
+
+  void play() {
+    world.setWeather(new Weather(0.5, 0.02, random.nextDouble(0.02), 0));
+    world.shards().setFaultRate(random.nextDouble(0.5));
+    List<SimWorld.Task<Boolean>> clients =
+        List.of(world.begin(this::client), world.begin(this::client));
+    while (!clients.stream().allMatch(SimWorld.Task::done)) {
+      pause();
+      mishap();
+    }
+    clients.forEach(SimWorld.Task::join);
+    world.setWeather(Weather.CALM);
+    world.shards().setFaultRate(0);
+    for (SimReplica machine : machines) {
+      machine.disk().crashAt(Long.MAX_VALUE).withCapacity(Long.MAX_VALUE);
+      if (!machine.up()) {
+        machine.start();
+      }
+    }
+    check();
+  }
+
+  private void pause() {
+    world.run(Duration.ofMillis(random.nextLong(1L << random.nextInt(1, 13))));
+  }
+
+  private boolean client() {
+    for (int i = 0; i < INSERTS; i++) {
+      List<Long> keys = new ArrayList<>();
+      for (int row = random.nextInt(1, 5); row > 0; row--) {
+        keys.add(nextKey++);
+      }
+      attempted.addAll(keys);
+      boolean repeatable = random.nextInt(6) > 0;
+      String insert = statement(keys, repeatable);
+      int tries = repeatable ? random.nextInt(1, 4) : 1;
+      while (tries-- > 0) {
+        try {
+          initiators.get(random.nextInt(initiators.size())).sql(Duration.ofMinutes(2), insert);
+          acknowledged.addAll(keys);
+          tries = Math.min(tries, random.nextInt(8) == 0 ? 1 : 0); // its reply may have been lost
+        } catch (EngineException e) {
+          pause();
+        }
+      }
+      if (random.nextInt(3) == 0) {
+        pause();
+      }
+    }
+    return true;
+  }
+
+  private String statement(List<Long> keys, boolean repeatable) {
+    List<String> settings = new ArrayList<>();
+    settings.add("distributed_foreground_insert = " + (random.nextInt(6) == 0));
+    settings.add("prefer_localhost_replica = " + random.nextBoolean());
+    if (!repeatable) {
+      settings.add("insert_deduplicate = 0");
+    } else if (random.nextInt(4) == 0) {
+      settings.add("insert_deduplication_token = 'token " + tokens++ + "'");
+    }
+    if (random.nextInt(4) == 0) {
+      settings.add("max_insert_block_size = 2, min_insert_block_size_rows = 2");
+    }
+    return "INSERT INTO d SETTINGS %s VALUES %s"
+        .formatted(
+            String.join(", ", settings),
+            keys.stream().map(key -> "(" + key + ")").collect(Collectors.joining(", ")));
+  }
+
+  private void mishap() {
+    SimReplica machine = machines.get(random.nextInt(machines.size()));
+    try {
+      if (!machine.up()) {
+        machine.disk().withCapacity(Long.MAX_VALUE);
+        machine.start();
+        return;
+      }
+      SimReplica initiator = initiators.get(random.nextInt(initiators.size()));
+      switch (random.nextInt(10)) {
+        case 0 -> machine.crash();
+        case 1, 2 -> machine.disk().crashAt(machine.disk().operations() + random.nextInt(60));
+        case 3 -> machine.stop();
+        case 4 -> machine.disk().withCapacity(0);
+        case 5 -> initiator.sql(Duration.ofSeconds(20), "SYSTEM FLUSH DISTRIBUTED d");
+        case 6 -> tearAFile(initiator);
+        default -> machines.forEach(each -> each.disk().withCapacity(Long.MAX_VALUE));
+      }
+    } catch (EngineException e) {
+      world.trace(() -> "a mishap met another: " + e.getMessage());
+    }
+  }
+
+  /** Leaves what a crash leaves of a file that was never synced or acknowledged. */
+  private void tearAFile(SimReplica initiator) {
+    initiator.call(
+        Duration.ofMinutes(1),
+        engine -> {
+          Disk queue =
+              initiator
+                  .disk()
+                  .within(
+                      Layout.store(engine.storage(TableName.of("d")).uuid()) + "/shard2_replica1");
+          queue.createDirectories("");
+          byte[] signature = {(byte) 0xce, (byte) 0xb5, (byte) 0xfb, (byte) 0xd7, 0x0c, 100};
+          AtomicFile.write(queue, (1000 + 1000 * tornFiles++) + ".bin", signature);
+          return true;
+        });
+  }
+
+  private long total(String column) {
+    return initiators.stream()
+        .map(
+            machine ->
+                machine.sql("SELECT toInt64(sum(" + column + ")) FROM system.distribution_queue"))
+        .mapToLong(rows -> Long.parseLong(rows.get(0)))
+        .sum();
+  }
+
+  private void check() {
+    assertThat(world.runUntil(Duration.ofMinutes(30), () -> total("data_files") == 0))
+        .as("the queues drain by themselves")
+        .isTrue();
+    assertThat(total("broken_data_files")).as("broken files").isLessThanOrEqualTo(tornFiles);
+    world.run(Duration.ofSeconds(30)); // for inserts that arrive late
+    world.settle();
+    for (SimReplica replica : machines.subList(1, 4)) {
+      int remainder = replica.name().equals("b") ? 1 : 0;
+      List<Long> rows = replica.sql("SELECT k FROM t").stream().map(Long::valueOf).toList();
+      assertThat(rows).as("doubled rows on %s", replica).doesNotHaveDuplicates();
+      assertThat(rows)
+          .as("invented rows on %s", replica)
+          .allMatch(key -> attempted.contains(key) && key % 2 == remainder);
+      assertThat(acknowledged.stream().filter(key -> key % 2 == remainder && !rows.contains(key)))
+          .as("lost rows on %s", replica)
+          .isEmpty();
+    }
+  }
+
+  int acknowledgedRows() {
+    return acknowledged.size();
+  }
+}

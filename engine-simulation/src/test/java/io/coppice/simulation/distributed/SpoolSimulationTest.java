@@ -1,0 +1,146 @@
+package io.coppice.simulation.distributed;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.distributed.link.BlockIds;
+import io.coppice.distributed.link.ShardConnection;
+import io.coppice.distributed.link.ShardConnector;
+import io.coppice.fixtures.Sweep;
+import io.coppice.simulation.SimShardNetwork.Fault;
+import io.coppice.simulation.SimWorld;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import org.apache.arrow.vector.VectorSchemaRoot;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("simulation")
+@Tag("sweep")
+class SpoolSimulationTest {
+  private static final long FIRST = Long.getLong("coppice.seed", 0);
+  private static final int SEEDS = Integer.getInteger("coppice.seeds", Sweep.size(3, 80));
+
+  private final Map<Fault, Long> faults = new EnumMap<>(Fault.class);
+  private long acknowledged;
+
+  private void run(int seeds, UnaryOperator<ShardConnector> flaw) {
+    System.out.println("-Dcoppice.seed=" + FIRST + " -Dcoppice.seeds=" + seeds);
+    for (long seed = FIRST; seed < FIRST + seeds; seed++) {
+      try (SimWorld world = new SimWorld(seed)) {
+        SpoolRun run = new SpoolRun(world, flaw);
+        run.play();
+        acknowledged += run.acknowledgedRows();
+        for (Fault fault : Fault.values()) {
+          faults.merge(fault, world.shards().count(fault), Long::sum);
+        }
+      } catch (AssertionError | RuntimeException e) {
+        throw new AssertionError("-Dcoppice.seed=" + seed + ": " + e.getMessage(), e);
+      }
+    }
+  }
+
+  @Test
+  void noAcknowledgedRowIsLostAndNoneIsDoubled() {
+    run(SEEDS, UnaryOperator.identity());
+    System.out.println(acknowledged + " rows acknowledged; faults " + faults);
+    assertThat(acknowledged).isGreaterThan(20L * SEEDS);
+    assertThat(faults.values()).allMatch(count -> count > 0 || SEEDS < 20);
+  }
+
+  @Test
+  void theSameSeedGivesTheSameRun() {
+    List<List<String>> traces = List.of(new ArrayList<>(), new ArrayList<>());
+    for (List<String> trace : traces) {
+      try (SimWorld world = new SimWorld(FIRST)) {
+        world.traceTo(trace::add);
+        new SpoolRun(world, UnaryOperator.identity()).play();
+      }
+    }
+    assertThat(traces.get(0)).hasSizeGreaterThan(100).isEqualTo(traces.get(1));
+  }
+
+  @Test
+  void unlinkingBeforeTheReplyIsCaught() {
+    assertThatThrownBy(
+            () ->
+                run(
+                    20,
+                    sound ->
+                        replica ->
+                            new Flawed(sound.connect(replica)) {
+                              @Override
+                              public void finish() {
+                                try {
+                                  super.finish();
+                                } catch (EngineException e) {
+                                  return; // the sender unlinks, whatever the reply would have been
+                                }
+                              }
+                            }))
+        .hasMessageContaining("lost rows");
+  }
+
+  @Test
+  void sendingWithoutTheIdsOfFilesIsCaught() {
+    assertThatThrownBy(
+            () ->
+                run(
+                    20,
+                    sound ->
+                        replica ->
+                            new Flawed(sound.connect(replica)) {
+                              @Override
+                              public List<Column> begin(Request request) {
+                                Map<String, String> settings = new HashMap<>(request.settings());
+                                settings.remove(BlockIds.SETTING);
+                                return super.begin(
+                                    new Request(
+                                        request.query(),
+                                        settings,
+                                        request.user(),
+                                        request.depth()));
+                              }
+                            }))
+        .hasMessageContaining("doubled rows");
+  }
+
+  /** A connection of which a test overrides one step. */
+  private static class Flawed implements ShardConnection {
+    private final ShardConnection sound;
+
+    Flawed(ShardConnection sound) {
+      this.sound = sound;
+    }
+
+    @Override
+    public boolean coppice() {
+      return sound.coppice();
+    }
+
+    @Override
+    public List<Column> begin(Request request) {
+      return sound.begin(request);
+    }
+
+    @Override
+    public void write(VectorSchemaRoot block) {
+      sound.write(block);
+    }
+
+    @Override
+    public void finish() {
+      sound.finish();
+    }
+
+    @Override
+    public void close() {
+      sound.close();
+    }
+  }
+}
