@@ -58,6 +58,11 @@ final class Commands {
             new Named("server", () -> new CommandLine(new ServerCommand(shell))),
             new Named("load", () -> new CommandLine(new LoadCommand(shell))),
             new Named("backup", () -> new CommandLine(new BackupCommand(shell))),
+            new Named(
+                "spool",
+                () ->
+                    new CommandLine(new SpoolCommand(shell))
+                        .addSubcommand(new SpoolSendCommand(shell))),
             new Named("demo", () -> new CommandLine(new DemoCommand(shell))),
             new Named("completion", () -> new CommandLine(new AutoComplete.GenerateCompletion())));
     boolean one = !asked.equals("completion") && all.stream().anyMatch(c -> c.name().equals(asked));

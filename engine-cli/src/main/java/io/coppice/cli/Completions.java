@@ -1,7 +1,7 @@
 package io.coppice.cli;
 
 import io.coppice.engine.Engine;
-import io.coppice.engine.Table;
+import io.coppice.engine.Storage;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.text.DataFormat;
 import java.util.List;
@@ -119,7 +119,7 @@ final class Completions implements Completer {
     names.addAll(ExpressionCompiler.functions());
     names.addAll(DataFormat.names(false));
     names.addAll(engine.databases());
-    for (Table table : engine.tables()) {
+    for (Storage table : engine.storages()) {
       names.add(table.name().table());
       table.definition().columns().forEach(column -> names.add(column.name()));
     }

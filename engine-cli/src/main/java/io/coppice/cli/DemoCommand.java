@@ -34,7 +34,8 @@ import picocli.CommandLine.Spec;
         "Makes a table of 3,000,000 real flights in SQL, loads it in many small batches, merges"
             + " them, asks five questions, updates and deletes rows, lets a month expire, and draws"
             + " the parts before and after. Then two replicas share a table through an embedded"
-            + " ZooKeeper. Leaves the picture behind, nothing else.",
+            + " ZooKeeper, and two shards split one while the second is stopped for a while."
+            + " Leaves the picture behind, nothing else.",
     mixinStandardHelpOptions = true)
 final class DemoCommand implements Callable<Integer> {
   /** Rows of an insert: small, so that there is something to merge. */
@@ -133,6 +134,7 @@ final class DemoCommand implements Callable<Integer> {
       say("Drawn     %s: open it in a browser", picture);
     }
     new ReplicasDemo(shell).run();
+    new ShardsDemo(shell).run();
     say("");
     say("Done in %.1f s; all but the picture is deleted again.", Amounts.secondsSince(started));
     return 0;

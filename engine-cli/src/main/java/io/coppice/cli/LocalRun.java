@@ -2,6 +2,7 @@ package io.coppice.cli;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.DistributedTable;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.parts.text.DataFormat;
@@ -9,6 +10,7 @@ import io.coppice.parts.text.DecodedText;
 import io.coppice.parts.text.FileCompression;
 import io.coppice.query.InputTable;
 import io.coppice.query.Session;
+import io.coppice.server.RemoteServers;
 import io.coppice.server.ReplicaLinks;
 import io.coppice.server.ServerConfig;
 import java.io.BufferedInputStream;
@@ -17,6 +19,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Carries out {@code coppice local}, once. Confined to one thread. */
@@ -42,13 +45,21 @@ final class LocalRun {
    * @return the exit status
    */
   int run() throws IOException {
+    try {
+      return run(serverConfig());
+    } catch (EngineException e) {
+      return Statements.failed(shell, e);
+    }
+  }
+
+  private int run(ServerConfig servers) throws IOException {
     try (Temporary temporary = options.path == null ? new Temporary("coppice-local") : null;
-        ReplicaLinks links =
-            options.replica.zookeeper == null && options.replica.config == null
-                ? null
-                : new ReplicaLinks(replicaConfig(), 0)) {
+        ReplicaLinks links = has(servers, "zookeeper") ? new ReplicaLinks(servers, 0) : null) {
       Path directory = options.path == null ? temporary.directory() : options.path;
       EngineConfig config = EngineConfig.at(directory).withReadOnly(options.readOnly);
+      if (has(servers, "remote_servers")) {
+        config = config.withDistribution(RemoteServers.forClient(servers));
+      }
       try (Engine engine =
           Engine.open(links == null ? config : config.withReplication(links.replication()))) {
         Session session = new Session(engine);
@@ -67,19 +78,49 @@ final class LocalRun {
         if (!options.database.equals("default")) {
           session.execute("USE `" + options.database.replace("`", "\\`") + "`").close();
         }
-        return run(engine, session, statements);
+        int status = run(engine, session, statements);
+        int sent = options.readOnly ? 0 : sendSpools(engine);
+        return status == 0 ? sent : status;
       }
-    } catch (EngineException e) {
-      return Statements.failed(shell, e);
     }
   }
 
-  private ServerConfig replicaConfig() throws IOException {
+  /** Sends what Distributed tables have queued, since the process is about to end. */
+  private int sendSpools(Engine engine) {
+    int status = 0;
+    for (DistributedTable table : engine.distribution().tables()) {
+      try {
+        if (table.queues().stream()
+            .anyMatch(
+                queue ->
+                    queue.pending().files() > 0 && (options.path == null || !queue.stopped()))) {
+          table.flush(Map.of());
+        }
+      } catch (EngineException e) {
+        if (options.path == null) {
+          status =
+              Statements.failed(shell, e.within("unsent rows are lost, as there is no --path"));
+        } else {
+          shell.note("unsent rows stay in the spool: " + e.getMessage());
+        }
+      }
+    }
+    return status;
+  }
+
+  private static boolean has(ServerConfig config, String key) {
+    return config.values().keySet().stream().anyMatch(full -> full.startsWith(key + "/"));
+  }
+
+  private ServerConfig serverConfig() throws IOException {
+    if (options.replica.zookeeper == null && options.replica.config == null) {
+      return ServerConfig.NONE;
+    }
     ServerConfig config = options.replica.read();
-    if (config.values().keySet().stream().noneMatch(key -> key.startsWith("zookeeper/"))) {
+    if (!has(config, "zookeeper") && !has(config, "remote_servers")) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "local takes --config only for replicated tables, and %s has no zookeeper; add it or leave the option out",
+          "local takes --config only for replicated and Distributed tables, and %s has no zookeeper and no remote_servers; add one or leave the option out",
           options.replica.config);
     }
     return config;

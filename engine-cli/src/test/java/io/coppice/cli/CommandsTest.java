@@ -483,6 +483,8 @@ class CommandsTest {
             "r2 is stopped with 20,000 rows",
             "r2 is back, and has caught up by itself: 80,000 rows",
             "Checksums agree",
+            "3 files wait on the disk for shard 2",
+            "120,000 of 120,000 flights",
             "deleted again")
         .containsPattern("[1-9][0-9,]* of 120,000 rows skipped by keys");
     assertThat(Files.readString(picture))

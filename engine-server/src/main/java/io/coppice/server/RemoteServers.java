@@ -11,17 +11,28 @@ import java.util.List;
 import java.util.Locale;
 
 /** Reads the clusters of {@code remote_servers}. */
-final class RemoteServers {
+public final class RemoteServers {
   private final ServerConfig config;
+  private final boolean listening;
   private boolean anySecure;
 
-  private RemoteServers(ServerConfig config) {
+  private RemoteServers(ServerConfig config, boolean listening) {
+    this.listening = listening;
     this.config = config;
   }
 
   /** What the engine of a server needs for Distributed tables. */
   static DistributionConfig of(ServerConfig config) {
-    RemoteServers servers = new RemoteServers(config);
+    return of(config, true);
+  }
+
+  /** The same for a process that opens no port, so that no replica is local. */
+  public static DistributionConfig forClient(ServerConfig config) {
+    return of(config, false);
+  }
+
+  private static DistributionConfig of(ServerConfig config, boolean listening) {
+    RemoteServers servers = new RemoteServers(config, listening);
     DistributionConfig distribution =
         DistributionConfig.of(
                 new Clusters(
@@ -75,15 +86,17 @@ final class RemoteServers {
 
   /** A host that cannot be resolved counts as remote; if it is this one, TCP still reaches it. */
   private boolean listensOn(String host, int port, boolean secure) {
-    if (port == 0 || port != config.port(secure ? "tcp_port_secure" : "tcp_port", 0)) {
+    if (!listening
+        || port == 0
+        || port != config.port(secure ? "tcp_port_secure" : "tcp_port", 0)) {
       return false;
     }
     try {
-      InetAddress listening = InetAddress.getByName(config.listenHost());
+      InetAddress own = InetAddress.getByName(config.listenHost());
       InetAddress address = InetAddress.getByName(host);
-      return listening.isAnyLocalAddress()
+      return own.isAnyLocalAddress()
           ? NetworkInterface.getByInetAddress(address) != null
-          : listening.equals(address);
+          : own.equals(address);
     } catch (IOException e) {
       return false;
     }

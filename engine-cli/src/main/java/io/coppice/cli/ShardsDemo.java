@@ -1,0 +1,127 @@
+package io.coppice.cli;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.distributed.cluster.Cluster.Replica;
+import io.coppice.distributed.cluster.Cluster.Shard;
+import io.coppice.engine.DistributedTable;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.engine.InsertSettings;
+import io.coppice.engine.StorageInsert;
+import io.coppice.fixtures.ArrowBatches;
+import io.coppice.fixtures.Flights;
+import io.coppice.server.CoppiceServer;
+import io.coppice.server.ServerConfig;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/** The demo's flights on two shards, one of which is down for a while. */
+final class ShardsDemo {
+  private static final int BATCH_ROWS = 20_000;
+  private static final int BATCHES = 3;
+  private static final String ENGINE = "Distributed(two, default, flights, cityHash64(origin))";
+
+  private final Shell shell;
+  private long inserted;
+
+  ShardsDemo(Shell shell) {
+    this.shell = shell;
+  }
+
+  void run() throws IOException {
+    // The sender's warnings about the stopped shard are expected; the demo prints the last one.
+    Logger log = Logger.getLogger("io.coppice.distributed");
+    log.setLevel(Level.SEVERE);
+    try {
+      show();
+    } finally {
+      log.setLevel(null);
+    }
+  }
+
+  private void show() throws IOException {
+    try (Temporary temporary = new Temporary("coppice-shards")) {
+      Path second = temporary.directory().resolve("second");
+      int port;
+      try (CoppiceServer server = start(second, 0)) {
+        server.engine().createTable(Flights.createSql("flights"));
+        port = server.nativeAddresses().get(0).getPort();
+      }
+      Cluster two =
+          Cluster.of(
+              "two", Shard.of(Replica.thisEngine()), Shard.of(Replica.at("127.0.0.1", port)));
+      try (Engine first =
+              Engine.open(
+                  EngineConfig.at(temporary.directory().resolve("first")).withClusters(two));
+          ArrowBatches flights = Flights.open(first.allocator(), BATCH_ROWS)) {
+        first.createTable(Flights.createSql("flights"));
+        say("");
+        say("-- Two shards, this engine and a server: ENGINE = " + ENGINE);
+        DistributedTable table =
+            (DistributedTable)
+                first.createStorage("CREATE TABLE all_flights AS flights ENGINE = " + ENGINE);
+        try (CoppiceServer server = start(second, port)) {
+          insert(flights, table);
+          count(first, table, server);
+        }
+        say("Shard 2 is stopped");
+        insert(flights, table);
+        say(
+            "%s wait on the disk for shard 2"
+                .formatted(
+                    Amounts.count(
+                        table.queues().stream().mapToLong(queue -> queue.pending().files()).sum(),
+                        "file")));
+        table
+            .queues()
+            .forEach(queue -> queue.lastError().ifPresent(e -> say("  " + e.getMessage())));
+        try (CoppiceServer server = start(second, port)) {
+          say("Shard 2 is back");
+          count(first, table, server);
+        }
+      }
+    }
+  }
+
+  private static CoppiceServer start(Path directory, int port) {
+    return new CoppiceServer(
+        ServerConfig.NONE.with("path", directory).with("http_port", 0).with("tcp_port", port));
+  }
+
+  private void insert(ArrowBatches flights, DistributedTable table) throws IOException {
+    long before = inserted;
+    for (int i = 0; i < BATCHES && flights.next(); i++) {
+      try (StorageInsert insert = table.insert(InsertSettings.DEFAULT)) {
+        insert.add(flights.batch());
+        inserted += insert.finish().rows();
+      }
+    }
+    say("Inserted " + Amounts.count(inserted - before, "flight"));
+  }
+
+  private void count(Engine first, DistributedTable table, CoppiceServer second) {
+    table.flush(Map.of());
+    long one = first.table("flights").rowCount();
+    long two = second.engine().table("flights").rowCount();
+    say(
+        "Shard 1 has %s and shard 2 has %s: %s of %s"
+            .formatted(
+                Amounts.count(one),
+                Amounts.count(two),
+                Amounts.count(one + two),
+                Amounts.count(inserted, "flight")));
+    if (one + two != inserted) {
+      throw new EngineException(ErrorCode.LOGICAL_ERROR, "the shards do not have each flight once");
+    }
+  }
+
+  private void say(String line) {
+    shell.line(line);
+    shell.flush();
+  }
+}
