@@ -188,7 +188,7 @@ public final class Membership {
   private static List<Op> table(
       Coordinator session, TablePaths paths, TableSchema schema, boolean classic, UUID identity) {
     finishDrop(session, paths);
-    String root = paths.root() + "/";
+    String root = paths.root();
     Znodes.each(
         session,
         IntStream.range(1, root.length())
@@ -205,6 +205,10 @@ public final class Membership {
     if (!classic) {
       ops.add(
           Op.create(paths.leaderElection() + "/" + Leader.EVERYBODY, "all (multiple leaders Ok)"));
+    }
+    if (session.get(root).isEmpty()) {
+      // 18.16 takes an existing root for a complete table, so the root comes with its children.
+      ops.add(0, Op.create(root, ""));
     }
     return ops;
   }
