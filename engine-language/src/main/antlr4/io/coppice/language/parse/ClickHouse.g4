@@ -270,11 +270,14 @@ describeStatement
 otherStatement
   : USE DATABASE? identifier                                                   # useDatabase
   | SET setting (',' setting)*                                                 # setSettings
-  | SYSTEM SYNC ID tableName (IF EXISTS)? (ID (FROM STRING (',' STRING)*)?)?   # syncReplica
+  | SYSTEM SYNC ID (onCluster tableName | tableName onCluster?) (IF EXISTS)?
+    (ID (FROM STRING (',' STRING)*)?)?                                         # syncReplica
   | SYSTEM DROP ID STRING
-    (FROM (TABLE tableName | DATABASE identifier | ID STRING))?                # dropReplica
+    (FROM (TABLE tableName | DATABASE identifier | ID STRING))? onCluster?     # dropReplica
+  | SYSTEM ID ID STRING                                                        # waitDdl
+  | SYSTEM identifier+ ('.' identifier)? onCluster tableName?                  # systemCommand
   | SYSTEM identifier+ ('.' identifier)?                                       # systemCommand
-  | KILL (MUTATION | ID) WHERE expression (SYNC | ASYNC | TEST)?
+  | KILL (MUTATION | ID) onCluster? WHERE expression (SYNC | ASYNC | TEST)?
     (FORMAT formatName)?                                                       # kill
   | BACKUP backupSubject TO backupPlace                                        # backup
   | RESTORE backupSubject FROM backupPlace                                     # backup

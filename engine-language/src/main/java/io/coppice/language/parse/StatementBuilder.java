@@ -38,6 +38,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.antlr.v4.runtime.tree.TerminalNode;
 
 /** The trees of statements other than CREATE TABLE and queries. */
@@ -71,6 +72,7 @@ final class StatementBuilder {
           "RESTORE REPLICA",
           "UNLOAD PRIMARY KEY",
           "LOAD PRIMARY KEY",
+          "WAIT DDL",
           "WAIT LOADING PARTS",
           "SYNC MERGES");
 
@@ -671,24 +673,32 @@ final class StatementBuilder {
       return new SetSettings(expressions.settings(set.setting()));
     }
     if (node instanceof ClickHouseParser.KillContext kill) {
-      return new Kill(
-          kill.ID() != null && word(kill.ID(), "MUTATION", "QUERY").equals("QUERY"),
-          expressions.expression(kill.expression()),
-          kill.SYNC() != null
-              ? Kill.Mode.SYNC
-              : kill.TEST() != null ? Kill.Mode.TEST : Kill.Mode.ASYNC,
-          format(kill.formatName()));
+      return on(
+          kill.onCluster(),
+          new Kill(
+              kill.ID() != null && word(kill.ID(), "MUTATION", "QUERY").equals("QUERY"),
+              expressions.expression(kill.expression()),
+              kill.SYNC() != null
+                  ? Kill.Mode.SYNC
+                  : kill.TEST() != null ? Kill.Mode.TEST : Kill.Mode.ASYNC,
+              format(kill.formatName())));
     }
     if (node instanceof ClickHouseParser.BackupContext backup) {
       return backup(backup);
     }
     if (node instanceof ClickHouseParser.SyncReplicaContext sync) {
-      return syncReplica(sync);
+      return on(sync.onCluster(), syncReplica(sync));
     }
     if (node instanceof ClickHouseParser.DropReplicaContext drop) {
-      return dropReplica(drop);
+      return on(drop.onCluster(), dropReplica(drop));
     }
-    return system((ClickHouseParser.SystemCommandContext) node);
+    if (node instanceof ClickHouseParser.WaitDdlContext wait) {
+      String command = word(wait.ID(0), "WAIT") + " " + word(wait.ID(1), "DDL");
+      String entry = TreeBuilder.string(wait.STRING().getSymbol());
+      return new SystemCommand(command, Optional.of(TableName.of(entry)));
+    }
+    ClickHouseParser.SystemCommandContext system = (ClickHouseParser.SystemCommandContext) node;
+    return on(system.onCluster(), system(system));
   }
 
   private Statement backup(ClickHouseParser.BackupContext node) {
@@ -747,7 +757,11 @@ final class StatementBuilder {
   private static SystemCommand system(ClickHouseParser.SystemCommandContext node) {
     List<String> words = names(node.identifier());
     // With a dot the last two words are one name.
-    boolean dotted = node.getChild(node.getChildCount() - 2).getText().equals(".");
+    boolean dotted = node.children.stream().anyMatch(child -> child.getText().equals("."));
+    if (node.tableName() != null) {
+      words = Stream.concat(words.stream(), names(node.tableName().identifier()).stream()).toList();
+      dotted = node.tableName().identifier().size() > 1;
+    }
     String all = String.join(" ", words).toUpperCase(Locale.ROOT);
     for (String command : ABOUT_TABLES) {
       if (all.equals(command)) {

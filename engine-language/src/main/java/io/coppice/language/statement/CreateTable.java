@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 
 /**
  * {@code CREATE TABLE} and {@code ATTACH TABLE}, as written: nothing is checked against what an
@@ -131,6 +132,31 @@ public record CreateTable(
         settings,
         comment,
         Optional.empty());
+  }
+
+  /** The same with a UUID. */
+  public CreateTable withUuid(UUID identity) {
+    return new CreateTable(
+        attach,
+        orReplace,
+        ifNotExists,
+        database,
+        table,
+        Optional.of(identity.toString()),
+        columns,
+        indexes,
+        projections,
+        constraints,
+        engine,
+        partitionBy,
+        primaryKey,
+        orderBy,
+        sampleBy,
+        ttl,
+        settings,
+        comment,
+        source,
+        mustExist);
   }
 
   /** The same in another database. */

@@ -11,6 +11,6 @@ public record OnCluster(String cluster, Statement statement) implements Statemen
 
   @Override
   public String text() {
-    return statement.text() + " ON CLUSTER " + StatementText.name(cluster);
+    return OnClusterText.print(this);
   }
 }
