@@ -1,6 +1,7 @@
 package io.coppice.replicated.plan;
 
 import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.CommitMarks;
 import io.coppice.coordination.MultiResult.Committed;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
@@ -114,7 +115,12 @@ public final class Alters {
    *     when it is not known whether it is committed
    */
   public void run(Plan plan, Awaited awaited) {
-    Begun begun = tenures.insisting("alter the table", tenure -> attempt(tenure, plan));
+    tenures
+        .once("alter the table", CommitMarks.LAST, tenure -> attempt(tenure, plan))
+        .ifPresent(begun -> await(begun, awaited));
+  }
+
+  private void await(Begun begun, Awaited awaited) {
     Waiting waiting = new Waiting(tenures, awaited);
     begun.entry().ifPresent(waiting::forEntry);
     begun
@@ -237,7 +243,7 @@ public final class Alters {
           && !addMutation(tenure, locks, mutation, change.partitions(), alterVersion, ops)) {
         return Optional.empty();
       }
-      if (!(tenure.multi(ops) instanceof Committed committed)) {
+      if (!(tenure.multiMarked(ops) instanceof Committed committed)) {
         return Optional.empty();
       }
       if (ops.stream().anyMatch(op -> op.kind() == Op.Kind.DELETE)) {

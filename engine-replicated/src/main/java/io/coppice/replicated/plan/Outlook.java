@@ -151,7 +151,7 @@ record Outlook(
     actions.forEach(
         action ->
             ops.add(replica.append(replica.entry(action).withCompact(compact(replica, action)))));
-    if (tenure.multi(ops) instanceof Committed committed) {
+    if (tenure.multiMarked(ops) instanceof Committed committed) {
       return Optional.of(Waiting.Logged.last(ops, committed));
     }
     replica.hit(Probe.LOG_MOVED_WHILE_PLANNING);

@@ -3,6 +3,7 @@ package io.coppice.replicated.plan;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.CommitMarks;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.MultiResult.Committed;
 import io.coppice.coordination.Op;
@@ -90,10 +91,13 @@ public final class Partitions {
       Awaited awaited) {
     List<String> known = ids();
     List<Waiting.Logged> entries = new ArrayList<>();
-    for (String partition : partitions.stream().filter(known::contains).toList()) {
-      entries.add(
-          tenures.insisting(
+    List<String> chosen = partitions.stream().filter(known::contains).toList();
+    for (String partition : chosen) {
+      boolean last = partition.equals(chosen.get(chosen.size() - 1));
+      tenures
+          .once(
               "change partition " + partition,
+              last ? CommitMarks.LAST : "_" + partition,
               tenure -> {
                 try (BlockLocks locks = new BlockLocks(tenure)) {
                   List<Op> ops =
@@ -104,14 +108,15 @@ public final class Partitions {
                       dropping ? forgetting(tenure, range) : List.of(Op.set(paths.log(), "")));
                   ops.addAll(locks.release());
                   ops.add(replica.append(entry.apply(range)));
-                  if (!(tenure.multi(ops) instanceof Committed committed)) {
+                  if (!(tenure.multiMarked(ops) instanceof Committed committed)) {
                     return Optional.empty();
                   }
                   locks.usedAll();
                   tenure.log().wake();
                   return Optional.of(Waiting.Logged.last(ops, committed));
                 }
-              }));
+              })
+          .ifPresent(entries::add);
     }
     entries.forEach(new Waiting(tenures, awaited)::forEntry);
   }
@@ -149,27 +154,26 @@ public final class Partitions {
    *     it
    */
   public void dropPart(PartName part, boolean detach, Awaited awaited) {
-    new Waiting(tenures, awaited)
-        .forEntry(
-            tenures.insisting(
-                "drop part " + part,
-                tenure -> {
-                  List<Op> ops = new ArrayList<>(Leader.requireNoServer(tenure, "drop a part"));
-                  Outlook outlook = Outlook.read(tenure);
-                  if (outlook.parts().stream().noneMatch(there -> there.name().equals(part))) {
-                    throw replica.error(
-                        ErrorCode.NO_SUCH_DATA_PART, "there is no active part %s", part);
-                  }
-                  Optional<String> against = outlook.against(part);
-                  if (against.isPresent()) {
-                    throw replica.error(
-                        ErrorCode.PART_IS_TEMPORARILY_LOCKED,
-                        "can't drop it now: %s",
-                        against.get());
-                  }
-                  ops.addAll(forgetting(tenure, part));
-                  return outlook.commit(tenure, ops, List.of(new Action.DropRange(part, detach)));
-                }));
+    tenures
+        .once(
+            "drop part " + part,
+            CommitMarks.LAST,
+            tenure -> {
+              List<Op> ops = new ArrayList<>(Leader.requireNoServer(tenure, "drop a part"));
+              Outlook outlook = Outlook.read(tenure);
+              if (outlook.parts().stream().noneMatch(there -> there.name().equals(part))) {
+                throw replica.error(
+                    ErrorCode.NO_SUCH_DATA_PART, "there is no active part %s", part);
+              }
+              Optional<String> against = outlook.against(part);
+              if (against.isPresent()) {
+                throw replica.error(
+                    ErrorCode.PART_IS_TEMPORARILY_LOCKED, "can't drop it now: %s", against.get());
+              }
+              ops.addAll(forgetting(tenure, part));
+              return outlook.commit(tenure, ops, List.of(new Action.DropRange(part, detach)));
+            })
+        .ifPresent(new Waiting(tenures, awaited)::forEntry);
   }
 
   /** Waits for what other replicas have attached: its copies leave this one's detached/ then. */
@@ -204,35 +208,36 @@ public final class Partitions {
    */
   public void copy(
       String partition, TableName from, Copying copying, boolean replace, Awaited awaited) {
-    new Waiting(tenures, awaited)
-        .forEntry(
-            tenures.insisting(
-                "copy partition " + partition,
-                tenure -> {
-                  List<NewPart> parts = new ArrayList<>();
-                  Set<String> ids = new HashSet<>();
-                  tenure.session().sync();
-                  for (NewPart part :
-                      copying.of(new PartName(partition, 0, Long.MAX_VALUE, PartName.MAX_LEVEL))) {
-                    String id =
-                        "blocks/" + partition + "_replace_from_" + part.header().totalChecksumHex();
-                    if (replace || tenure.session().get(paths.of(id)).isEmpty()) {
-                      parts.add(
-                          replace || !ids.add(id)
-                              ? part
-                              : new NewPart(
-                                  part.directory(),
-                                  part.like(),
-                                  part.compact(),
-                                  part.header(),
-                                  List.of(id),
-                                  false));
-                    }
-                  }
-                  List<Op> ops = new ArrayList<>();
-                  return receive(tenure, partition, from, parts, replace, ops)
-                      .map(committed -> Waiting.Logged.last(ops, committed));
-                }));
+    tenures
+        .once(
+            "copy partition " + partition,
+            "_" + partition,
+            tenure -> {
+              List<NewPart> parts = new ArrayList<>();
+              Set<String> ids = new HashSet<>();
+              tenure.session().sync();
+              for (NewPart part :
+                  copying.of(new PartName(partition, 0, Long.MAX_VALUE, PartName.MAX_LEVEL))) {
+                String id =
+                    "blocks/" + partition + "_replace_from_" + part.header().totalChecksumHex();
+                if (replace || tenure.session().get(paths.of(id)).isEmpty()) {
+                  parts.add(
+                      replace || !ids.add(id)
+                          ? part
+                          : new NewPart(
+                              part.directory(),
+                              part.like(),
+                              part.compact(),
+                              part.header(),
+                              List.of(id),
+                              false));
+                }
+              }
+              List<Op> ops = new ArrayList<>();
+              return receive(tenure, partition, from, parts, replace, ops)
+                  .map(committed -> Waiting.Logged.last(ops, committed));
+            })
+        .ifPresent(new Waiting(tenures, awaited)::forEntry);
   }
 
   /** MOVE PARTITION TO TABLE: one transaction takes the rows out here and puts them in there. */
@@ -243,9 +248,10 @@ public final class Partitions {
           "can't move a partition to %s: expected another table of the same ZooKeeper",
           to.replica);
     }
-    List<Waiting.Logged> entries =
-        tenures.insisting(
+    Optional<List<Waiting.Logged>> entries =
+        tenures.once(
             "move partition " + partition,
+            CommitMarks.LAST,
             tenure -> {
               try (BlockLocks locks = new BlockLocks(tenure)) {
                 List<Op> ops =
@@ -282,8 +288,10 @@ public final class Partitions {
                             Waiting.Logged.last(ops, committed)));
               }
             });
-    new Waiting(tenures, awaited).forEntry(entries.get(0));
-    new Waiting(to.tenures, awaited).forEntry(entries.get(1));
+    if (entries.isPresent()) {
+      new Waiting(tenures, awaited).forEntry(entries.get().get(0));
+      new Waiting(to.tenures, awaited).forEntry(entries.get().get(1));
+    }
   }
 
   private void awaitWhole(Tenure tenure, PartName range, Duration limit) {
@@ -394,7 +402,7 @@ public final class Partitions {
       for (NewPart part : parts) {
         placed.add(replica.registry().place(tenure, part.directory(), names.get(placed.size())));
       }
-      if (!(tenure.multi(ops) instanceof Committed committed)) {
+      if (!(tenure.multiMarked(ops) instanceof Committed committed)) {
         return Optional.empty();
       }
       try {

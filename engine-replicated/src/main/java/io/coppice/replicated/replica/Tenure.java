@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.duty.Duty;
 import io.coppice.base.duty.Scheduler.Lane;
 import io.coppice.base.time.Backoff;
+import io.coppice.coordination.CommitMarks;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.MultiResult;
 import io.coppice.coordination.MultiResult.Committed;
@@ -236,6 +237,12 @@ public final class Tenure {
    */
   public MultiResult multi(List<Op> ops) {
     return Znodes.answered(pipeline(List.of(ops)).get(0));
+  }
+
+  /** As {@link #multi}, for the transaction that commits a statement; see {@link Tenures#once}. */
+  public MultiResult multiMarked(List<Op> ops) {
+    return multi(
+        CommitMarks.of(replica().ensemble()).map(marks -> marks.appendTo(ops)).orElse(ops));
   }
 
   /** One transaction that nothing should be against; if something is, the tenure ends. */

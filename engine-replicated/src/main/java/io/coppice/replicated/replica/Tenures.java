@@ -1,6 +1,7 @@
 package io.coppice.replicated.replica;
 
 import io.coppice.base.duty.Signal;
+import io.coppice.coordination.CommitMarks;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -44,4 +45,29 @@ public interface Tenures {
    * @throws io.coppice.base.error.EngineException when the thread's statement is cancelled
    */
   boolean await(Signal signal, Duration limit, Predicate<Tenure> condition);
+
+  /**
+   * As {@link #insisting}, for work that ends with {@link Tenure#multiMarked}.
+   *
+   * @param key names the transaction among those of the statement
+   * @return empty if the statement has {@link CommitMarks}, and an earlier run committed this work
+   */
+  default <T> Optional<T> once(String what, String key, Work<Optional<T>> work) {
+    Optional<CommitMarks> bound = CommitMarks.of(replica().ensemble());
+    if (bound.isEmpty()) {
+      return Optional.of(insisting(what, work));
+    }
+    CommitMarks marks = bound.get();
+    marks.prepare(Optional.of(key));
+    try {
+      return insisting(
+          what,
+          tenure ->
+              marks.has(tenure.session(), key)
+                  ? Optional.of(Optional.<T>empty())
+                  : work.run(tenure).map(Optional::of));
+    } finally {
+      marks.prepare(Optional.empty());
+    }
+  }
 }
