@@ -25,6 +25,10 @@
     </dependency>
     <dependency>
       <groupId>io.coppice</groupId>
+      <artifactId>engine-coordination</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.coppice</groupId>
       <artifactId>engine-column</artifactId>
     </dependency>
     <dependency>

@@ -47,23 +47,10 @@ final class Safeguards {
 
   /** Checks a statement that gives no rows, before it has done anything. */
   void check(Statement statement) {
-    if (DDL.contains(statement.getClass()) && !Settings.flag(context.settings(), "allow_ddl")) {
-      throw EngineException.of(
-          ErrorCode.QUERY_IS_PROHIBITED, "DDL statements are forbidden by allow_ddl = 0");
-    }
+    checkText(statement);
     if (statement instanceof CreateTable create && !create.attach()) {
-      boolean replicated =
-          create.engine().filter(engine -> engine.name().startsWith("Replicated")).isPresent();
-      TableProtection.checkSettings(create.settings(), replicated);
-      checkMoves(create.ttl());
       if (create.orReplace()) {
         table(create.name()).ifPresent(this::requireSmall);
-      }
-    } else if (statement instanceof Alter alter) {
-      for (Alter.Command command : alter.commands()) {
-        if (command instanceof Alter.ModifyTtl modify) {
-          checkMoves(modify.elements());
-        }
       }
     } else if (statement instanceof TruncateTable truncate) {
       table(truncate.table()).ifPresent(this::requireSmall);
@@ -74,6 +61,26 @@ final class Safeguards {
           .table()
           .flatMap(this::table)
           .ifPresent(table -> TableProtection.requireFreeSpace(table, context.settings()));
+    }
+  }
+
+  /** The checks that need no table, which the initiator of an ON CLUSTER statement can make. */
+  void checkText(Statement statement) {
+    if (DDL.contains(statement.getClass()) && !Settings.flag(context.settings(), "allow_ddl")) {
+      throw EngineException.of(
+          ErrorCode.QUERY_IS_PROHIBITED, "DDL statements are forbidden by allow_ddl = 0");
+    }
+    if (statement instanceof CreateTable create && !create.attach()) {
+      boolean replicated =
+          create.engine().filter(engine -> engine.name().startsWith("Replicated")).isPresent();
+      TableProtection.checkSettings(create.settings(), replicated);
+      checkMoves(create.ttl());
+    } else if (statement instanceof Alter alter) {
+      for (Alter.Command command : alter.commands()) {
+        if (command instanceof Alter.ModifyTtl modify) {
+          checkMoves(modify.elements());
+        }
+      }
     }
   }
 

@@ -107,6 +107,13 @@ public final class Session {
     return copyAs(client);
   }
 
+  /** A {@link #copy} in another database, which need not exist. */
+  Session copyIn(String otherDatabase) {
+    Session copy = copy();
+    copy.database = otherDatabase;
+    return copy;
+  }
+
   private Session copyAs(Optional<Caller> caller) {
     Session copy = new Session(engine, caller, random);
     copy.database = database;
@@ -314,7 +321,9 @@ public final class Session {
         handedOver = true;
         return QueryResult.of(rows.get(), context, statement.format());
       }
-      return change(statement, data, context);
+      return ClusterStatements.runs(statement)
+          ? QueryResult.written(0)
+          : change(statement, data, context);
     } catch (OutOfMemoryException | OversizedAllocationException e) {
       throw DirectMemory.lacking(e, "the statement");
     } finally {
@@ -337,6 +346,9 @@ public final class Session {
     }
     if (statement instanceof Explain explain) {
       return Optional.of(new Explanations(context).explain(explain));
+    }
+    if (ClusterStatements.runs(statement)) {
+      return new ClusterStatements(context).run(statement);
     }
     Descriptions descriptions = new Descriptions(context);
     if (statement instanceof Show show) {

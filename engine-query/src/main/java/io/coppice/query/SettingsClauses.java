@@ -9,6 +9,7 @@ import io.coppice.language.statement.DescribeTable;
 import io.coppice.language.statement.Drop;
 import io.coppice.language.statement.Explain;
 import io.coppice.language.statement.Insert;
+import io.coppice.language.statement.OnCluster;
 import io.coppice.language.statement.OptimizeTable;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
@@ -32,6 +33,9 @@ final class SettingsClauses {
       }
       both.putAll(insert.settings()); // which win over those of its query
       return both;
+    }
+    if (statement instanceof OnCluster on) {
+      return of(on.statement());
     }
     if (statement instanceof Explain explain) {
       return of(explain.statement());

@@ -2,6 +2,7 @@ package io.coppice.server;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.cluster.DdlConfig;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
@@ -54,6 +55,7 @@ public final class CoppiceServer implements AutoCloseable {
   /** The same with an engine that is told more than a configuration can say. */
   public CoppiceServer(ServerConfig config, UnaryOperator<EngineConfig> adjusted) {
     HttpSettings settings = http(config);
+    Optional<DdlConfig> ddl = DdlSection.read(config);
     long grace = settings.grace().toSeconds();
     stopLimit =
         Duration.ofSeconds(
@@ -89,6 +91,7 @@ public final class CoppiceServer implements AutoCloseable {
                   engine.config().time(),
                   (int) config.number("query_log/max_size_rows", 10_000, 0, 10_000_000)),
               List.of());
+      ddl.ifPresent(worker -> DdlSection.start(engine, state, config, worker));
       Admission admission =
           new Admission(engine, state, settings.users().values(), settings.mostQueries());
       tcp = new TcpInterface(admission, tcp(config, settings));

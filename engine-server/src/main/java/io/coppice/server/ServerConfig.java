@@ -50,6 +50,7 @@ public record ServerConfig(SortedMap<String, String> values) {
               "compatibility",
               "macros/[^/]+",
               "remote_servers/[^/]+/shard/([0-9]+/)?(weight|internal_replication|replica/([0-9]+/)?(host|port|user|password|default_database|secure|priority))",
+              "distributed_ddl/(path|replicas_path|host_name|pool_size|max_tasks_in_queue|task_max_lifetime|cleanup_delay_period|profile)",
               "query_log/max_size_rows",
               "users/[^/]+/(password|password_sha256_hex|profile)",
               "profiles/[^/]+/\\w+",

@@ -50,6 +50,7 @@ public final class Engine implements AutoCloseable {
   private final EngineConfig config;
   private final EngineResources resources;
   private final TableRegistry registry;
+  private final DdlQueue ddl;
 
   /** Opens a directory with the defaults, making it if it is not there. */
   public static Engine open(Path directory) {
@@ -79,6 +80,7 @@ public final class Engine implements AutoCloseable {
   private Engine(EngineConfig config) throws IOException {
     this.config = config;
     resources = new EngineResources(config, this::registry);
+    ddl = new DdlQueue(this, resources);
     boolean opened = false;
     try {
       registry = new TableRegistry(resources);
@@ -132,6 +134,11 @@ public final class Engine implements AutoCloseable {
         LOG.log(System.Logger.Level.WARNING, "old parts of " + table.name().text(), e);
       }
     }
+  }
+
+  /** Its part in ON CLUSTER statements. Internal. */
+  public DdlQueue ddl() {
+    return ddl;
   }
 
   /** Its clusters and Distributed tables. */
@@ -603,6 +610,7 @@ public final class Engine implements AutoCloseable {
    */
   @Override
   public void close() {
+    ddl.stop();
     resources.asyncInserts().close();
     resources.distribution().beginClose();
     Optional<List<ManagedStorage>> retired = registry.close();

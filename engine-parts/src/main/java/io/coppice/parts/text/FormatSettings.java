@@ -60,7 +60,7 @@ public final class FormatSettings {
   }
 
   /** Tells the listener something about an input. */
-  void note(String input, String sentence) {
+  public void note(String input, String sentence) {
     notes.ifPresent(listener -> listener.accept(input + ": " + sentence));
   }
 

@@ -89,6 +89,20 @@ public final class SystemRow {
   }
 
   /** Sets a column that maps strings to 0 or 1. */
+  SystemRow texts(String column, Map<String, String> texts) {
+    fields.put(
+        column,
+        texts.entrySet().stream()
+            .map(
+                e ->
+                    Identifiers.quoteString(e.getKey())
+                        + ":"
+                        + Identifiers.quoteString(e.getValue()))
+            .collect(Collectors.joining(",", "{", "}")));
+    return this;
+  }
+
+  /** A map of names to 0 or 1. */
   SystemRow flags(String column, Map<String, Boolean> flags) {
     fields.put(
         column,

@@ -141,6 +141,7 @@ public final class SystemTables {
     SettingTables.addTo(sources);
     ServerState.addTo(sources);
     DistributedTables.addTo(sources);
+    sources.put("distributed_ddl_queue", DdlQueueTable::rows);
     StatisticsTables.addTo(sources);
     Map<String, SystemTable> tables = new LinkedHashMap<>();
     columns.forEach(

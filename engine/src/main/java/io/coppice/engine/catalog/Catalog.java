@@ -5,6 +5,7 @@ import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.DiskPath;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.ddl.Receipts;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
@@ -325,6 +326,13 @@ public final class Catalog {
 
   // Changes
 
+  /** Applies changes atomically, with the receipt of the ON CLUSTER statement that makes them. */
+  private void apply(List<Journal.Change> changes) throws IOException {
+    List<Journal.Change> all = new ArrayList<>(changes);
+    Receipts.take().ifPresent(path -> all.add(Journal.Change.write(path, Receipts.TEXT)));
+    Journal.apply(disk, all);
+  }
+
   /** Forgets a database until {@link #attachDatabase} or the next start; no file changes. */
   public void detachDatabase(String name) {
     detached.add(requireDatabase(name), tables(name));
@@ -368,8 +376,7 @@ public final class Catalog {
     }
     DatabaseEntry database = new DatabaseEntry(create.database(), uuid, create.comment());
     makeStore(uuid);
-    Journal.apply(
-        disk, List.of(Journal.Change.write(Layout.databaseFile(database.name()), text(database))));
+    apply(List.of(Journal.Change.write(Layout.databaseFile(database.name()), text(database))));
     links.make(Layout.databaseLink(database.name()), Layout.store(uuid));
     add(database);
     return database;
@@ -417,7 +424,7 @@ public final class Catalog {
       changes.add(Journal.Change.delete(file(table.name())));
     }
     changes.add(Journal.Change.delete(Layout.databaseFile(name)));
-    Journal.apply(disk, changes);
+    apply(changes);
     for (TableEntry table : tables(name)) {
       forget(table);
     }
@@ -434,8 +441,7 @@ public final class Catalog {
     detached.refuseName(to);
     DatabaseEntry database = requireDatabase(from);
     DatabaseEntry renamed = new DatabaseEntry(to, database.uuid(), database.comment());
-    Journal.apply(
-        disk,
+    apply(
         List.of(
             Journal.Change.write(Layout.databaseFile(to), text(renamed)),
             Journal.Change.delete(Layout.databaseFile(from))));
@@ -501,7 +507,7 @@ public final class Catalog {
     List<Journal.Change> changes = new ArrayList<>();
     table(name).ifPresent(old -> changes.add(toDropped(old)));
     changes.add(Journal.Change.write(file(name), text(entry)));
-    Journal.apply(disk, changes);
+    apply(changes);
     put(entry);
     return entry;
   }
@@ -527,7 +533,7 @@ public final class Catalog {
       changes.add(Journal.Change.write(file(table.name()), text(altered)));
     }
     if (!changes.isEmpty()) {
-      Journal.apply(disk, changes);
+      apply(changes);
     }
     tables.get(table.name().database().orElseThrow()).put(table.name().table(), altered);
     return altered;
@@ -541,12 +547,12 @@ public final class Catalog {
   public void renameParts(Map<String, String> renames) throws IOException {
     List<Journal.Change> changes = new ArrayList<>();
     renames.forEach((from, to) -> changes.add(Journal.Change.rename(from, to)));
-    Journal.apply(disk, changes);
+    apply(changes);
   }
 
   /** Forgets a table; {@link #finishDrop} then deletes its data. A crash between is made good. */
   public void dropTable(TableEntry table) throws IOException {
-    Journal.apply(disk, List.of(toDropped(table), Journal.Change.delete(file(table.name()))));
+    apply(List.of(toDropped(table), Journal.Change.delete(file(table.name()))));
     forget(table);
     deleteFlag(table);
   }
@@ -591,9 +597,9 @@ public final class Catalog {
   /** Says on the disk that a table stays detached after a restart, or no longer does. */
   public TableEntry markDetached(TableEntry table, boolean detached) throws IOException {
     if (detached) {
-      AtomicFile.write(disk, flag(table), new byte[0]);
+      apply(List.of(Journal.Change.write(flag(table), "")));
     } else {
-      deleteFlag(table);
+      apply(List.of(Journal.Change.delete(flag(table))));
     }
     TableEntry marked = new TableEntry(table.name(), table.uuid(), table.create(), detached);
     tables.get(table.name().database().orElseThrow()).put(table.name().table(), marked);
@@ -634,7 +640,7 @@ public final class Catalog {
         changes.add(Journal.Change.delete(file(move.from())));
       }
     }
-    Journal.apply(disk, changes);
+    apply(changes);
     for (Move move : moves) {
       forget(table(move.from()).orElseThrow());
     }

@@ -1,0 +1,182 @@
+package io.coppice.distributed.ddl;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.statement.SetSettings;
+import io.coppice.language.text.ByteText;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The text of a znode {@code query-NNNNNNNNNN}. Each line ends with a line feed.
+ *
+ * <pre>
+ * version: 8
+ * query: ESCAPED TEXT, with its ON CLUSTER
+ * hosts: ['a:9000','b:9000']
+ * initiator: a:9000
+ * settings: a = 1, b = 'x'      from version 2, if there are any
+ * tracing: TRACE_ID             from 4, and three more lines: span id, state, flags
+ * initial_query_id: ID          from 5
+ * is_backup_restore: 0          from 6
+ * parent: -                     from 7; only Replicated databases name a UUID
+ * initiator_user: NAME          from 8
+ * initiator_roles: []           from 8
+ * </pre>
+ *
+ * From version 3 on, the initiator has given a CREATE its UUID.
+ */
+public record DdlEntry(
+    int version,
+    String query,
+    List<HostId> hosts,
+    HostId initiator,
+    Map<String, Literal> settings,
+    String queryId,
+    String user) {
+
+  /** The newest version. */
+  public static final int NEWEST = 8;
+
+  private static final Pattern HOSTS = Pattern.compile("^hosts: \\[(.*)]$", Pattern.MULTILINE);
+
+  public DdlEntry {
+    if (version < 1 || version > NEWEST) {
+      throw EngineException.of(
+          ErrorCode.UNKNOWN_FORMAT_VERSION,
+          "DDL entry format version %d, expected 1 to %d",
+          version,
+          NEWEST);
+    }
+    hosts = List.copyOf(hosts);
+    settings = Collections.unmodifiableMap(new LinkedHashMap<>(settings));
+  }
+
+  byte[] bytes() {
+    StringBuilder out = new StringBuilder("version: " + version + "\n");
+    out.append("query: ").append(Escapes.escape(query)).append('\n');
+    out.append(
+        hosts.stream()
+            .map(host -> "'" + host.id() + "'")
+            .collect(Collectors.joining(",", "hosts: [", "]\n")));
+    out.append("initiator: ").append(initiator.id()).append('\n');
+    if (version >= 2 && !settings.isEmpty()) {
+      out.append("settings: ")
+          .append(new SetSettings(settings).text().substring("SET ".length()))
+          .append('\n');
+    }
+    if (version >= 4) {
+      out.append("tracing: ").append(new UUID(0, 0)).append("\n0\n\n0\n");
+    }
+    if (version >= 5) {
+      out.append("initial_query_id: ").append(Escapes.escape(queryId)).append('\n');
+    }
+    if (version >= 6) {
+      out.append("is_backup_restore: 0\n");
+    }
+    if (version >= 7) {
+      out.append("parent: -\n");
+    }
+    if (version >= 8) {
+      out.append("initiator_user: ")
+          .append(user.replaceAll("[\\t\\n]", " "))
+          .append("\ninitiator_roles: []\n");
+    }
+    return ByteText.bytes(out.toString());
+  }
+
+  /**
+   * Reads an entry.
+   *
+   * @throws EngineException if it is malformed or of a later version
+   */
+  static DdlEntry parse(byte[] data) {
+    String text = ByteText.of(data);
+    Lines lines = new Lines(text);
+    String number = lines.require("version");
+    if (!number.matches("[0-9]{1,9}")) {
+      throw Lines.expected("a version number");
+    }
+    int version = Integer.parseInt(number);
+    String query = Escapes.unescape(lines.require("query"));
+    lines.take("hosts");
+    HostId initiator = HostId.parse(lines.take("initiator").orElse(""));
+    Map<String, Literal> settings =
+        lines
+            .take("settings")
+            .map(list -> ((SetSettings) Parser.statement("SET " + list)).settings())
+            .orElse(Map.of());
+    if (lines.take("tracing").isPresent()) {
+      lines.skip(3);
+    }
+    String queryId = Escapes.unescape(lines.take("initial_query_id").orElse(""));
+    lines.take("is_backup_restore");
+    lines.take("parent");
+    String user = lines.take("initiator_user").orElse("");
+    lines.take("initiator_roles");
+    DdlEntry entry =
+        new DdlEntry(
+            version, query, hosts(data).orElse(List.of()), initiator, settings, queryId, user);
+    lines.requireEnd();
+    return entry;
+  }
+
+  /** The hosts, also of an entry that cannot be parsed; empty if it has no list of them. */
+  static Optional<List<HostId>> hosts(byte[] data) {
+    Matcher list = HOSTS.matcher(ByteText.of(data));
+    return list.find()
+        ? Optional.of(
+            Stream.of(list.group(1).split(","))
+                .filter(id -> !id.isBlank())
+                .map(id -> HostId.parse(id.strip().replace("'", "")))
+                .toList())
+        : Optional.empty();
+  }
+
+  private static final class Lines {
+    private final Deque<String> rest;
+
+    Lines(String text) {
+      rest = new ArrayDeque<>(List.of(text.split("\n")));
+    }
+
+    Optional<String> take(String key) {
+      return !rest.isEmpty() && rest.peek().startsWith(key + ": ")
+          ? Optional.of(rest.remove().substring(key.length() + 2))
+          : Optional.empty();
+    }
+
+    String require(String key) {
+      return take(key).orElseThrow(() -> expected("the line '" + key + ": '"));
+    }
+
+    void skip(int count) {
+      for (int i = 0; i < count; i++) {
+        rest.poll();
+      }
+    }
+
+    void requireEnd() {
+      if (!rest.isEmpty()) {
+        throw expected("its end");
+      }
+    }
+
+    static EngineException expected(String what) {
+      return EngineException.of(
+          ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED, "malformed DDL entry: expected %s", what);
+    }
+  }
+}

@@ -1,0 +1,32 @@
+package io.coppice.distributed.ddl;
+
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.TableName;
+import java.util.Map;
+
+/** What the worker needs of its engine. Thread-safe. */
+public interface DdlHost {
+  /** How a table is replicated at this moment. */
+  enum Replica {
+    /** The table does not exist or is not replicated. */
+    NONE,
+    WRITABLE,
+    READ_ONLY,
+    /** Writable, but a server of 18.16 is the leader. */
+    LED_BY_OLD_SERVER
+  }
+
+  /** The cluster with a name, in which macros are expanded; throws CLUSTER_DOESNT_EXIST. */
+  Cluster cluster(String name);
+
+  Replica replica(TableName table);
+
+  /** Whether an ALTER command changes rows. */
+  boolean changesRows(Alter.Command command);
+
+  /** Runs a statement in the calling thread; it ends with the thread's {@code Cancellation}. */
+  void execute(Statement statement, String database, Map<String, Literal> settings);
+}

@@ -1,0 +1,264 @@
+package io.coppice.distributed.ddl;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.AttachTable;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.DeleteRows;
+import io.coppice.language.statement.Detach;
+import io.coppice.language.statement.Drop;
+import io.coppice.language.statement.DropReplica;
+import io.coppice.language.statement.ExchangeTables;
+import io.coppice.language.statement.OptimizeTable;
+import io.coppice.language.statement.Rename;
+import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.SyncReplica;
+import io.coppice.language.statement.SystemCommand;
+import io.coppice.language.statement.TableName;
+import io.coppice.language.statement.TruncateTable;
+import io.coppice.language.statement.UpdateRows;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+
+/** What the queue needs to know about the statements that it carries. Stateless. */
+public final class DdlStatements {
+  private static final Set<Class<? extends Alter.Command>> ON_PARTS =
+      Set.of(
+          Alter.DropPartition.class,
+          Alter.DetachPartition.class,
+          Alter.AttachPartition.class,
+          Alter.ReplacePartition.class,
+          Alter.MovePartitionToTable.class,
+          Alter.FetchPartition.class,
+          Alter.ForgetPartition.class,
+          Alter.FreezePartition.class,
+          Alter.UnfreezePartition.class);
+
+  private static final Set<Class<? extends Alter.Command>> PER_REPLICA =
+      Set.of(
+          Alter.ModifySetting.class,
+          Alter.ResetSetting.class,
+          Alter.ModifyComment.class,
+          Alter.FreezePartition.class,
+          Alter.UnfreezePartition.class);
+
+  private DdlStatements() {}
+
+  /** The statement with a database in every name of a table. */
+  public static Statement qualified(Statement statement, String database) {
+    return renamed(statement, name -> name.in(database));
+  }
+
+  /** The tables that a statement names, its subject first. Those of subqueries are not included. */
+  public static List<TableName> tables(Statement statement) {
+    List<TableName> names = new ArrayList<>();
+    renamed(
+        statement,
+        name -> {
+          names.add(name);
+          return name;
+        });
+    return names;
+  }
+
+  private static Statement renamed(Statement statement, UnaryOperator<TableName> to) {
+    if (statement instanceof CreateTable s) {
+      CreateTable create = to.apply(s.name()).database().map(s::in).orElse(s);
+      return s.source().orElse(null) instanceof CreateTable.Source.Like like
+          ? create.from(Optional.of(new CreateTable.Source.Like(to.apply(like.table()))))
+          : create;
+    }
+    if (statement instanceof Alter s) {
+      return new Alter(
+          to.apply(s.table()),
+          s.commands().stream().map(c -> renamed(c, to)).toList(),
+          s.settings());
+    }
+    if (statement instanceof Drop s && !s.database()) {
+      return new Drop(
+          false,
+          s.names().stream().map(to).toList(),
+          s.ifExists(),
+          s.ifEmpty(),
+          s.sync(),
+          s.settings());
+    }
+    if (statement instanceof Detach s && !s.database()) {
+      return new Detach(false, to.apply(s.name()), s.ifExists(), s.permanently(), s.sync());
+    }
+    if (statement instanceof AttachTable s) {
+      return new AttachTable(to.apply(s.table()), s.ifNotExists(), s.from());
+    }
+    if (statement instanceof Rename s && !s.database()) {
+      return new Rename(
+          false,
+          s.pairs().stream()
+              .map(p -> new Rename.Pair(to.apply(p.from()), to.apply(p.to()), p.ifExists()))
+              .toList());
+    }
+    if (statement instanceof ExchangeTables s) {
+      return new ExchangeTables(to.apply(s.first()), to.apply(s.second()));
+    }
+    if (statement instanceof TruncateTable s) {
+      return new TruncateTable(to.apply(s.table()), s.ifExists(), s.sync(), s.settings());
+    }
+    if (statement instanceof DeleteRows s) {
+      return new DeleteRows(to.apply(s.table()), s.partition(), s.where(), s.settings());
+    }
+    if (statement instanceof UpdateRows s) {
+      return new UpdateRows(to.apply(s.table()), s.update(), s.settings());
+    }
+    if (statement instanceof OptimizeTable s) {
+      return new OptimizeTable(
+          to.apply(s.table()),
+          s.partition(),
+          s.finalMerge(),
+          s.deduplicate(),
+          s.deduplicateBy(),
+          s.cleanup(),
+          s.settings());
+    }
+    if (statement instanceof SyncReplica s) {
+      return new SyncReplica(to.apply(s.table()), s.ifExists(), s.mode(), s.from());
+    }
+    if (statement instanceof DropReplica s) {
+      return new DropReplica(s.replica(), s.table().map(to), s.database(), s.path());
+    }
+    return statement instanceof SystemCommand s
+        ? new SystemCommand(s.command(), s.table().map(to))
+        : statement;
+  }
+
+  private static Alter.Command renamed(Alter.Command command, UnaryOperator<TableName> to) {
+    if (command instanceof Alter.ReplacePartition c) {
+      return new Alter.ReplacePartition(c.partition(), to.apply(c.from()), c.replace());
+    }
+    return command instanceof Alter.MovePartitionToTable c
+        ? new Alter.MovePartitionToTable(c.partition(), to.apply(c.to()))
+        : command;
+  }
+
+  /**
+   * Splits a statement into steps that each take effect atomically, in the order in which the
+   * engine runs them.
+   *
+   * @param replicated whether the statement's table is
+   * @param onRows tells the ALTER commands that change rows
+   * @throws EngineException BAD_ARGUMENTS if that order is not the written one and could matter
+   */
+  public static List<Statement> steps(
+      Statement statement, boolean replicated, Predicate<Alter.Command> onRows) {
+    List<Statement> steps = new ArrayList<>();
+    if (statement instanceof Rename s) {
+      s.pairs().forEach(pair -> steps.add(new Rename(s.database(), List.of(pair))));
+    } else if (statement instanceof Drop s) {
+      s.names()
+          .forEach(
+              name ->
+                  steps.add(
+                      new Drop(
+                          s.database(),
+                          List.of(name),
+                          s.ifExists(),
+                          s.ifEmpty(),
+                          s.sync(),
+                          s.settings())));
+    } else if (statement instanceof Alter s) {
+      groups(s, replicated, onRows).stream()
+          .filter(group -> !group.isEmpty())
+          .forEach(group -> steps.add(new Alter(s.table(), group, s.settings())));
+    } else {
+      steps.add(statement);
+    }
+    return steps;
+  }
+
+  private static List<List<Alter.Command>> groups(
+      Alter alter, boolean replicated, Predicate<Alter.Command> onRows) {
+    List<List<Alter.Command>> groups = new ArrayList<>();
+    List<Alter.Command> local = new ArrayList<>();
+    List<Alter.Command> definition = new ArrayList<>();
+    List<Alter.Command> rows = new ArrayList<>();
+    for (Alter.Command command : alter.commands()) {
+      if (ON_PARTS.contains(command.getClass())) {
+        groups.add(List.of(command));
+      } else if (onRows.test(command)) {
+        rows.add(command);
+      } else if (!rows.isEmpty()) {
+        throw EngineException.of(
+            ErrorCode.BAD_ARGUMENTS,
+            "ON CLUSTER would run %s before the change of rows ahead of it; send them as two statements",
+            command.text());
+      } else {
+        (replicated && perReplica(command) ? local : definition).add(command);
+      }
+    }
+    groups.addAll(List.of(local, definition, rows));
+    return groups;
+  }
+
+  private static boolean perReplica(Alter.Command command) {
+    return PER_REPLICA.contains(command.getClass())
+        || command instanceof Alter.DropPartition drop && drop.detached();
+  }
+
+  /** Whether replication carries a step from one replica of its table to the others. */
+  static boolean isReplicated(Statement step) {
+    return step instanceof Alter alter
+        ? !perReplica(alter.commands().get(0))
+        : step instanceof DeleteRows
+            || step instanceof TruncateTable
+            || step instanceof OptimizeTable;
+  }
+
+  /** Whether a step changes which parts there are, which only the leader of 18.16 may do. */
+  static boolean needsLeader(Statement step) {
+    return step instanceof Alter alter
+        ? alter.commands().get(0) instanceof Alter.DropPartition
+            || alter.commands().get(0) instanceof Alter.DetachPartition
+        : step instanceof TruncateTable || step instanceof OptimizeTable;
+  }
+
+  /** Whether a step can write rows outside the catalog's journal, so it has no atomic receipt. */
+  static boolean writesRows(Statement step, Map<String, Literal> settings) {
+    if (step instanceof DeleteRows delete) {
+      Literal mode =
+          delete
+              .settings()
+              .getOrDefault("lightweight_delete_mode", settings.get("lightweight_delete_mode"));
+      return mode != null && mode.text().contains("lightweight_update");
+    }
+    return step instanceof UpdateRows || hasQuery(step);
+  }
+
+  /**
+   * A statement of a version 1 entry, which servers of 18.16 run too. A replicated table gets the
+   * formats that they read, because this host may be the first to create it.
+   */
+  static Statement classic(Statement statement) {
+    if (!(statement instanceof CreateTable create)
+        || create.attach()
+        || create.engine().filter(engine -> engine.name().startsWith("Replicated")).isEmpty()
+        || create.settings().containsKey("index_granularity_bytes")) {
+      return statement;
+    }
+    Map<String, Literal> settings = new LinkedHashMap<>(create.settings());
+    settings.put("index_granularity_bytes", Literal.IntegerLiteral.of(0));
+    settings.putIfAbsent("replicated_format_version", Literal.IntegerLiteral.of(4));
+    return create.with(settings);
+  }
+
+  /** Whether a statement is CREATE TABLE AS SELECT. */
+  public static boolean hasQuery(Statement statement) {
+    return statement instanceof CreateTable create
+        && create.source().orElse(null) instanceof CreateTable.Source.Rows;
+  }
+}

@@ -1,0 +1,241 @@
+package io.coppice.distributed.ddl;
+
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.duty.Scheduler;
+import io.coppice.base.duty.Signal;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.SessionLostException;
+import io.coppice.coordination.Znode;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** Waits for the hosts of one entry by watching its znodes. Confined to one thread, used once. */
+final class EntryWait {
+  /** After this time, the initiator reports hosts that no server has ever claimed. */
+  private static final Duration UNCLAIMED_AFTER = Duration.ofSeconds(1);
+
+  private static final String UNCLAIMED = "claimed by no server";
+
+  private final DdlContext context;
+  private final String name;
+  private final String path;
+  private final boolean onlyActive;
+  private final Signal signal;
+  private final Runnable watch;
+  private final Set<HostId> waiting;
+  private final List<HostResult> results = new ArrayList<>();
+  private Set<HostId> running = Set.of();
+
+  /** The hosts whose {@code active} znode is watched, and whether it exists. */
+  private final Map<HostId, Boolean> online = new ConcurrentHashMap<>();
+
+  private int failures;
+
+  /**
+   * @param onlyActive whether to stop waiting when only inactive hosts remain
+   */
+  EntryWait(DdlContext context, String name, List<HostId> hosts, boolean onlyActive) {
+    this.context = context;
+    this.name = name;
+    this.path = context.entry(name);
+    this.onlyActive = onlyActive;
+    this.signal = context.scheduler().signal();
+    this.watch = signal::raise;
+    this.waiting = new LinkedHashSet<>(hosts);
+  }
+
+  /** The finished hosts in the order in which they were seen, then the others. */
+  List<HostResult> await(Duration limit, Consumer<String> notes) {
+    Cancellation statement = Cancellation.current();
+    Duration first = limit.compareTo(UNCLAIMED_AFTER) < 0 ? limit : UNCLAIMED_AFTER;
+    if (!statement.await(signal, first, this::done) && !first.equals(limit)) {
+      reportUnclaimed(notes);
+      statement.await(signal, limit.minus(first), this::done);
+    }
+    if (!waiting.isEmpty()) {
+      describeUnfinished();
+    }
+    return results;
+  }
+
+  private boolean done() {
+    try {
+      Coordinator session = context.ensemble().session();
+      collect(session);
+      failures = 0;
+      return waiting.isEmpty() || onlyActive && onlyInactiveRemain(session);
+    } catch (SessionLostException e) {
+      context
+          .scheduler()
+          .execute(Scheduler.Lane.COORDINATION, DdlContext.backOff(++failures), watch);
+      return false;
+    }
+  }
+
+  private void collect(Coordinator session) {
+    List<Optional<Znode>> nodes =
+        session.read(
+            List.of(
+                Read.children(path + "/finished").watched(watch), Read.children(path + "/active")));
+    if (nodes.get(0).isEmpty()) {
+      session.sync();
+      if (session.get(path).isEmpty()) {
+        throw EngineException.of(
+            ErrorCode.UNFINISHED,
+            "%s was removed from the queue before the status of %s was read",
+            name,
+            waiting);
+      }
+      context.createStatusDirectories(session, name, 1);
+      signal.raise(); // a missing znode takes no watch for its children
+      return;
+    }
+    running =
+        DdlContext.children(nodes.get(1)).stream().map(HostId::parse).collect(Collectors.toSet());
+    Set<String> finished = new HashSet<>(DdlContext.children(nodes.get(0)));
+    List<HostId> fresh = waiting.stream().filter(host -> finished.contains(host.id())).toList();
+    Iterator<Optional<Znode>> statuses =
+        DdlContext.readAll(
+                session,
+                fresh.stream().map(host -> Read.data(path + "/finished/" + host.id())).toList())
+            .iterator();
+    for (HostId host : fresh) {
+      Optional<HostStatus> status = statuses.next().map(node -> HostStatus.parse(node.data()));
+      if (status.isPresent()) {
+        waiting.remove(host);
+        String state = status.get().code() == 0 ? "done" : "failed";
+        results.add(new HostResult(host, status, state, false, waiting.size(), running.size()));
+      }
+    }
+  }
+
+  private boolean onlyInactiveRemain(Coordinator session) {
+    for (HostId host : waiting) {
+      if (running.contains(host)) {
+        return false;
+      }
+      Boolean known = online.putIfAbsent(host, false);
+      if (known == null) {
+        Runnable changed =
+            () -> {
+              online.remove(host);
+              signal.raise();
+            };
+        try {
+          known =
+              session
+                  .read(List.of(Read.data(context.host(host) + "/active").watched(changed)))
+                  .get(0)
+                  .isPresent();
+        } catch (SessionLostException e) {
+          online.remove(host);
+          throw e;
+        }
+        online.replace(host, known);
+      }
+      if (known) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Why each remaining host is inactive; hosts that are active are left out. */
+  private Map<HostId, String> inactive(Coordinator session) {
+    List<HostId> hosts = waiting.stream().filter(host -> !running.contains(host)).toList();
+    Iterator<Optional<Znode>> nodes =
+        DdlContext.readAll(
+                session, hosts.stream().map(host -> Read.children(context.host(host))).toList())
+            .iterator();
+    Map<HostId, String> reasons = new LinkedHashMap<>();
+    for (HostId host : hosts) {
+      Optional<Znode> node = nodes.next();
+      if (!DdlContext.children(node).contains("active")) {
+        // ClickHouse's initiators create the znode for every host, but only a server gives it
+        // children.
+        reasons.put(
+            host, node.filter(n -> n.childrenVersion() > 0).isPresent() ? "offline" : UNCLAIMED);
+      }
+    }
+    return reasons;
+  }
+
+  private void reportUnclaimed(Consumer<String> notes) {
+    try {
+      Map<HostId, String> reasons = inactive(context.ensemble().session());
+      reasons.values().removeIf(reason -> !reason.equals(UNCLAIMED));
+      if (!reasons.isEmpty()) {
+        String note =
+            "%s waits for %s, %s so far; check that distributed_ddl.host_name and tcp_port match the cluster"
+                .formatted(name, reasons.keySet(), UNCLAIMED);
+        DdlContext.LOG.log(System.Logger.Level.WARNING, note);
+        notes.accept(note);
+      }
+    } catch (SessionLostException e) {
+      DdlContext.LOG.log(System.Logger.Level.DEBUG, "the hosts of " + name + " are not known", e);
+    }
+  }
+
+  private void describeUnfinished() {
+    Map<HostId, String> inactive = Map.of();
+    Function<HostId, String> state;
+    try {
+      Coordinator session = context.ensemble().session();
+      inactive = inactive(session);
+      List<String> names =
+          inactive.size() + running.size() >= waiting.size()
+              ? List.of()
+              : DdlContext.entries(session.children(context.config().path())).stream()
+                  .filter(other -> DdlContext.ORDER.compare(other, name) <= 0)
+                  .toList();
+      List<EntryState> queue = EntryState.read(context, session, names);
+      state = host -> running.contains(host) ? "running" : blocker(queue, host);
+    } catch (SessionLostException e) {
+      state = host -> "unknown, because ZooKeeper does not answer";
+    }
+    for (HostId host : waiting) {
+      boolean away = inactive.containsKey(host);
+      results.add(
+          new HostResult(
+              host,
+              Optional.empty(),
+              away ? inactive.get(host) : state.apply(host),
+              away,
+              waiting.size(),
+              running.size()));
+    }
+  }
+
+  /** The first earlier entry that conflicts with this one, or else that takes a host's slot. */
+  private String blocker(List<EntryState> queue, HostId host) {
+    Scope own =
+        queue.stream()
+            .filter(one -> one.name().equals(name))
+            .map(EntryState::scope)
+            .findFirst()
+            .orElse(Scope.NOTHING);
+    List<EntryState> before =
+        queue.stream().filter(one -> !one.name().equals(name) && one.awaits(host)).toList();
+    return before.stream()
+        .filter(one -> one.scope().conflicts(own))
+        .findFirst()
+        .or(() -> before.stream().findFirst())
+        .map(one -> "waiting behind " + one.name())
+        .orElse("not started yet");
+  }
+}

@@ -1,0 +1,181 @@
+package io.coppice.distributed.ddl;
+
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.duty.Signal;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.Znode;
+import io.coppice.distributed.cluster.Cluster;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/**
+ * Elects the one replica of a shard that runs an entry. Below {@code shards/HOST:PORT,HOST:PORT}
+ * are the ephemeral {@code lock}, {@code tries_to_execute}, and at the end {@code executed} or
+ * {@code max_tries_exceeded}. Coppice adds its {@link CommitMarks} as {@code coppice_v1_STEP}.
+ *
+ * <p>Confined to the thread of its task.
+ */
+final class ShardLock {
+  /** How long a replica that cannot run the entry waits for another to start it. */
+  static final Duration PATIENCE = Duration.ofSeconds(60);
+
+  private static final int MOST_TRIES = 3;
+  private static final Duration RECHECK = Duration.ofSeconds(1);
+  private static final String EXECUTED = "executed";
+  private static final String EXCEEDED = "max_tries_exceeded";
+
+  private final DdlContext context;
+  private final String shards;
+  private final String path;
+  private final Signal signal;
+  private final Cancellation stopping;
+
+  /** A host that takes the lock again after a lost session continues its try. */
+  private boolean counted;
+
+  ShardLock(
+      DdlContext context, String entry, Cluster.Shard shard, Signal signal, Cancellation stopping) {
+    this.context = context;
+    this.shards = context.entry(entry) + "/shards";
+    this.path =
+        shard.replicas().stream()
+            .map(replica -> HostId.of(replica).toString())
+            .sorted()
+            .collect(Collectors.joining(",", shards + "/", ""));
+    this.signal = signal;
+    this.stopping = stopping;
+  }
+
+  /** The prefix of the marks of a step. */
+  String marks(int step) {
+    return path + "/coppice_v1_" + step;
+  }
+
+  /**
+   * Waits until this host holds the lock, or the shard's outcome is decided.
+   *
+   * @param obstacle why this host cannot run the entry now
+   * @return this host's status; empty if it holds the lock
+   */
+  Optional<HostStatus> acquire(Coordinator session, Supplier<Optional<EngineException>> obstacle) {
+    DdlContext.createEach(session, List.of(shards, path));
+    long giveUpNanos = context.time().monotonicNanos() + PATIENCE.toNanos();
+    AtomicBoolean changed = new AtomicBoolean(true);
+    Runnable watch =
+        () -> {
+          changed.set(true);
+          signal.raise();
+        };
+    List<String> nodes = List.of();
+    while (true) {
+      stopping.check();
+      if (changed.getAndSet(false)) {
+        nodes =
+            session
+                .read(List.of(Read.children(path).watched(watch)))
+                .get(0)
+                .orElseThrow(() -> new EngineException(ErrorCode.ABORTED, "the entry was removed"))
+                .children();
+      }
+      if (nodes.contains(EXECUTED)) {
+        return Optional.of(HostStatus.OK);
+      }
+      if (nodes.contains(EXCEEDED)) {
+        return Optional.of(
+            HostStatus.of(
+                EngineException.of(
+                    ErrorCode.UNFINISHED,
+                    "the shard's replicas stopped %d times while they ran the statement; it may or may not have taken effect",
+                    MOST_TRIES)));
+      }
+      Duration wait = PATIENCE;
+      if (nodes.contains("lock")) {
+        deleteStaleLock(session);
+        giveUpNanos = context.time().monotonicNanos() + 2 * PATIENCE.toNanos();
+      } else {
+        Optional<EngineException> why = obstacle.get();
+        if (why.isEmpty() && tryLock(session)) {
+          return Optional.empty();
+        }
+        if (why.isPresent() && context.time().monotonicNanos() - giveUpNanos >= 0) {
+          return Optional.of(
+              HostStatus.of(
+                  why.get()
+                      .within(
+                          "no replica of the shard ran the statement within "
+                              + PATIENCE.toSeconds()
+                              + " s")));
+        }
+        wait = RECHECK;
+      }
+      signal.await(wait, () -> changed.get() || stopping.cancelled());
+    }
+  }
+
+  /** Deletes a lock that an earlier session of this host has left. */
+  private void deleteStaleLock(Coordinator session) {
+    session
+        .get(path + "/lock")
+        .filter(lock -> lock.text().equals(context.self().id()))
+        .ifPresent(lock -> release(session));
+  }
+
+  private boolean tryLock(Coordinator session) {
+    Op lock = Op.create(Op.Kind.CREATE_EPHEMERAL, path + "/lock", context.self().id());
+    if (DdlContext.refusal(session, List.of(lock)).isPresent()) {
+      return false;
+    }
+    String counter = path + "/tries_to_execute";
+    List<Optional<Znode>> read = session.read(List.of(Read.children(path), Read.data(counter)));
+    List<String> nodes = DdlContext.children(read.get(0));
+    if (nodes.contains(EXECUTED) || nodes.contains(EXCEEDED)) {
+      release(session); // the last holder ended between this host's read and its lock
+      return false;
+    }
+    if (!counted) {
+      int tries =
+          read.get(1)
+              .map(Znode::text)
+              .filter(text -> text.matches("[0-9]{1,9}"))
+              .map(Integer::parseInt)
+              .orElse(0);
+      // After a mark, another try only completes what has taken effect.
+      if (tries >= MOST_TRIES && nodes.stream().noneMatch(node -> node.startsWith("coppice_"))) {
+        DdlContext.refusal(
+            session, List.of(Op.create(path + "/" + EXCEEDED, ""), Op.delete(path + "/lock")));
+        return false;
+      }
+      counted = true;
+      String next = Integer.toString(tries + 1);
+      DdlContext.refusal(
+          session,
+          List.of(read.get(1).isPresent() ? Op.set(counter, next) : Op.create(counter, next)));
+    }
+    return true;
+  }
+
+  /** Records that the shard has run the entry, and frees the lock. */
+  void markExecuted(Coordinator session) {
+    session
+        .pipeline(
+            List.of(
+                List.of(Op.create(path + "/" + EXECUTED, context.self().id())),
+                List.of(Op.delete(path + "/lock"))))
+        .forEach(DdlContext::answered);
+  }
+
+  /** Frees the lock; an ended session has lost it already. */
+  void release(Coordinator session) {
+    if (!session.ended()) {
+      session.multi(List.of(Op.delete(path + "/lock")));
+    }
+  }
+}

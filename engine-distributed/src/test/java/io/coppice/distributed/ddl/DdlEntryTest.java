@@ -1,0 +1,82 @@
+package io.coppice.distributed.ddl;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.fixtures.Golden;
+import io.coppice.language.text.ByteText;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+class DdlEntryTest {
+  private static final long SEED = Long.getLong("coppice.seed", 20261226L);
+
+  private static final String NEWEST =
+      """
+      version: 8
+      query: DROP TABLE `it\\'s`\\nON CLUSTER c
+      hosts: ['a%2Eb:9000','%3A%3A1:1']
+      initiator: a%2Eb:9000
+      settings: alter_sync = 2, session_timezone = 'UTC'
+      tracing: 00000000-0000-0000-0000-000000000000
+      0
+
+      0
+      initial_query_id: id
+      is_backup_restore: 0
+      parent: -
+      initiator_user: me
+      initiator_roles: []
+      """;
+
+  @Test
+  void anEntryOfTheNewestVersionHasEveryLine() {
+    DdlEntry entry = DdlEntry.parse(ByteText.bytes(NEWEST));
+    assertThat(entry.query()).isEqualTo("DROP TABLE `it's`\nON CLUSTER c");
+    assertThat(entry.hosts()).containsExactly(new HostId("a.b", 9000), new HostId("::1", 1));
+    assertThat(entry.settings()).containsOnlyKeys("alter_sync", "session_timezone");
+    assertThat(List.of(entry.queryId(), entry.user())).containsExactly("id", "me");
+    assertThat(ByteText.of(entry.bytes())).isEqualTo(NEWEST);
+  }
+
+  @Test
+  void theEntriesAndStatusesOfARealServerAreWrittenBackUnchanged() throws IOException {
+    Matcher data =
+        Pattern.compile("\"data\": \"(version: 1|[0-9]+\\\\n)(.*)\",")
+            .matcher(Files.readString(Golden.root().resolve("ddl-18.16.1/9_drop.json")));
+    int entries = 0;
+    while (data.find()) {
+      byte[] bytes = ByteText.bytes((data.group(1) + data.group(2)).translateEscapes());
+      boolean entry = data.group(1).startsWith("version");
+      assertThat(entry ? DdlEntry.parse(bytes).bytes() : HostStatus.parse(bytes).bytes())
+          .isEqualTo(bytes);
+      entries += entry ? 1 : 0;
+    }
+    assertThat(entries).isEqualTo(11);
+  }
+
+  @Test
+  void aDamagedEntryIsReadOrRefused() {
+    System.out.println("seed: -Dcoppice.seed=" + SEED);
+    Random random = new Random(SEED);
+    int refused = 0;
+    for (int i = 0; i < 3000; i++) {
+      byte[] bytes = Arrays.copyOf(ByteText.bytes(NEWEST), 1 + random.nextInt(NEWEST.length()));
+      bytes[random.nextInt(bytes.length)] =
+          (byte) (i % 2 == 0 ? random.nextInt() : "\\'\n;%".charAt(i % 5));
+      assertThat(HostStatus.parse(bytes).code()).isNotZero();
+      try {
+        DdlEntry.parse(bytes);
+      } catch (EngineException e) {
+        refused++;
+      }
+    }
+    assertThat(refused).isBetween(100, 2900);
+  }
+}

@@ -1,0 +1,67 @@
+package io.coppice.query;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.cluster.DdlConfig;
+import io.coppice.engine.Engine;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.SetSettings;
+import io.coppice.language.statement.Statement;
+import java.io.IOException;
+import java.util.Map;
+
+/**
+ * Makes an engine a host for {@code ON CLUSTER} statements: its sessions can submit them, and it
+ * runs those that name it. The engine needs ZooKeeper and its clusters.
+ *
+ * <pre>{@code
+ * ClusterDdl.start(engine, DdlConfig.of("host1", 9000));
+ * new Session(engine).execute("CREATE DATABASE d ON CLUSTER c").close();
+ * }</pre>
+ */
+public final class ClusterDdl {
+  private ClusterDdl() {}
+
+  /**
+   * Starts the engine's worker, which runs until the engine is closed. The statements have this
+   * process's access to files, so whoever can write to the queue in ZooKeeper has it too.
+   *
+   * @throws EngineException NO_ZOOKEEPER; REPLICA_IS_ALREADY_ACTIVE if another server is active
+   *     under the same host name and port
+   */
+  public static void start(Engine engine, DdlConfig config) {
+    start(engine, config, new Session(engine));
+  }
+
+  /** As {@link #start(Engine, DdlConfig)}; each statement runs in a copy of a session. */
+  public static void start(Engine engine, DdlConfig config, Session template) {
+    Session own = template.copy();
+    engine
+        .ddl()
+        .start(config, (statement, database, settings) -> run(own, statement, database, settings));
+  }
+
+  /** Stops the worker before the engine is closed. A later start resumes its entries. */
+  public static void stop(Engine engine) {
+    engine.ddl().stop();
+  }
+
+  private static void run(
+      Session template, Statement statement, String database, Map<String, Literal> settings) {
+    // The query of CREATE TABLE AS SELECT is resolved in the database of the new table.
+    Session session =
+        template.copyIn(
+            statement instanceof CreateTable create
+                ? create.database().orElse(database)
+                : database);
+    try {
+      if (!settings.isEmpty()) {
+        session.execute(new SetSettings(settings)).close();
+      }
+      session.execute(statement).close();
+    } catch (IOException e) {
+      throw new EngineException(ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR, e.toString(), e);
+    }
+  }
+}

@@ -1,0 +1,246 @@
+package io.coppice.query;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.distributed.ddl.DdlEntry;
+import io.coppice.distributed.ddl.DdlNode;
+import io.coppice.distributed.ddl.DdlStatements;
+import io.coppice.distributed.ddl.EntryState;
+import io.coppice.distributed.ddl.HostId;
+import io.coppice.distributed.ddl.HostResult;
+import io.coppice.engine.alter.RowRules;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.CreateDatabase;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.Definition;
+import io.coppice.language.statement.OnCluster;
+import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.SystemCommand;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.table.SettingValue;
+import io.coppice.query.exec.Rows;
+import io.coppice.query.settings.Settings;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** The initiator's side of ON CLUSTER: checks a statement, queues it and waits for its hosts. */
+final class ClusterStatements {
+  /** The SYSTEM command that waits again for an entry. */
+  private static final String WAIT = "WAIT DDL";
+
+  private static final String ALLOWED = "allow_distributed_ddl";
+  private static final String TRY_FIRST = "coppice_ddl_first_shard_first";
+  private static final Duration FOR_EVER = Duration.ofDays(36_500);
+
+  /** Settings about the initiator's own waiting, or that ClickHouse does not know. */
+  private static final Pattern NOT_FORWARDED =
+      Pattern.compile(
+          "distributed_ddl_.*|coppice_.*|max_execution_time|insert_deduplication_version");
+
+  private final Context context;
+  private final Map<String, Literal> settings;
+  private final DdlOutput output;
+  private final Duration timeout;
+
+  ClusterStatements(Context context) {
+    this.context = context;
+    this.settings = context.settings();
+    this.output = DdlOutput.of(settings);
+    long seconds =
+        new SettingValue(
+                "distributed_ddl_task_timeout",
+                settings.getOrDefault(
+                    "distributed_ddl_task_timeout", Literal.IntegerLiteral.of(180)))
+            .signed();
+    this.timeout =
+        seconds < 0 || seconds > FOR_EVER.toSeconds() ? FOR_EVER : Duration.ofSeconds(seconds);
+  }
+
+  private DdlNode node() {
+    return context
+        .engine()
+        .ddl()
+        .node()
+        .orElseThrow(
+            () ->
+                new EngineException(
+                    ErrorCode.NO_ELEMENTS_IN_CONFIG,
+                    "ON CLUSTER needs distributed_ddl in the server's configuration, or ClusterDdl.start in Java"));
+  }
+
+  static boolean runs(Statement statement) {
+    return statement instanceof OnCluster
+        || statement instanceof SystemCommand system && system.command().equals(WAIT);
+  }
+
+  /** Returns a row for each host, unless the settings ask for none. */
+  Optional<Rows> run(Statement statement) {
+    return statement instanceof OnCluster on ? queue(on) : waitAgain((SystemCommand) statement);
+  }
+
+  private Optional<Rows> queue(OnCluster on) {
+    if (settings.containsKey(ALLOWED) && !Settings.flag(settings, ALLOWED)) {
+      throw new EngineException(
+          ErrorCode.QUERY_IS_PROHIBITED, "ON CLUSTER is forbidden by allow_distributed_ddl = 0");
+    }
+    new Safeguards(context).checkText(on.statement());
+    DdlNode node = node();
+    Cluster cluster = context.engine().distribution().cluster(on.cluster());
+    List<HostId> hosts = DdlNode.hosts(cluster.shards());
+    int version =
+        (int)
+            Math.min(
+                Settings.number(settings, "distributed_ddl_entry_format_version", 5),
+                Integer.MAX_VALUE);
+    String query = new OnCluster(on.cluster(), normalized(on.statement(), cluster, version)).text();
+    List<HostResult> results = new ArrayList<>();
+    if (Settings.flag(settings, TRY_FIRST) && cluster.shards().size() > 1) {
+      List<HostId> first = firstShard(cluster, node.self());
+      results.addAll(tryOn(first, submit(node, version, query, first)));
+      hosts = hosts.stream().filter(host -> !first.contains(host)).toList();
+    }
+    String name = submit(node, version, query, hosts);
+    return timeout.isZero() ? Optional.empty() : await(name, hosts, results);
+  }
+
+  /** SYSTEM WAIT DDL: waits for an entry as its initiator did. */
+  private Optional<Rows> waitAgain(SystemCommand command) {
+    String name = command.table().map(TableName::table).orElse("");
+    EntryState entry =
+        node()
+            .entry(name)
+            .orElseThrow(
+                () ->
+                    EngineException.of(
+                        ErrorCode.BAD_ARGUMENTS,
+                        "the DDL queue has no entry '%s'; system.distributed_ddl_queue lists them",
+                        name));
+    return await(name, entry.hosts(), new ArrayList<>());
+  }
+
+  private Optional<Rows> await(String name, List<HostId> hosts, List<HostResult> results) {
+    results.addAll(node().await(name, hosts, timeout, output.onlyActive(), this::note));
+    output.check(name, results, timeout);
+    return output.rows(results, context.allocator());
+  }
+
+  /** The initiator's own shard, or the first one if it is not in the cluster. */
+  private static List<HostId> firstShard(Cluster cluster, HostId self) {
+    List<List<HostId>> shards =
+        cluster.shards().stream().map(shard -> DdlNode.hosts(List.of(shard))).toList();
+    return shards.stream().filter(shard -> shard.contains(self)).findFirst().orElse(shards.get(0));
+  }
+
+  private List<HostResult> tryOn(List<HostId> hosts, String name) {
+    try {
+      Duration limit = timeout.isZero() ? FOR_EVER : timeout;
+      List<HostResult> results = node().await(name, hosts, limit, false, this::note);
+      DdlOutput.THROW.check(name, results, limit);
+      return results;
+    } catch (EngineException e) {
+      throw e.within("the statement was not sent to the other shards");
+    }
+  }
+
+  private String submit(DdlNode node, int version, String query, List<HostId> hosts) {
+    Map<String, Literal> forwarded = new LinkedHashMap<>(settings);
+    forwarded.keySet().removeIf(name -> NOT_FORWARDED.matcher(name).matches());
+    if (version == 1 && forwarded.containsKey(Settings.TIMEZONE)) {
+      throw new EngineException(
+          ErrorCode.BAD_ARGUMENTS,
+          "an entry of distributed_ddl_entry_format_version = 1 cannot carry session_timezone; name the zone in the expressions");
+    }
+    return node.submit(
+        new DdlEntry(
+            version,
+            query,
+            hosts,
+            node.self(),
+            forwarded,
+            context.client().map(Caller::queryId).orElseGet(() -> uuid().toString()),
+            context.client().map(Caller::user).orElse("default")),
+        this::note);
+  }
+
+  private void note(String sentence) {
+    context.formats().note("ON CLUSTER", sentence);
+  }
+
+  private UUID uuid() {
+    return context.engine().config().uuids().get();
+  }
+
+  /** The statement as all hosts must see it: with its database, and a new table's UUID. */
+  private Statement normalized(Statement given, Cluster cluster, int version) {
+    DdlStatements.steps(given, false, RowRules::serves); // refuses what no host would run
+    if (runs(given)) {
+      throw new EngineException(ErrorCode.BAD_ARGUMENTS, "SYSTEM WAIT DDL takes no ON CLUSTER");
+    }
+    Statement statement = qualified(given, cluster);
+    if (statement instanceof CreateDatabase create
+        && !create.attach()
+        && create.uuid().isEmpty()
+        && version >= 3) {
+      return new CreateDatabase(
+          false,
+          create.ifNotExists(),
+          create.database(),
+          Optional.of(uuid().toString()),
+          create.engine(),
+          create.comment());
+    }
+    if (!(statement instanceof CreateTable create) || create.attach()) {
+      return statement;
+    }
+    if (DdlStatements.hasQuery(create)
+        && create.database().filter(name -> !name.equals(context.database())).isPresent()) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "the hosts resolve the query of CREATE TABLE AS SELECT in the new table's database; run USE %s first",
+          create.database().orElseThrow());
+    }
+    if (create.uuid().isEmpty()
+        && version < 3
+        && create.engine().filter(ClusterStatements::pathHasUuid).isPresent()) {
+      throw new EngineException(
+          ErrorCode.BAD_ARGUMENTS,
+          "below distributed_ddl_entry_format_version = 3 each host picks its own UUID, so the replicas would not find each other; give a path without {uuid}");
+    }
+    return create.uuid().isEmpty() && version >= 3 ? create.withUuid(uuid()) : create;
+  }
+
+  private static boolean pathHasUuid(Definition engine) {
+    return engine.name().startsWith("Replicated")
+        && (engine.arguments().isEmpty()
+            || !(engine.arguments().get(0) instanceof Literal.StringLiteral path)
+            || path.value().contains("{uuid}"));
+  }
+
+  /** Hosts with a {@code default_database} resolve names themselves. */
+  private Statement qualified(Statement statement, Cluster cluster) {
+    Set<Boolean> resolving =
+        cluster.shards().stream()
+            .flatMap(shard -> shard.replicas().stream())
+            .map(replica -> !replica.defaultDatabase().isEmpty())
+            .collect(Collectors.toSet());
+    if (resolving.size() > 1
+        && DdlStatements.tables(statement).stream().anyMatch(name -> name.database().isEmpty())) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "only some hosts of cluster %s have a default_database; name the database in the statement",
+          cluster.name());
+    }
+    return resolving.contains(true)
+        ? statement
+        : DdlStatements.qualified(statement, context.database());
+  }
+}

@@ -1,0 +1,141 @@
+package io.coppice.query;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.ddl.HostResult;
+import io.coppice.distributed.ddl.HostStatus;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.text.ByteText;
+import io.coppice.protocol.ServerException;
+import io.coppice.query.exec.Batches;
+import io.coppice.query.exec.FixedRows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.Rows;
+import io.coppice.query.settings.Settings;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.BigIntVector;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.UInt2Vector;
+import org.apache.arrow.vector.UInt8Vector;
+import org.apache.arrow.vector.VarCharVector;
+
+/** The values of {@code distributed_ddl_output_mode}: what an ON CLUSTER statement returns. */
+enum DdlOutput {
+  THROW,
+  NONE,
+  NULL_STATUS_ON_TIMEOUT,
+  NEVER_THROW,
+  THROW_ONLY_ACTIVE,
+  NONE_ONLY_ACTIVE,
+  NULL_STATUS_ON_TIMEOUT_ONLY_ACTIVE;
+
+  private static final String SETTING = "distributed_ddl_output_mode";
+  private static final int MOST_NAMED_HOSTS = 50;
+
+  static DdlOutput of(Map<String, Literal> settings) {
+    String value = settings.containsKey(SETTING) ? Settings.text(settings.get(SETTING)) : "throw";
+    List<String> names =
+        Stream.of(values()).map(mode -> mode.name().toLowerCase(Locale.ROOT)).toList();
+    if (!names.contains(value)) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS, "setting %s is '%s', expected one of %s", SETTING, value, names);
+    }
+    return values()[names.indexOf(value)];
+  }
+
+  /** Whether the initiator stops waiting when only inactive hosts remain. */
+  boolean onlyActive() {
+    return name().endsWith("_ONLY_ACTIVE");
+  }
+
+  private boolean allowsTimeout() {
+    return this == NEVER_THROW || name().startsWith("NULL_STATUS");
+  }
+
+  /** Throws the first host's error, or TIMEOUT_EXCEEDED, if this mode does. */
+  void check(String entry, List<HostResult> results, Duration timeout) {
+    for (HostResult result : results) {
+      HostStatus status = result.status().orElse(new HostStatus(0, ""));
+      if (status.code() != 0 && this != NEVER_THROW) {
+        throw new ServerException(
+            status.code(),
+            "There was an error on [%s]: %s; the hosts of %s: %s"
+                .formatted(result.host(), status.message(), entry, states(results)));
+      }
+    }
+    long unfinished =
+        results.stream()
+            .filter(result -> result.status().isEmpty() && !(onlyActive() && result.inactive()))
+            .count();
+    if (unfinished > 0 && !allowsTimeout()) {
+      throw EngineException.of(
+          ErrorCode.TIMEOUT_EXCEEDED,
+          "%s is not finished on %d of %d hosts after distributed_ddl_task_timeout = %d s: %s. Nothing is cancelled, and they run it in the background; SYSTEM WAIT DDL '%s' waits again",
+          entry,
+          unfinished,
+          results.size(),
+          timeout.toSeconds(),
+          states(results),
+          entry);
+    }
+  }
+
+  /** Each host with its state; in a large cluster, those that are not done come first. */
+  private static String states(List<HostResult> results) {
+    return results.stream()
+            .sorted(
+                Comparator.comparing(
+                    result -> result.status().filter(status -> status.code() == 0).isPresent()))
+            .limit(MOST_NAMED_HOSTS)
+            .map(result -> result.host() + " " + result.state())
+            .collect(Collectors.joining(", "))
+        + (results.size() > MOST_NAMED_HOSTS ? ", …" : "");
+  }
+
+  /** A row for each host; status and error are NULL for one that has not finished. */
+  Optional<Rows> rows(List<HostResult> results, BufferAllocator allocator) {
+    if (name().startsWith("NONE")) {
+      return Optional.empty();
+    }
+    String orNull = this == THROW ? "%s" : "Nullable(%s)";
+    List<OutputColumn> columns =
+        List.of(
+            column("host", "String"),
+            column("port", "UInt16"),
+            column("status", orNull.formatted("Int64")),
+            column("error", orNull.formatted("String")),
+            column("num_hosts_remaining", "UInt64"),
+            column("num_hosts_active", "UInt64"));
+    List<FieldVector> vectors = Batches.vectors(columns, allocator);
+    for (int row = 0; row < results.size(); row++) {
+      HostResult result = results.get(row);
+      ((VarCharVector) vectors.get(0)).setSafe(row, ByteText.bytes(result.host().name()));
+      ((UInt2Vector) vectors.get(1)).setSafe(row, result.host().port());
+      if (result.status().isPresent()) {
+        ((BigIntVector) vectors.get(2)).setSafe(row, result.status().get().code());
+        ((VarCharVector) vectors.get(3))
+            .setSafe(row, ByteText.bytes(result.status().get().message()));
+      } else {
+        vectors.get(2).setNull(row);
+        vectors.get(3).setNull(row);
+      }
+      ((UInt8Vector) vectors.get(4)).setSafe(row, result.remaining());
+      ((UInt8Vector) vectors.get(5)).setSafe(row, result.running());
+    }
+    vectors.forEach(vector -> vector.setValueCount(results.size()));
+    return Optional.of(new FixedRows(columns, vectors, results.size()));
+  }
+
+  private static OutputColumn column(String name, String type) {
+    return new OutputColumn(name, Parser.type(type));
+  }
+}

@@ -1,0 +1,338 @@
+package io.coppice.simulation.ddl;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.sim.Fault;
+import io.coppice.coordination.sim.SimEnsemble;
+import io.coppice.distributed.cluster.DdlConfig;
+import io.coppice.simulation.SimWorld;
+import io.coppice.simulation.ddl.DdlWorld.Variant;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The queue of ON CLUSTER statements: its output, its order, its cleaner, and absent hosts. */
+class DdlQueueTest {
+  private static final long SEED = Long.getLong("coppice.seed", 20261226L);
+  private static final String CREATE =
+      "CREATE TABLE t ON CLUSTER grid (k UInt8, v Int32) ENGINE = "
+          + DdlWorld.REPLICATED
+          + " ORDER BY k";
+  private static final String DATABASE = "CREATE DATABASE IF NOT EXISTS d ON CLUSTER grid";
+  private static final String SHORT = "SET distributed_ddl_task_timeout = 5";
+
+  private DdlWorld cluster;
+
+  private void start(UnaryOperator<DdlConfig> adjust) {
+    System.out.println("seed: -Dcoppice.seed=" + SEED);
+    cluster = new DdlWorld(SEED, Variant.SOUND, adjust);
+  }
+
+  private void start() {
+    start(config -> config);
+  }
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  private List<String> sql(String... statements) {
+    return cluster.sql(cluster.a, statements);
+  }
+
+  /** The message of the error that the statements end with. */
+  private String refused(ErrorCode code, String... statements) {
+    EngineException e =
+        org.junit.jupiter.api.Assertions.assertThrows(EngineException.class, () -> sql(statements));
+    assertThat(e.code()).as(e.getMessage()).isEqualTo(code);
+    return e.getMessage();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8})
+  void everyKindOfStatementReachesEveryHostInEveryVersion(int version) {
+    start();
+    List<String> rows =
+        sql(
+            "SET distributed_ddl_entry_format_version = " + version + ", max_threads = 3",
+            "CREATE DATABASE `d ' b` ON CLUSTER grid",
+            "USE `d ' b`",
+            CREATE,
+            "CREATE TABLE p ON CLUSTER 'grid' AS t ENGINE = MergeTree ORDER BY k",
+            "INSERT INTO t VALUES (1, 1), (2, 2)",
+            "ALTER TABLE t ON CLUSTER grid ADD COLUMN s String DEFAULT 'it''s\\n', MODIFY SETTING parts_to_throw_insert = 77",
+            version == 1 // whose tables have the formats of 18.16
+                ? "ALTER TABLE t ON CLUSTER grid DELETE WHERE k = 2"
+                : "DELETE FROM t ON CLUSTER grid WHERE k = 2",
+            "OPTIMIZE TABLE t ON CLUSTER grid FINAL",
+            "SYSTEM SYNC REPLICA ON CLUSTER grid t",
+            "SYSTEM STOP MERGES ON CLUSTER grid t",
+            "SYSTEM START MERGES t ON CLUSTER grid",
+            "KILL MUTATION ON CLUSTER grid WHERE table = 'none'",
+            "DETACH TABLE p ON CLUSTER grid PERMANENTLY",
+            "ATTACH TABLE p ON CLUSTER grid",
+            "RENAME TABLE p TO q ON CLUSTER grid",
+            "TRUNCATE TABLE q ON CLUSTER grid",
+            "DROP TABLE IF EXISTS q, absent ON CLUSTER grid SYNC");
+    assertThat(rows).hasSize(3).allMatch(row -> row.matches("[abc]\t.*\t0\t\t[012]\t[012]"));
+    assertThat(cluster.b.sql("SELECT * FROM `d ' b`.t")).containsExactly("1\t1\tit's\n");
+    String tables =
+        "SELECT name, engine_full LIKE '%= 77%' FROM system.tables WHERE database = 'd '' b'";
+    cluster.machines().forEach(machine -> assertThat(machine.sql(tables)).containsExactly("t\t1"));
+    assertThat(
+            cluster.machines().stream()
+                .map(
+                    machine ->
+                        machine.sql("SELECT toString(uuid) FROM system.tables WHERE name = 't'"))
+                .distinct())
+        .hasSize(version >= 3 ? 1 : 3);
+    assertThat(
+            sql(
+                "SELECT DISTINCT entry_version, initiator_host, cluster, toString(status), exception_code = 0, settings['max_threads'] FROM system.distributed_ddl_queue"))
+        .containsExactly(version + "\ta\tgrid\tFinished\t1\t" + (version >= 2 ? "3" : ""));
+  }
+
+  @Test
+  void whatIsForbiddenOrWrongIsNotQueued() {
+    start();
+    refused(ErrorCode.READONLY, "SET readonly = 1", DATABASE);
+    refused(ErrorCode.QUERY_IS_PROHIBITED, "SET allow_ddl = 0", DATABASE);
+    refused(ErrorCode.QUERY_IS_PROHIBITED, "SET allow_distributed_ddl = 0", DATABASE);
+    refused(ErrorCode.CLUSTER_DOESNT_EXIST, "CREATE DATABASE d ON CLUSTER other");
+    refused(
+        ErrorCode.UNKNOWN_FORMAT_VERSION, "SET distributed_ddl_entry_format_version = 9", DATABASE);
+    refused(ErrorCode.BAD_ARGUMENTS, "SET distributed_ddl_output_mode = 'loud'", DATABASE);
+    refused(
+        ErrorCode.BAD_ARGUMENTS,
+        "ALTER TABLE t ON CLUSTER grid UPDATE v = 1 WHERE 1, DROP COLUMN v");
+    refused(
+        ErrorCode.BAD_ARGUMENTS,
+        "SET distributed_ddl_entry_format_version = 2",
+        "CREATE TABLE t ON CLUSTER grid (k UInt8) ENGINE = ReplicatedMergeTree ORDER BY k");
+    assertThat(cluster.entries()).isEmpty();
+  }
+
+  /** Host b has the database already, and host c is offline. */
+  @ParameterizedTest
+  @CsvSource({
+    "throw, TIMEOUT_EXCEEDED, DATABASE_ALREADY_EXISTS, true",
+    "none, TIMEOUT_EXCEEDED, DATABASE_ALREADY_EXISTS, true",
+    "null_status_on_timeout, 3, DATABASE_ALREADY_EXISTS, true",
+    "never_throw, 3, 3, true",
+    "throw_only_active, 3, DATABASE_ALREADY_EXISTS, false",
+    "none_only_active, 0, DATABASE_ALREADY_EXISTS, false",
+    "null_status_on_timeout_only_active, 3, DATABASE_ALREADY_EXISTS, false"
+  })
+  void outputModes(String mode, String onTimeout, String onError, boolean waitsForOfflineHosts) {
+    start();
+    cluster.b.sql("CREATE DATABASE e");
+    cluster.c.stop();
+    long begun = cluster.world.time().monotonicNanos();
+    assertThat(outcome(mode, DATABASE)).isEqualTo(onTimeout);
+    assertThat(cluster.world.time().monotonicNanos() - begun >= 5e9)
+        .isEqualTo(waitsForOfflineHosts);
+    assertThat(outcome(mode, "CREATE DATABASE e ON CLUSTER grid")).isEqualTo(onError);
+  }
+
+  private String outcome(String mode, String statement) {
+    try {
+      List<String> rows = sql(SHORT + ", distributed_ddl_output_mode = '" + mode + "'", statement);
+      assertThat(rows.isEmpty() || rows.get(2).matches("c\t.*\tnull\tnull\t1\t0"))
+          .as("%s", rows)
+          .isTrue();
+      return "" + rows.size();
+    } catch (EngineException e) {
+      return e.code().name();
+    }
+  }
+
+  @Test
+  void anUnclaimedHostIsReportedAfterASecondAndStopsNobody() {
+    start();
+    SimWorld.Task<String> waiting =
+        cluster.world.begin(
+            () ->
+                refused(ErrorCode.TIMEOUT_EXCEEDED, SHORT, "CREATE DATABASE d ON CLUSTER retired"));
+    cluster.world.run(Duration.ofMillis(1200));
+    assertThat(cluster.world.logged())
+        .anyMatch(line -> line.contains("[gone.invalid:9000], claimed by no server"));
+    assertThat(waiting.join()).contains("gone.invalid:9000 claimed by no server", "a:9000 done");
+    assertThat(sql(DATABASE)).hasSize(3);
+  }
+
+  @Test
+  void aSecondServerWithTheSameIdIsRefused() {
+    start();
+    assertThatThrownBy(() -> cluster.add("twin", "c", 2))
+        .hasMessageContaining("another server is active as c:9000");
+    assertThat(sql(DATABASE)).hasSize(3);
+    assertThat(cluster.c.engine().databases()).contains("d");
+  }
+
+  @Test
+  void aSlowAlterHoldsUpOnlyItsOwnTableAndATimeoutSaysSo() {
+    start();
+    sql(CREATE, "INSERT INTO t VALUES (1, 1)");
+    cluster.c.stop();
+    cluster.a.sql("SYSTEM STOP MERGES t");
+    cluster.b.sql("SYSTEM STOP MERGES t");
+    assertThat(
+            refused(
+                ErrorCode.TIMEOUT_EXCEEDED,
+                SHORT,
+                "ALTER TABLE t ON CLUSTER grid UPDATE v = 2 WHERE 1"))
+        .contains("a:9000 running", "b:9000 running", "c:9000 offline", "Nothing is cancelled");
+    assertThat(
+            refused(
+                ErrorCode.TIMEOUT_EXCEEDED,
+                SHORT,
+                "ALTER TABLE t ON CLUSTER grid ADD COLUMN w UInt8"))
+        .contains("a:9000 waiting behind query-0000000001", "SYSTEM WAIT DDL 'query-0000000002'");
+    cluster.restart(cluster.c);
+    assertThat(sql(SHORT, DATABASE)).hasSize(3);
+    sql(SHORT, "SYSTEM START MERGES ON CLUSTER grid");
+    assertThat(sql("SET distributed_ddl_task_timeout = -1", "SYSTEM WAIT DDL 'query-0000000002'"))
+        .hasSize(3);
+    assertThat(cluster.b.sql("SELECT * FROM t")).containsExactly("1\t2\t0");
+  }
+
+  @Test
+  void aReadOnlyReplicaLeavesTheStatementToAnotherOrFailsInTime() {
+    start();
+    sql(CREATE);
+    cluster.world.loseZnodes();
+    cluster.world.run(Duration.ofMinutes(1));
+    cluster.b.sql("SYSTEM RESTORE REPLICA t");
+    assertThat(
+            refused(
+                ErrorCode.TABLE_IS_READ_ONLY, "ALTER TABLE t ON CLUSTER grid ADD COLUMN w UInt8"))
+        .contains("[c:9000]", "within 60 s", "a:9000 done", "b:9000 done");
+    assertThat(cluster.b.table("t").definition().column("w")).isPresent();
+  }
+
+  @Test
+  void aShardGivesUpAfterThreeCrashes() {
+    start();
+    sql(CREATE);
+    cluster.c.stop();
+    cluster.submit(cluster.a, "ALTER TABLE t ON CLUSTER grid ADD COLUMN w UInt8");
+    String shard = DdlWorld.QUEUE + "/query-0000000001/shards/c:9000";
+    cluster.world.run(Duration.ofSeconds(1));
+    cluster.world.keeper().apply(Op.create(shard, ""), Op.create(shard + "/tries_to_execute", "3"));
+    cluster.drain();
+    assertThat(cluster.world.keeper().children(shard))
+        .containsExactly("max_tries_exceeded", "tries_to_execute");
+    assertThat(cluster.failures()).singleElement().asString().contains("c:9000 341");
+  }
+
+  @Test
+  void entriesRunByNumberAndAMalformedOneFailsAlone() {
+    start();
+    String entry = "version: 1\nquery: %s\nhosts: ['a:9000']\ninitiator: x:1\n";
+    cluster
+        .world
+        .keeper()
+        .apply(
+            Op.create(
+                DdlWorld.QUEUE + "/query-10000000000",
+                entry.formatted("RENAME DATABASE d TO e ON CLUSTER grid")),
+            Op.create(
+                DdlWorld.QUEUE + "/query-9999999999",
+                entry.formatted("CREATE DATABASE d ON CLUSTER grid")),
+            Op.create(DdlWorld.QUEUE + "/query-9999999998", entry.formatted("CREATE NOTHING")),
+            Op.create(DdlWorld.QUEUE + "/query-9999999997", entry.replace(": 1", ": 9")),
+            Op.create(DdlWorld.QUEUE + "/query-9999999996", new byte[] {-1, 0}),
+            Op.create(DdlWorld.QUEUE + "/other", ""));
+    cluster.world.run(Duration.ofSeconds(5));
+    assertThat(cluster.a.engine().databases()).containsExactly("default", "e");
+    assertThat(cluster.failures()).hasSize(5);
+    assertThat(sql("SELECT count() FROM system.distributed_ddl_queue WHERE status = 'Finished'"))
+        .containsExactly("7");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"LOSE_REQUEST", "LOSE_REPLY", "APPLY_LATE"})
+  void aSubmissionWithoutAnAnswerIsQueuedOnce(Fault fault) {
+    start();
+    sql(DATABASE);
+    cluster
+        .a
+        .ensemble()
+        .failNext(fault, ops -> ops.stream().anyMatch(op -> op.kind().sequential()));
+    assertThat(sql(DATABASE)).hasSize(3);
+    cluster.world.run(Duration.ofMinutes(1));
+    assertThat(cluster.entries()).hasSize(2);
+  }
+
+  @Test
+  void anEntryThatIsBeingRemovedIsSkippedAndThenRemoved() {
+    start(config -> config.withCleanup(1, Duration.ofDays(7), Duration.ofSeconds(60)));
+    cluster.c.stop();
+    cluster.submit(cluster.a, DATABASE);
+    cluster.world.run(Duration.ofSeconds(1));
+    cluster.world.keeper().apply(Op.delete(DdlWorld.QUEUE + "/query-0000000000/active"));
+    cluster.restart(cluster.c);
+    assertThat(sql("CREATE DATABASE e ON CLUSTER grid")).hasSize(3);
+    assertThat(cluster.c.engine().databases()).containsExactly("default", "e");
+    cluster.world.run(Duration.ofMinutes(2));
+    assertThat(cluster.entries()).containsExactly("query-0000000001");
+  }
+
+  @Test
+  void unfinishedEntriesStayForTheirLifetimeAndBlockNoNewOne() {
+    start(config -> config.withCleanup(2, Duration.ofHours(1), Duration.ofSeconds(60)));
+    cluster.c.stop();
+    for (int i = 0; i < 5; i++) {
+      cluster.submit(cluster.a, "CREATE DATABASE d" + i + " ON CLUSTER grid");
+      cluster.world.run(Duration.ofMinutes(5));
+    }
+    assertThat(cluster.entries()).hasSize(5);
+    assertThat(cluster.world.logged())
+        .anyMatch(line -> line.contains("more than max_tasks_in_queue"));
+    cluster.restart(cluster.c);
+    cluster.world.run(Duration.ofMinutes(2));
+    assertThat(cluster.c.engine().databases()).hasSize(6);
+    assertThat(cluster.entries()).hasSize(2);
+    cluster.submit(cluster.a, "CREATE DATABASE x ON CLUSTER retired");
+    cluster.world.run(Duration.ofMinutes(59));
+    assertThat(cluster.entries()).containsExactly("query-0000000005");
+    cluster.world.run(Duration.ofMinutes(3));
+    assertThat(cluster.entries()).isEmpty();
+  }
+
+  @Test
+  void aStatementThatFailsOnTheFirstShardReachesNoOther() {
+    start();
+    String first = "SET coppice_ddl_first_shard_first = 1";
+    cluster.b.sql("CREATE DATABASE e");
+    assertThat(
+            refused(ErrorCode.DATABASE_ALREADY_EXISTS, first, "CREATE DATABASE e ON CLUSTER grid"))
+        .contains("not sent to the other shards");
+    assertThat(sql(first, CREATE)).hasSize(3);
+    assertThat(cluster.c.engine().databases()).containsExactly("default");
+    assertThat(cluster.c.table("t").uuid()).isEqualTo(cluster.a.table("t").uuid());
+  }
+
+  @Test
+  void aLightweightUpdateIsNeverRunTwice() {
+    start();
+    sql(
+        "CREATE TABLE p ON CLUSTER grid (k UInt8, v Int32) ENGINE = MergeTree ORDER BY k SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1");
+    cluster.c.sql("INSERT INTO p VALUES (1, 1)");
+    cluster.crashAt(cluster.c, SimEnsemble.touching("/finished/c"));
+    cluster.submit(cluster.a, "UPDATE p ON CLUSTER grid SET v = v + 1 WHERE 1");
+    cluster.drain();
+    assertThat(cluster.failures()).isEmpty();
+    assertThat(cluster.c.sql("SELECT v FROM p")).containsExactly("2");
+  }
+}

@@ -1,0 +1,193 @@
+package io.coppice.simulation.ddl;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.ForwardingCoordinator;
+import io.coppice.coordination.MultiResult;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.sim.Fault;
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.distributed.cluster.DdlConfig;
+import io.coppice.query.ClusterDdl;
+import io.coppice.query.QueryResult;
+import io.coppice.query.Session;
+import io.coppice.simulation.SimReplica;
+import io.coppice.simulation.SimWorld;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/** Machines a and b (shard 1) and c (shard 2) that form the cluster {@code grid}. */
+final class DdlWorld implements AutoCloseable {
+  static final String QUEUE = "/clickhouse/task_queue/ddl";
+  static final String REPLICATED = "ReplicatedMergeTree('/t/{shard}', '{replica}')";
+
+  /** Deliberate faults, which the checks must catch. */
+  enum Variant {
+    SOUND,
+    /** A machine forgets its receipts when it starts. */
+    NO_RECEIPTS,
+    /** Replicated transactions are sent without their marks. */
+    NO_MARKS
+  }
+
+  final SimWorld world;
+  final SimReplica a;
+  final SimReplica b;
+  final SimReplica c;
+  private final Variant variant;
+  private final UnaryOperator<DdlConfig> adjust;
+
+  DdlWorld(long seed) {
+    this(seed, Variant.SOUND, config -> config);
+  }
+
+  DdlWorld(long seed, Variant variant, UnaryOperator<DdlConfig> adjust) {
+    this.world = new SimWorld(seed);
+    this.variant = variant;
+    this.adjust = adjust;
+    a = add("a", "a", 1);
+    b = add("b", "b", 1);
+    c = add("c", "c", 2);
+  }
+
+  private static Cluster.Shard shard(String... hosts) {
+    return new Cluster.Shard(
+        1, true, Stream.of(hosts).map(host -> Cluster.Replica.at(host, 9000)).toList());
+  }
+
+  /** Starts a machine whose worker claims a host's id. */
+  SimReplica add(String name, String host, int shard) {
+    SimReplica machine =
+        world.add(
+            name,
+            config ->
+                config
+                    .withReplication(
+                        config.replication().orElseThrow().withMacro("shard", "" + shard))
+                    .withClusters(
+                        Cluster.of("grid", shard("a", "b"), shard("c")),
+                        Cluster.of("retired", shard("a"), shard("gone.invalid"))),
+            session -> variant == Variant.NO_MARKS ? new Unmarked(session) : session);
+    startWorker(machine, host);
+    return machine;
+  }
+
+  private void startWorker(SimReplica machine, String host) {
+    machine.call(
+        Duration.ofMinutes(5),
+        engine -> {
+          if (variant == Variant.NO_RECEIPTS) {
+            machine.disk().deleteRecursively("ddl_receipts");
+          }
+          ClusterDdl.start(
+              engine,
+              adjust
+                  .apply(DdlConfig.of(host, 9000))
+                  .withScheduler(engine.config().distribution().scheduler().orElseThrow()));
+          return engine;
+        });
+  }
+
+  List<SimReplica> machines() {
+    return List.of(a, b, c);
+  }
+
+  void restart(SimReplica machine) {
+    machine.start();
+    startWorker(machine, machine.name());
+  }
+
+  /** Crashes a machine when it is about to send a transaction, which does not arrive. */
+  void crashAt(SimReplica machine, Predicate<List<Op>> which) {
+    machine
+        .ensemble()
+        .failNext(
+            Fault.LOSE_REQUEST,
+            ops -> {
+              boolean now = which.test(ops);
+              if (now) {
+                machine.disk().crash();
+              }
+              return now;
+            });
+  }
+
+  /** Runs statements in one session, and returns the rows of the last. */
+  List<String> sql(SimReplica machine, String... statements) {
+    return machine.call(
+        Duration.ofMinutes(30),
+        engine -> {
+          Session session = new Session(engine);
+          List<String> rows = new ArrayList<>();
+          for (String statement : statements) {
+            rows.clear();
+            try (QueryResult result = session.execute(statement)) {
+              while (result.next()) {
+                rows.addAll(result.batch().contentToTSVString().lines().skip(1).toList());
+              }
+            }
+          }
+          return rows;
+        });
+  }
+
+  /** Queues a statement and does not wait for it. */
+  void submit(SimReplica machine, String statement) {
+    sql(machine, "SET distributed_ddl_task_timeout = 0", statement);
+  }
+
+  List<String> entries() {
+    return world.keeper().children(QUEUE);
+  }
+
+  /** Whether every host has finished every entry. */
+  boolean drained() {
+    return entries().stream()
+        .allMatch(entry -> world.keeper().children(QUEUE + "/" + entry + "/finished").size() == 3);
+  }
+
+  /** Waits for the queue, and restarts machines that lose power meanwhile. */
+  void drain() {
+    boolean done =
+        world.runUntil(
+            Duration.ofMinutes(30),
+            () -> {
+              machines().stream().filter(machine -> !machine.up()).forEach(this::restart);
+              return drained();
+            });
+    assertThat(done).as("the queue drains").isTrue();
+  }
+
+  /** The statuses that are not success. */
+  List<String> failures() {
+    return world.keeper().paths().stream()
+        .filter(path -> path.startsWith(QUEUE) && path.contains("/finished/"))
+        .map(path -> path + " " + world.keeper().get(path).orElseThrow().text())
+        .filter(status -> !status.endsWith(" 0\n"))
+        .toList();
+  }
+
+  @Override
+  public void close() {
+    world.close();
+  }
+
+  private static final class Unmarked extends ForwardingCoordinator {
+    Unmarked(Coordinator session) {
+      super(session);
+    }
+
+    @Override
+    public List<MultiResult> pipeline(List<List<Op>> transactions) {
+      return session.pipeline(
+          transactions.stream()
+              .map(ops -> ops.stream().filter(op -> !op.path().contains("/coppice_v1_")).toList())
+              .toList());
+    }
+  }
+}

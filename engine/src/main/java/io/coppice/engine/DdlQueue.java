@@ -1,0 +1,158 @@
+package io.coppice.engine;
+
+import io.coppice.base.duty.Scheduler;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.time.TimeSource;
+import io.coppice.coordination.Ensemble;
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.distributed.cluster.DdlConfig;
+import io.coppice.distributed.ddl.DdlHost;
+import io.coppice.distributed.ddl.DdlNode;
+import io.coppice.engine.alter.RowRules;
+import io.coppice.engine.runtime.ThreadScheduler;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.TableName;
+import io.coppice.replicated.plan.Leader;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.table.ReplicatedTable;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * Connects an engine to the queue of ON CLUSTER statements. Programs start it with {@code
+ * io.coppice.query.ClusterDdl}, which supplies the SQL. Internal. Thread-safe.
+ */
+public final class DdlQueue {
+  private final Engine engine;
+  private final EngineResources resources;
+  private final AtomicBoolean started = new AtomicBoolean();
+  private final AtomicReference<Running> running = new AtomicReference<>();
+
+  /** Runs one statement of an entry in the calling thread. */
+  public interface Executor {
+    void execute(Statement statement, String database, Map<String, Literal> settings);
+  }
+
+  private record Running(DdlNode node, Optional<ThreadScheduler> threads) {}
+
+  DdlQueue(Engine engine, EngineResources resources) {
+    this.engine = engine;
+    this.resources = resources;
+  }
+
+  /** Starts the worker, which runs until {@link #stop} or until the engine is closed. */
+  public void start(DdlConfig config, Executor executor) {
+    engine.requireOpen();
+    Ensemble ensemble =
+        resources
+            .requireReplication("run ON CLUSTER statements")
+            .ensembles()
+            .get(ReplicationConfig.DEFAULT);
+    if (!started.compareAndSet(false, true)) {
+      throw new IllegalStateException("the engine's DDL worker has been started already");
+    }
+    TimeSource time = resources.config().time();
+    Optional<ThreadScheduler> threads =
+        config.scheduler().isPresent()
+            ? Optional.empty()
+            : Optional.of(
+                new ThreadScheduler(
+                    time,
+                    Map.of(
+                        Scheduler.Lane.COORDINATION,
+                        new ThreadScheduler.Threads("coppice-ddl-queue", 2),
+                        Scheduler.Lane.MERGE,
+                        new ThreadScheduler.Threads(
+                            "coppice-ddl", config.poolSize() + DdlNode.EXTRA_SLOTS))));
+    try {
+      DdlNode node =
+          new DdlNode(
+              config,
+              ensemble,
+              config.scheduler().orElseGet(threads::orElseThrow),
+              time,
+              resources.disk(),
+              resources.config().uuids(),
+              new Host(executor));
+      node.start();
+      running.set(new Running(node, threads));
+    } catch (IOException e) {
+      throw new EngineException(ErrorCode.CANNOT_OPEN_FILE, "can't start the DDL worker: " + e, e);
+    } finally {
+      if (running.get() == null) {
+        threads.ifPresent(ThreadScheduler::close);
+        started.set(false);
+      }
+    }
+  }
+
+  /** This engine in the queue; empty unless the worker runs. */
+  public Optional<DdlNode> node() {
+    return Optional.ofNullable(running.get()).map(Running::node);
+  }
+
+  /** Stops the worker. The next start resumes its entries. */
+  public void stop() {
+    Running was = running.getAndSet(null);
+    if (was != null) {
+      try {
+        was.node().stop();
+      } finally {
+        was.threads().ifPresent(ThreadScheduler::close);
+        started.set(false);
+      }
+    }
+  }
+
+  private final class Host implements DdlHost {
+    private final Executor executor;
+
+    Host(Executor executor) {
+      this.executor = executor;
+    }
+
+    @Override
+    public Cluster cluster(String name) {
+      return engine.distribution().cluster(name);
+    }
+
+    @Override
+    public Replica replica(TableName name) {
+      Optional<ReplicatedTable> replica =
+          engine.databases().contains(name.database().orElse(""))
+              ? engine.findTable(name).flatMap(Table::replica)
+              : Optional.empty();
+      if (replica.isEmpty()) {
+        return Replica.NONE;
+      }
+      try {
+        if (!replica.get().readOnly()) {
+          return replica.get().tenures().during(Leader::of).server()
+              ? Replica.LED_BY_OLD_SERVER
+              : Replica.WRITABLE;
+        }
+      } catch (EngineException e) {
+        if (e.code().kind() != ErrorCode.Kind.COORDINATION) {
+          throw e;
+        }
+      }
+      return Replica.READ_ONLY;
+    }
+
+    @Override
+    public boolean changesRows(Alter.Command command) {
+      return RowRules.serves(command);
+    }
+
+    @Override
+    public void execute(Statement statement, String database, Map<String, Literal> settings) {
+      executor.execute(statement, database, settings);
+    }
+  }
+}
