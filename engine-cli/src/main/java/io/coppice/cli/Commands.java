@@ -56,6 +56,7 @@ final class Commands {
             new Named("table", () -> tableCommands(shell)),
             new Named("local", () -> new CommandLine(new LocalCommand(shell))),
             new Named("server", () -> new CommandLine(new ServerCommand(shell))),
+            new Named("cluster", () -> new CommandLine(new ClusterCommand(shell))),
             new Named("load", () -> new CommandLine(new LoadCommand(shell))),
             new Named("backup", () -> new CommandLine(new BackupCommand(shell))),
             new Named(

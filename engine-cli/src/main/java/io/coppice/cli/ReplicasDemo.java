@@ -6,13 +6,15 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Ensemble;
 import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.distributed.cluster.DdlConfig;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.InsertResult;
 import io.coppice.engine.ReplicationConfig;
-import io.coppice.engine.Table;
 import io.coppice.fixtures.ArrowBatches;
 import io.coppice.fixtures.Flights;
+import io.coppice.query.ClusterDdl;
 import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
 import java.io.IOException;
@@ -26,6 +28,11 @@ final class ReplicasDemo {
   private static final String ENGINE =
       "ReplicatedMergeTree('/clickhouse/tables/flights', '{replica}')";
 
+  /** ON CLUSTER uses the hosts only as names in ZooKeeper, so nothing connects to them. */
+  private static final Cluster PAIR =
+      Cluster.of(
+          "pair", Cluster.Shard.of(Cluster.Replica.at("r1", 9000), Cluster.Replica.at("r2", 9000)));
+
   private final Shell shell;
 
   ReplicasDemo(Shell shell) {
@@ -33,7 +40,8 @@ final class ReplicasDemo {
   }
 
   void run() throws IOException {
-    String create = Flights.createSql("flights").replaceFirst("MergeTree(\\(\\))?", ENGINE);
+    String create =
+        Flights.createSql("flights ON CLUSTER pair").replaceFirst("MergeTree(\\(\\))?", ENGINE);
     try (Temporary temporary = new Temporary("coppice-replicas");
         EmbeddedZooKeeper zookeeper =
             EmbeddedZooKeeper.start(temporary.directory().resolve("zookeeper"));
@@ -43,16 +51,16 @@ final class ReplicasDemo {
         ArrowBatches flights = Flights.open(r1.allocator(), BATCH_ROWS)) {
       say("");
       say("-- Two replicas, r1 and r2: ENGINE = " + ENGINE);
-      Table table = r1.createTable(create);
       try (Engine r2 = open(temporary, second, "r2")) {
-        Table other = r2.createTable(create);
+        new Session(r1).execute(create).close();
+        say("CREATE TABLE flights ON CLUSTER pair has created it on both");
         flights.next();
-        sent("A batch to r1", table.insert(flights.batch()));
-        sent("The same again, to r2", other.insert(flights.batch()));
+        sent("A batch to r1", r1.table("flights").insert(flights.batch()));
+        sent("The same again, to r2", r2.table("flights").insert(flights.batch()));
         say("r2 is stopped with " + rowsOnceInStep(r2));
       }
       for (int i = 0; i < MISSED_BATCHES && flights.next(); i++) {
-        sent("Another batch to r1", table.insert(flights.batch()));
+        sent("Another batch to r1", r1.table("flights").insert(flights.batch()));
       }
       try (Engine r2 = open(temporary, second, "r2")) {
         say("r2 is back, and has caught up by itself: " + rowsOnceInStep(r2));
@@ -69,9 +77,13 @@ final class ReplicasDemo {
   }
 
   private static Engine open(Temporary temporary, Ensemble ensemble, String name) {
-    return Engine.open(
-        EngineConfig.at(temporary.directory().resolve(name))
-            .withReplication(ReplicationConfig.of(ensemble).withMacro("replica", name)));
+    Engine engine =
+        Engine.open(
+            EngineConfig.at(temporary.directory().resolve(name))
+                .withClusters(PAIR)
+                .withReplication(ReplicationConfig.of(ensemble).withMacro("replica", name)));
+    ClusterDdl.start(engine, DdlConfig.of(name, 9000));
+    return engine;
   }
 
   private static String rowsOnceInStep(Engine engine) throws IOException {

@@ -1,0 +1,96 @@
+package io.coppice.cli;
+
+import io.coppice.server.CoppiceServer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** {@code coppice cluster}: a whole cluster on this machine, to try things on. */
+@Command(
+    name = "cluster",
+    description =
+        "Runs a cluster of several servers and a ZooKeeper on this machine, until SIGTERM or Ctrl-C.",
+    mixinStandardHelpOptions = true)
+final class ClusterCommand implements Callable<Integer> {
+  private static final int MOST_SERVERS = 64;
+
+  private final Shell shell;
+
+  @Spec private CommandSpec spec;
+
+  @Option(names = "--shards", paramLabel = "N", description = "Default: 2.")
+  private int shards = 2;
+
+  @Option(
+      names = "--replicas",
+      paramLabel = "N",
+      description = "Replicas of each shard. Default: 2.")
+  private int replicas = 2;
+
+  @Option(
+      names = "--path",
+      paramLabel = "DIR",
+      description = "Keeps the data there. Default: a temporary directory.")
+  private Path path;
+
+  @Option(
+      names = "--http-port",
+      paramLabel = "PORT",
+      description = "Of the first server; the others count up. Default: 8123; 0 picks free ports.")
+  private int httpPort = 8123;
+
+  @Option(
+      names = "--tcp-port",
+      paramLabel = "PORT",
+      description = "The same for the native protocol. Default: 9000.")
+  private int tcpPort = 9000;
+
+  ClusterCommand(Shell shell) {
+    this.shell = shell;
+  }
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    if (shards < 1 || replicas < 1 || (long) shards * replicas > MOST_SERVERS) {
+      throw new ParameterException(
+          spec.commandLine(),
+          "--shards and --replicas must be positive and give at most " + MOST_SERVERS + " servers");
+    }
+    HeapWatchdog.start();
+    try (Temporary temporary = new Temporary("coppice-cluster");
+        LocalCluster cluster =
+            new LocalCluster(
+                path == null ? temporary.directory() : path, shards, replicas, httpPort, tcpPort)) {
+      temporary.beforeEnd(cluster::close);
+      describe(cluster);
+      new CountDownLatch(1).await();
+    }
+    return 0;
+  }
+
+  private void describe(LocalCluster cluster) {
+    List<CoppiceServer> servers = cluster.servers();
+    shell.line("ZooKeeper at 127.0.0.1:" + cluster.zooKeeperPort());
+    for (int i = 0; i < servers.size(); i++) {
+      shell.line(
+          "shard %d, replica %d: HTTP at %s, native protocol at %s"
+              .formatted(
+                  i / replicas + 1,
+                  i % replicas + 1,
+                  servers.get(i).addresses().get(0),
+                  servers.get(i).nativeAddresses().get(0).getAuthority()));
+    }
+    shell.line("The cluster '" + LocalCluster.NAME + "' is ready. Ctrl-C stops it. Try:");
+    shell.line(
+        "  curl %s -d 'CREATE TABLE t ON CLUSTER %s (x Int32) ENGINE = ReplicatedMergeTree ORDER BY x'"
+            .formatted(servers.get(0).addresses().get(0), LocalCluster.NAME));
+    shell.flush();
+  }
+}

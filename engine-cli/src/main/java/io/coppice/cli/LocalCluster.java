@@ -1,0 +1,107 @@
+package io.coppice.cli;
+
+import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
+import io.coppice.server.CoppiceServer;
+import io.coppice.server.ServerConfig;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
+
+/**
+ * Servers of several shards and replicas in this process, on loopback, with an embedded ZooKeeper.
+ * They form the cluster {@link #NAME}. The owner closes it.
+ */
+final class LocalCluster implements AutoCloseable {
+  static final String NAME = "local";
+
+  private static final String HOST = "127.0.0.1";
+
+  private final EmbeddedZooKeeper zookeeper;
+  private final List<CoppiceServer> servers = new CopyOnWriteArrayList<>();
+
+  /**
+   * Starts the servers, shard by shard.
+   *
+   * @param httpPort of the first server; the others count up from it. 0 picks free ports
+   * @param tcpPort the same for the native protocol
+   */
+  LocalCluster(Path directory, int shards, int replicas, int httpPort, int tcpPort)
+      throws IOException {
+    List<Integer> tcpPorts = ports(tcpPort, shards * replicas);
+    zookeeper = EmbeddedZooKeeper.start(directory.resolve("zookeeper"));
+    ServerConfig shared =
+        ServerConfig.NONE
+            .with("zookeeper/hosts", HOST + ":" + zookeeper.port())
+            .with("interserver_http_port", 0)
+            .with("distributed_ddl/host_name", HOST)
+            .with("macros/cluster", NAME);
+    for (int i = 0; i < tcpPorts.size(); i++) {
+      String shard = "remote_servers/" + NAME + "/shard/" + i / replicas;
+      String replica = shard + "/replica/" + i % replicas;
+      shared =
+          shared
+              .with(shard + "/internal_replication", true)
+              .with(replica + "/host", HOST)
+              .with(replica + "/port", tcpPorts.get(i));
+    }
+    boolean started = false;
+    try {
+      for (int i = 0; i < tcpPorts.size(); i++) {
+        int shard = i / replicas + 1;
+        int replica = i % replicas + 1;
+        servers.add(
+            new CoppiceServer(
+                shared
+                    .with("path", directory.resolve("shard" + shard + "-replica" + replica))
+                    .with("http_port", httpPort == 0 ? 0 : httpPort + i)
+                    .with("tcp_port", tcpPorts.get(i))
+                    .with("macros/shard", shard)
+                    .with("macros/replica", "r" + replica)));
+      }
+      started = true;
+    } finally {
+      if (!started) {
+        close();
+      }
+    }
+  }
+
+  /** The cluster's definition needs the native ports before the servers open them. */
+  private static List<Integer> ports(int first, int count) throws IOException {
+    if (first != 0) {
+      return IntStream.range(first, first + count).boxed().toList();
+    }
+    List<ServerSocket> free = new ArrayList<>();
+    try {
+      while (free.size() < count) {
+        free.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
+      }
+      return free.stream().map(ServerSocket::getLocalPort).toList();
+    } finally {
+      for (ServerSocket socket : free) {
+        socket.close();
+      }
+    }
+  }
+
+  /** The servers, shard by shard. */
+  List<CoppiceServer> servers() {
+    return List.copyOf(servers);
+  }
+
+  int zooKeeperPort() {
+    return zookeeper.port();
+  }
+
+  @Override
+  public synchronized void close() {
+    try (zookeeper) {
+      servers.parallelStream().forEach(CoppiceServer::close);
+    }
+  }
+}

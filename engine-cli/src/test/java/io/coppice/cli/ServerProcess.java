@@ -1,0 +1,89 @@
+package io.coppice.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.coppice.base.time.TimeSource;
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+
+/** {@code coppice server} as a process on free ports, which a test can kill and start again. */
+final class ServerProcess {
+  private final Path directory;
+  final String name;
+  private final int httpPort = freePort();
+  final int tcpPort = freePort();
+  private Process process;
+
+  ServerProcess(Path directory, String name) throws IOException {
+    this.directory = directory;
+    this.name = name;
+  }
+
+  void start(String yaml) throws Exception {
+    Path config = Files.writeString(directory.resolve(name + ".yaml"), yaml);
+    process =
+        Cli.process(
+                directory,
+                "server",
+                "--config",
+                config,
+                "--path",
+                directory.resolve(name),
+                "--http-port",
+                httpPort,
+                "--tcp-port",
+                tcpPort)
+            .redirectErrorStream(true)
+            .redirectOutput(
+                ProcessBuilder.Redirect.appendTo(directory.resolve(name + ".log").toFile()))
+            .start();
+    eventually(() -> sql("SELECT 1"));
+  }
+
+  void kill() throws InterruptedException {
+    if (process != null) {
+      process.destroyForcibly().waitFor();
+    }
+  }
+
+  String sql(String statement) throws IOException {
+    HttpURLConnection http =
+        (HttpURLConnection) URI.create("http://127.0.0.1:" + httpPort).toURL().openConnection();
+    byte[] body = statement.getBytes(UTF_8);
+    http.setDoOutput(true);
+    http.setFixedLengthStreamingMode(body.length); // so that the JDK does not repeat the POST
+    http.setReadTimeout(120_000);
+    http.getOutputStream().write(body);
+    if (http.getResponseCode() != 200) {
+      throw new IOException(name + ": " + new String(http.getErrorStream().readAllBytes(), UTF_8));
+    }
+    return new String(http.getInputStream().readAllBytes(), UTF_8).strip();
+  }
+
+  private static int freePort() throws IOException {
+    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      return socket.getLocalPort();
+    }
+  }
+
+  static void eventually(Callable<String> attempt) throws Exception {
+    for (int tries = 0; ; tries++) {
+      try {
+        attempt.call();
+        return;
+      } catch (IOException e) {
+        if (tries == 1200) {
+          throw e;
+        }
+        TimeSource.system().pause(Duration.ofMillis(100));
+      }
+    }
+  }
+}
