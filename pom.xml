@@ -557,7 +557,7 @@
 
   <profiles>
     <profile>
-      <!-- Static analysis of all code, on Java 17: mvn -B -ntp -Plint,bench test-compile
+      <!-- Static analysis of all code, on Java 17; .ci/run lint runs it and fails on its warnings.
            It compiles into a directory of its own, so that classes of another build are never taken as checked. -->
       <id>lint</id>
       <build>
@@ -568,7 +568,6 @@
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
               <fork>true</fork>
-              <failOnWarning>true</failOnWarning>
               <compilerArgs combine.children="append">
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
