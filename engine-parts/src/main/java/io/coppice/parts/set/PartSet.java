@@ -626,6 +626,7 @@ public final class PartSet {
    *     that one of these does not go with; NO_SUCH_DATA_PART when one to be taken out is not
    *     active. All that were prepared are then outdated, and nothing else has changed
    */
+  @SuppressWarnings("ReferenceEquality") // the set's own object, not an equal view of it
   public List<Part> replace(List<Part> prepared, List<PartName> removed) {
     List<Part> covered = new ArrayList<>();
     lock.lock();
@@ -694,6 +695,7 @@ public final class PartSet {
   }
 
   /** Takes a prepared part back; the cleaner deletes it. */
+  @SuppressWarnings("ReferenceEquality") // the set's own object, not an equal view of it
   public void rollback(Part part) {
     lock.lock();
     try {
@@ -886,6 +888,7 @@ public final class PartSet {
   }
 
   /** Fails when what this class promises does not hold. Cheap enough for every step of a test. */
+  @SuppressWarnings("ReferenceEquality") // the set's own object, not an equal view of it
   public void checkInvariants() {
     lock.lock();
     try {
