@@ -15,6 +15,17 @@ import java.util.Map;
 final class Figures {
   private final Map<String, Map<Object, List<Double>>> figures = new LinkedHashMap<>();
 
+  private final String peer;
+
+  Figures() {
+    this("18.16.1");
+  }
+
+  /** Figures beside those of another release of ClickHouse. */
+  Figures(String peer) {
+    this.peer = peer;
+  }
+
   /** Notes a figure; Coppice's comes first. */
   void note(Object who, String name, double value) {
     figures
@@ -30,7 +41,9 @@ final class Figures {
   /** Prints medians as a table. */
   void print(PrintStream out) {
     out.println(
-        "| median (least to most) | Coppice | 18.16.1 | times as good |\n| --- | --- | --- | --- |");
+        "| median (least to most) | Coppice | "
+            + peer
+            + " | times as good |\n| --- | --- | --- | --- |");
     figures.forEach((name, rounds) -> print(out, name, rounds));
   }
 

@@ -62,7 +62,7 @@ public final class NativeClient implements AutoCloseable {
     this.allocator = allocator;
     connection.whileWaiting(this::runCheck);
     // A server that accepts connections but is frozen must not hold up the next replica.
-    connection.timeouts(Timeouts.of(timeouts.connect()));
+    connection.timeouts(Timeouts.of(timeouts.handshake()));
     connection.send(
         new ClientHello(revision, endpoint.database(), endpoint.user(), endpoint.password())
             .packet());
@@ -72,7 +72,7 @@ public final class NativeClient implements AutoCloseable {
   }
 
   /**
-   * Connects and logs in, each within the connect timeout.
+   * Connects and logs in.
    *
    * @param allocator for buffers and for the blocks that are received; must outlive the client
    */
@@ -106,6 +106,10 @@ public final class NativeClient implements AutoCloseable {
   /** The revision that both sides speak. */
   public int revision() {
     return server.revision();
+  }
+
+  public Timeouts timeouts() {
+    return timeouts;
   }
 
   /** Changes the timeouts of later waits. */

@@ -3,6 +3,7 @@ package io.coppice.protocol;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.error.EngineException;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
@@ -21,7 +22,9 @@ public final class RemoteResult implements AutoCloseable {
   private Optional<Schema> schema = Optional.empty();
   private Optional<VectorSchemaRoot> waiting = Optional.empty();
   private Progress progress = Progress.NONE;
+  private long packetCount;
   private boolean ended;
+  private boolean cancelled;
 
   /** Whether a packet was left half read or half written. */
   private boolean broken;
@@ -60,6 +63,16 @@ public final class RemoteResult implements AutoCloseable {
     return waiting.isPresent() || ended;
   }
 
+  /** Waits at most this long for a packet to begin; false if none has. */
+  public boolean await(Duration most) throws IOException {
+    return waiting.isPresent() || ended || connection.awaitInput(most);
+  }
+
+  /** How many packets have been read. */
+  public long packetCount() {
+    return packetCount;
+  }
+
   /** The sum of what the server has reported so far. */
   public Progress progress() {
     return progress;
@@ -81,7 +94,7 @@ public final class RemoteResult implements AutoCloseable {
   }
 
   private void readPacket() throws IOException {
-    if (broken || closed) {
+    if (broken || closed || cancelled) {
       throw new IOException("the statement on " + client.endpoint() + " has failed or is closed");
     }
     client.decode(this::packet);
@@ -116,6 +129,7 @@ public final class RemoteResult implements AutoCloseable {
       default -> throw client.unexpected(packet);
     }
     broken = false;
+    packetCount++;
     return packet;
   }
 
@@ -130,9 +144,20 @@ public final class RemoteResult implements AutoCloseable {
     }
   }
 
-  /** Asks the server to end the statement, and reads to its end so that nothing is reset. */
-  private boolean cancel() throws IOException {
-    connection.send(new ByteWriter().varUInt(ClientPacket.CANCEL.number()));
+  /** Asks the server to end the statement. Only {@link #close} may follow, which waits for that. */
+  public void cancel() {
+    if (!ended && !broken && !cancelled) {
+      cancelled = true;
+      try {
+        broken = !connection.offer(new ByteWriter().varUInt(ClientPacket.CANCEL.number()));
+      } catch (IOException e) {
+        broken = true; // closing the connection ends the statement too
+      }
+    }
+  }
+
+  /** Reads to the end of a cancelled statement, so that the connection is not reset. */
+  private boolean drain() throws IOException {
     for (int i = 0; i < MOST_PACKETS_AFTER_CANCEL && !ended; i++) {
       dropWaiting();
       packet();
@@ -151,10 +176,11 @@ public final class RemoteResult implements AutoCloseable {
     if (closed) {
       return;
     }
+    cancel();
     closed = true;
     try (blocks) {
       if (!ended && !broken) {
-        client.briefly(this::cancel);
+        client.briefly(this::drain);
       }
     } catch (IOException | EngineException e) {
       // The statement has failed or the server has gone; the connection is closed below.

@@ -30,6 +30,7 @@ import org.apache.arrow.memory.BufferAllocator;
  * @param read what the statement has read
  * @param allocator of the statement
  * @param client the user of a server whose statement it is
+ * @param distributedDepth how often the query has been passed on to a shard
  */
 record Context(
     Engine engine,
@@ -40,7 +41,8 @@ record Context(
     FormatSettings formats,
     ReadProgress read,
     BufferAllocator allocator,
-    Optional<Caller> client) {
+    Optional<Caller> client,
+    int distributedDepth) {
 
   /** Refuses files of this machine to who is not on it. */
   void requireFiles() {
@@ -69,7 +71,23 @@ record Context(
         Settings.formats(all).withNotesOf(formats),
         read.limitedBy(own),
         allocator,
-        client);
+        client,
+        distributedDepth);
+  }
+
+  /** The context in which this engine, as a shard, runs its share of the statement. */
+  Context ofLocalShard(String shardDatabase, Map<String, InputTable> tables) {
+    return new Context(
+        engine,
+        shardDatabase,
+        settings,
+        tables,
+        surroundings,
+        formats,
+        read,
+        allocator,
+        client,
+        distributedDepth + 1);
   }
 
   /**

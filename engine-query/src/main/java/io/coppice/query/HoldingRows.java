@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import io.coppice.base.error.Closing;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import java.io.IOException;
@@ -9,10 +10,10 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 /** The rows of another chain, and what must be held as long as they come. */
 final class HoldingRows implements Rows {
   private final Rows from;
-  private final Subqueries held;
+  private final AutoCloseable held;
 
   /** Both are taken over. */
-  HoldingRows(Rows from, Subqueries held) {
+  HoldingRows(Rows from, AutoCloseable held) {
     this.from = from;
     this.held = held;
   }
@@ -34,8 +35,6 @@ final class HoldingRows implements Rows {
 
   @Override
   public void close() throws IOException {
-    try (held) {
-      from.close();
-    }
+    Closing.all(from, held);
   }
 }

@@ -4,7 +4,7 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.engine.Table;
+import io.coppice.engine.DistributedTable;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -24,6 +24,9 @@ import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.ProjectRows;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.exec.UnionRows;
+import io.coppice.query.shard.ShardFunctions;
+import io.coppice.query.shard.StagedSelect;
+import io.coppice.query.shard.Trees;
 import io.coppice.query.system.SystemTables;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -110,6 +113,23 @@ final class QueryPlanner {
     Context inner = context.nested(select.settings());
     Rows rows = new QueryPlanner(inner, queries, values, own, false).plan(select);
     return BoundedRows.isSetBy(select.settings()) ? BoundedRows.of(rows, inner) : rows;
+  }
+
+  /** The rows of a query up to the stage that another server asks for. */
+  Rows plan(Query.Body body, StagedSelect.Request request) throws IOException {
+    if (!(body instanceof Select select)) {
+      throw new EngineException(ErrorCode.NOT_IMPLEMENTED, "a UNION can only be run to its end");
+    }
+    StagedSelect staged = new SelectPlanner(context, with(select.with()), select).staged(request);
+    return NamedRows.of(of(context).plan(staged.select()), staged.names());
+  }
+
+  /** A subquery that can be planned anywhere: what it uses of WITH stands before it. */
+  Query.Body selfContained(Query.Body body) {
+    List<Select.With> all = new ArrayList<>();
+    values.forEach((name, value) -> all.add(new Select.With.Value(value, name)));
+    queries.forEach((name, query) -> all.add(new Select.With.Table(name, query)));
+    return Trees.after(all, body);
   }
 
   private Rows union(Query.Union union) throws IOException {
@@ -245,13 +265,18 @@ final class QueryPlanner {
       if (full.database().orElseThrow().equals(SystemTables.DATABASE)) {
         return system(full.table(), named.alias());
       }
-      Table table = context.engine().table(full);
-      return new TableSource(context, table, named.alias());
+      if (context.engine().storage(full) instanceof DistributedTable distributed) {
+        return DistributedSource.of(distributed, named.alias());
+      }
+      return new TableSource(context, context.engine().table(full), named.alias());
     }
     if (from instanceof Select.Source.Subquery subquery) {
       return new RowsSource(context, plan(subquery.body()), subquery.alias());
     }
     Select.Source.Function function = (Select.Source.Function) from;
+    if (ShardFunctions.NAMES.contains(function.call().name())) {
+      return DistributedSource.of(context, withValues(function.call()), function.alias());
+    }
     return new RowsSource(
         context,
         counted(new TableFunctions(context).open(withValues(function.call()))),
@@ -304,24 +329,12 @@ final class QueryPlanner {
         context, counted(FixedRows.number("dummy", 0, context.allocator())), alias);
   }
 
-  /** All visible columns of a table, or of what WITH names, if there is one of that name. */
-  Optional<Rows> table(TableName name) {
-    boolean named =
-        name.database().isEmpty()
-            && (queries.containsKey(name.table()) || context.inputs().containsKey(name.table()));
+  /** Whether a name is that of a table, of an input or of a query of WITH. */
+  boolean knows(TableName name) {
     TableName full = name.in(context.database());
-    boolean system = full.database().orElseThrow().equals(SystemTables.DATABASE);
-    if (!named && !system && context.engine().findTable(full).isEmpty()) {
-      return Optional.empty();
-    }
-    try {
-      Source source = source(new Select.Source.Table(name, Optional.empty()));
-      return Optional.of(
-          source.open(
-              source.visible().stream().map(OutputColumn::name).toList(), Optional.empty()));
-    } catch (IOException e) {
-      throw new EngineException(
-          ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR, name.text() + " can't be read: " + e, e);
-    }
+    return name.database().isEmpty()
+            && (queries.containsKey(name.table()) || context.inputs().containsKey(name.table()))
+        || full.database().orElseThrow().equals(SystemTables.DATABASE)
+        || context.engine().findStorage(full).isPresent();
   }
 }

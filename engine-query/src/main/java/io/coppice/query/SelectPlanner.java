@@ -21,6 +21,8 @@ import io.coppice.query.exec.Rows;
 import io.coppice.query.exec.SortRows;
 import io.coppice.query.exec.TiesRows;
 import io.coppice.query.settings.Settings;
+import io.coppice.query.shard.ResolvedSelect;
+import io.coppice.query.shard.StagedSelect;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.util.ArrayList;
@@ -54,11 +56,17 @@ final class SelectPlanner {
   }
 
   Rows plan() throws IOException {
-    refuse(select.withTotals(), "WITH TOTALS");
-    refuse(select.orderBy().stream().anyMatch(o -> o.collation().isPresent()), "COLLATE");
-    Settings.check(select.settings());
-    try (Source source =
-        select.from().isPresent() ? planner.source(select.from().get()) : planner.one()) {
+    return plan(source());
+  }
+
+  /** The rows of the SELECT over a source, which is taken over; its FROM does not count. */
+  Rows plan(Source read) throws IOException {
+    try (Source source = read) {
+      if (source instanceof DistributedSource shards) {
+        ResolvedSelect query = rewritable(source, Subqueries.Left.FOR_SHARDS);
+        return new DistributedSelect(context, shards)
+            .plan(query, IntStream.range(0, rawItems.size()).mapToObj(this::itemName).toList());
+      }
       Subqueries subqueries = new Subqueries(context, planner);
       boolean done = false;
       try {
@@ -71,6 +79,63 @@ final class SelectPlanner {
         }
       }
     }
+  }
+
+  private Source source() throws IOException {
+    refuse(select.withTotals(), "WITH TOTALS");
+    refuse(select.orderBy().stream().anyMatch(o -> o.collation().isPresent()), "COLLATE");
+    Settings.check(select.settings());
+    return select.from().isPresent() ? planner.source(select.from().get()) : planner.one();
+  }
+
+  /** The part of the SELECT that another server asks for. */
+  StagedSelect staged(StagedSelect.Request request) throws IOException {
+    try (Source source = source()) {
+      ResolvedSelect query = rewritable(source, Subqueries.Left.FOR_STAGE);
+      return StagedSelect.of(query, request, source.types(), context::compiler);
+    }
+  }
+
+  private ResolvedSelect rewritable(Source source, Subqueries.Left left) {
+    try (Subqueries subqueries = new Subqueries(context, planner, left)) {
+      names = new Names(source, subqueries);
+      List<Expression> items = items(source);
+      Limits limits = limits();
+      return new ResolvedSelect(
+          select,
+          items,
+          select.prewhere().map(names::resolve),
+          select.where().map(names::resolve),
+          keys(items),
+          select.having().map(names::resolve),
+          order(items),
+          limitBy(items),
+          limits.limit(),
+          limits.offset(),
+          limits.by(),
+          limits.byOffset());
+    }
+  }
+
+  private List<Expression> items(Source source) {
+    collectAliases(source);
+    rawItems = select.items().stream().flatMap(item -> names.expand(item).stream()).toList();
+    if (rawItems.isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.EMPTY_LIST_OF_COLUMNS_PASSED, "SELECT names no column that there is");
+    }
+    return rawItems.stream().map(names::resolveItem).toList();
+  }
+
+  private List<Expression> limitBy(List<Expression> items) {
+    return select.limitBy().stream()
+        .flatMap(by -> by.by().stream())
+        .map(e -> positional(e, items))
+        .toList();
+  }
+
+  private String itemName(int index) {
+    return ColumnNames.of(names.unqualified(rawItems.get(index)));
   }
 
   /**
@@ -101,14 +166,9 @@ final class SelectPlanner {
             select.from().isPresent() ? planner.source(select.from().get()) : planner.one();
         Subqueries subqueries = new Subqueries(context, planner)) {
       names = new Names(source, subqueries);
-      collectAliases(source);
-      rawItems = select.items().stream().flatMap(item -> names.expand(item).stream()).toList();
-      List<Expression> items = rawItems.stream().map(names::resolveItem).toList();
-      List<Expression> by =
-          select
-              .limitBy()
-              .map(limitBy -> limitBy.by().stream().map(e -> positional(e, items)).toList())
-              .orElse(List.of());
+      refuse(source instanceof DistributedSource, "EXPLAIN of a query across shards");
+      List<Expression> items = items(source);
+      List<Expression> by = limitBy(items);
       Limits limits = limits();
       Optional<Expression> prewhere = select.prewhere().map(names::resolve);
       Optional<Expression> where = both(sampled(source), select.where().map(names::resolve));
@@ -139,26 +199,17 @@ final class SelectPlanner {
   private Rows plan(Source read, Subqueries subqueries) throws IOException {
     names = new Names(read, subqueries);
     Optional<Expression> sampled = sampled(read);
-    collectAliases(read);
+    List<Expression> items = items(read);
     Optional<Expression> prewhere = select.prewhere().map(names::resolve);
     prewhere.ifPresent(condition -> AggregatePlan.refuseAggregates(condition, "PREWHERE"));
     Source source = select.finalRead() ? read.merged(prewhere) : read;
-    rawItems = select.items().stream().flatMap(item -> names.expand(item).stream()).toList();
-    if (rawItems.isEmpty()) {
-      throw EngineException.of(
-          ErrorCode.EMPTY_LIST_OF_COLUMNS_PASSED, "SELECT names no column that there is");
-    }
-    List<Expression> items = rawItems.stream().map(names::resolveItem).toList();
     Optional<Expression> where = select.where().map(names::resolve);
     where.ifPresent(condition -> AggregatePlan.refuseAggregates(condition, "WHERE"));
     where = both(sampled, select.finalRead() ? where : both(prewhere, where));
     List<Expression> order = order(items);
     Optional<Expression> having = select.having().map(names::resolve);
-    List<Expression> limitBy =
-        select
-            .limitBy()
-            .map(by -> by.by().stream().map(e -> positional(e, items)).toList())
-            .orElse(List.of());
+    List<Expression> limitBy = limitBy(items);
+
     List<Expression> all =
         Stream.of(items, order, having.stream().toList(), limitBy).flatMap(List::stream).toList();
     boolean grouped =
@@ -318,9 +369,8 @@ final class SelectPlanner {
     ExpressionCompiler compiler = context.compiler(types);
     for (int i = 0; i < shown.size(); i++) {
       TypedExpression expression = compiler.compile(shown.get(i));
-      String name = ColumnNames.of(names.unqualified(rawItems.get(i)));
       outputs.add(shown.get(i));
-      columns.add(new OutputColumn(name, expression.declaredType()));
+      columns.add(new OutputColumn(itemName(i), expression.declaredType()));
       compiled.add(expression);
     }
   }

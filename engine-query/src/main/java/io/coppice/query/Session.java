@@ -32,6 +32,7 @@ import io.coppice.query.exec.ReadProgress;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.settings.KnownSettings;
 import io.coppice.query.settings.Settings;
+import io.coppice.query.shard.StagedSelect;
 import io.coppice.query.system.SystemTables;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -84,6 +85,7 @@ public final class Session {
   private final SecureRandom random;
   private final Optional<Caller> client;
   private String database = "default";
+  private Optional<StagedSelect.Request> stage = Optional.empty();
   private Optional<Consumer<String>> notes = Optional.empty();
 
   /** A session in the database {@code default} of an engine, which is borrowed. */
@@ -191,6 +193,11 @@ public final class Session {
   /** Lets statements of this session read an input as a table of that name. */
   public void input(String table, InputTable input) {
     inputs.put(table, input);
+  }
+
+  /** Makes queries give only what another server asks of a shard. Internal. */
+  public void stopAt(StagedSelect.Request request) {
+    stage = Optional.of(request);
   }
 
   private static InputStream bytes(String text) {
@@ -308,7 +315,8 @@ public final class Session {
               formats,
               sendsRows ? read : read.limitedBy(all),
               allocator,
-              client);
+              client,
+              client.map(Caller::distributedDepth).orElse(0));
       if (statement instanceof Query query && query.outfile().isPresent()
           || statement instanceof Insert insert && insert.infile().isPresent()) {
         context.requireFiles();
@@ -342,7 +350,10 @@ public final class Session {
   /** The rows that a statement gives, if it gives rows. */
   private Optional<Rows> rows(Statement statement, Context context) throws IOException {
     if (statement instanceof Query query) {
-      return Optional.of(BoundedRows.of(QueryPlanner.of(context).plan(query.body()), context));
+      QueryPlanner planner = QueryPlanner.of(context);
+      Rows rows =
+          stage.isPresent() ? planner.plan(query.body(), stage.get()) : planner.plan(query.body());
+      return Optional.of(BoundedRows.of(rows, context));
     }
     if (statement instanceof Explain explain) {
       return Optional.of(new Explanations(context).explain(explain));

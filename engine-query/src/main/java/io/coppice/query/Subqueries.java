@@ -19,6 +19,7 @@ import io.coppice.parts.expression.ValueSet;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.settings.Settings;
+import io.coppice.query.shard.Trees;
 import java.io.IOException;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
@@ -47,6 +48,9 @@ final class Subqueries implements AutoCloseable {
    */
   private static final String DIALECT = "26.7.2.1";
 
+  private static final Map<String, String> SHARD_SCALARS =
+      Map.of("shardNum", "_shard_num", "shardCount", "_shard_count");
+
   private final Context context;
   private final QueryPlanner planner;
   private final Map<Expression, Expression> done = new HashMap<>();
@@ -54,11 +58,26 @@ final class Subqueries implements AutoCloseable {
   /** Told apart by identity: two queries may give equal sets. */
   private final List<Expression> sets = new ArrayList<>();
 
+  private final Left left;
   private final ElementCount elements;
   private final Reserved reserved;
   private long heldBytes;
 
+  /** What is left as it is written, because the query is rewritten and planned again. */
+  enum Left {
+    NOTHING,
+    /** The sets of IN, and what only the reader of shards knows. */
+    FOR_SHARDS,
+    /** Those and the functions of the session, whose names another server expects. */
+    FOR_STAGE
+  }
+
   Subqueries(Context context, QueryPlanner planner) {
+    this(context, planner, Left.NOTHING);
+  }
+
+  Subqueries(Context context, QueryPlanner planner, Left left) {
+    this.left = left;
     this.context = context;
     this.planner = planner;
     this.elements = new ElementCount(context.settings());
@@ -114,6 +133,17 @@ final class Subqueries implements AutoCloseable {
 
   /** The value of a function that tells of the session, if it is one. Clients ask these first. */
   Optional<Expression> ofSession(FunctionCall call) {
+    if (left == Left.FOR_STAGE) {
+      return Optional.empty();
+    }
+    if (call.name().equals("__getScalar")
+        && call.arguments().size() == 1
+        && call.arguments().get(0) instanceof Literal.StringLiteral name) {
+      return sentScalar(name.value());
+    }
+    if (call.arguments().isEmpty() && SHARD_SCALARS.containsKey(call.name())) {
+      return Optional.of(ofShard(call.name()));
+    }
     ZoneId zone = context.surroundings().zone();
     String value =
         switch (call.arguments().isEmpty() ? call.name() : "") {
@@ -124,6 +154,32 @@ final class Subqueries implements AutoCloseable {
           default -> null;
         };
     return Optional.ofNullable(value).map(Literal.StringLiteral::new);
+  }
+
+  private Expression ofShard(String function) {
+    if (left == Left.FOR_SHARDS) {
+      return function.equals("shardNum")
+          ? Expression.Identifier.of(DistributedSource.SHARD_NUM)
+          : FunctionCall.of(function);
+    }
+    return sentScalar(SHARD_SCALARS.get(function))
+        .orElse(FunctionCall.of("toUInt32", Literal.IntegerLiteral.of(0)));
+  }
+
+  /** A value that another server has sent with its query. */
+  private Optional<Expression> sentScalar(String name) {
+    InputTable sent = context.inputs().get(InputTable.scalarName(name));
+    if (sent == null) {
+      return Optional.empty();
+    }
+    try (Rows rows = sent.open(context)) {
+      return rows.next()
+          ? Optional.of(
+              Constants.typed(context, rows.batch().getVector(0), 0, rows.columns().get(0).type()))
+          : Optional.empty();
+    } catch (IOException e) {
+      throw failed(e);
+    }
   }
 
   /** Whether a query has a row: 1 or 0. */
@@ -139,6 +195,9 @@ final class Subqueries implements AutoCloseable {
 
   /** The rows of a query as the right side of IN. */
   Expression set(Subquery subquery) {
+    if (left != Left.NOTHING) {
+      return new Subquery(planner.selfContained((Query.Body) subquery.body()), false);
+    }
     return once(
         FunctionCall.of("set", subquery),
         () -> {
@@ -160,16 +219,9 @@ final class Subqueries implements AutoCloseable {
 
   /** The rows of a table as a set, if there is such a table. */
   Optional<Expression> set(TableName name) {
-    return planner
-        .table(name)
-        .map(
-            table -> {
-              try (Rows rows = table) {
-                return set(rows);
-              } catch (IOException e) {
-                throw failed(e);
-              }
-            });
+    return planner.knows(name)
+        ? Optional.of(set(new Subquery(Trees.all(name), false)))
+        : Optional.empty();
   }
 
   private Expression set(Rows rows) throws IOException {

@@ -18,17 +18,21 @@ import io.coppice.query.exec.FixedRows;
 import io.coppice.query.exec.NumbersRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
+import io.coppice.query.shard.ShardFunctions;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VarCharVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** Functions behind FROM: {@code numbers}, {@code values}, {@code file}, {@code null}. */
 final class TableFunctions {
-  private static final List<String> NAMES = List.of("numbers", "values", "file", "null");
+  private static final List<String> NAMES =
+      Stream.concat(Stream.of("numbers", "values", "file", "null"), ShardFunctions.NAMES.stream())
+          .toList();
 
   private final Context context;
 

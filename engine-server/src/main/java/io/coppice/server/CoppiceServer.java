@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 
 /**
  * An engine behind ClickHouse's HTTP interface, its native port if one is configured and, with a
@@ -90,7 +91,8 @@ public final class CoppiceServer implements AutoCloseable {
               new ProcessList(
                   engine.config().time(),
                   (int) config.number("query_log/max_size_rows", 10_000, 0, 10_000_000)),
-              List.of());
+              List.of(),
+              remoteHosts(config));
       ddl.ifPresent(worker -> DdlSection.start(engine, state, config, worker));
       Admission admission =
           new Admission(engine, state, settings.users().values(), settings.mostQueries());
@@ -134,6 +136,20 @@ public final class CoppiceServer implements AutoCloseable {
         config.number("max_request_size", 64L << 30, 1, Long.MAX_VALUE),
         Duration.ofSeconds(config.count("keep_alive_timeout", 30)),
         Duration.ofSeconds(config.number("shutdown_wait_unfinished", 5, 0, Integer.MAX_VALUE / 2)));
+  }
+
+  private static List<Pattern> remoteHosts(ServerConfig config) {
+    List<Pattern> hosts = new ArrayList<>();
+    for (Map.Entry<String, String> entry : config.below("remote_url_allow_hosts").entrySet()) {
+      try {
+        hosts.add(
+            Pattern.compile(
+                entry.getValue(), entry.getKey().startsWith("host_regexp") ? 0 : Pattern.LITERAL));
+      } catch (java.util.regex.PatternSyntaxException e) {
+        throw config.wrong("remote_url_allow_hosts/" + entry.getKey(), "a regular expression");
+      }
+    }
+    return hosts;
   }
 
   private static TcpSettings tcp(ServerConfig config, HttpSettings shared) {

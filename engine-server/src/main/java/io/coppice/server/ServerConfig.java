@@ -41,6 +41,7 @@ public record ServerConfig(SortedMap<String, String> values) {
               "listen_host",
               "(interserver_)?https?_port",
               "tcp_port(_secure)?",
+              "remote_url_allow_hosts/host(_regexp)?(/[0-9]+)?",
               "interserver_http_host",
               "interserver_http_credentials/(user|password)",
               ENSEMBLE

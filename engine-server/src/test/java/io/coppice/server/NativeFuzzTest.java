@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.error.EngineException;
+import io.coppice.fixtures.Sweep;
 import io.coppice.parts.compress.CodecChain;
 import io.coppice.parts.stream.ChannelSink;
 import io.coppice.protocol.BlockChannel;
@@ -36,6 +37,7 @@ import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,10 +46,11 @@ import org.junit.jupiter.api.io.TempDir;
  * Damaged packets in both directions. A recorded conversation is changed at random places and
  * played to the server, or to the client. Neither may hang, leak or fail without a proper error.
  */
+@Tag("sweep")
 @Timeout(1200)
 class NativeFuzzTest {
   private static final long SEED = Long.getLong("coppice.seed", 54488);
-  private static final int ROUNDS = Integer.getInteger("coppice.rounds", 400);
+  private static final int ROUNDS = Integer.getInteger("coppice.rounds", Sweep.size(150, 2000));
   private static final List<Integer> REVISIONS = List.of(Revision.OLDEST, 54453, Revision.CURRENT);
   private static final String COLUMNS =
       "k UInt64, s String, n Nullable(Int32), a Array(LowCardinality(Nullable(String))),"

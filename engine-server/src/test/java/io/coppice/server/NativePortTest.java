@@ -164,6 +164,11 @@ class NativePortTest {
               NativeSql.text(
                   client.query(query, Map.of("given", List.of(table, table))), allocator))
           .isEqualTo("1\t6\n");
+      assertThat(
+              ask(
+                  client,
+                  QueryPacket.of("SELECT NULL, [], [NULL], map(), tuple() FROM numbers(2)")))
+          .isEqualTo("\\N\t[]\t[NULL]\t{}\t()\n".repeat(2));
       RemoteResult sum = client.query(QueryPacket.of("SELECT sum(number) FROM numbers(300000)"));
       NativeSql.text(sum, allocator);
       assertThat(sum.progress().readRows()).isEqualTo(300_000);

@@ -134,6 +134,12 @@ public final class Encodings {
     if (kind.sparse() && maySparse(type)) {
       return sparse(type, base, sizes);
     }
+    if (type.bare() == PlainType.NOTHING && !(type instanceof LowCardinalityType)) {
+      return new Nothings(
+          Optional.of(new Substream(base.nullMap().text(), true, false, PlainType.UINT8))
+              .filter(flags -> type.nullable()),
+          data(base, PlainType.NOTHING));
+    }
     if (type instanceof NullableType t) {
       return new Nullables(
           new Substream(base.nullMap().text(), true, false, PlainType.UINT8),

@@ -60,6 +60,7 @@ final class FunctionLayouts {
         function.equals("count")
             ? conditional
             : !function.startsWith("group") || function.startsWith("groupBit");
+    says &= !function.equals("sumCount");
     boolean container =
         function.startsWith("arg")
             && (values.get(0) instanceof ArrayType || values.get(0) instanceof MapType);
@@ -91,7 +92,7 @@ final class FunctionLayouts {
           case "sum" -> fixed(sumBytes(first));
           case "sumWithOverflow", "groupBitAnd", "groupBitOr", "groupBitXor" ->
               fixed(first.widthBytes());
-          case "avg" -> row(fixed(sumBytes(first)), StateLayout.NUMBER);
+          case "avg", "sumCount" -> row(fixed(sumBytes(first)), StateLayout.NUMBER);
           case "min", "max", "any", "anyLast" -> kept(first);
           case "argMin", "argMax" -> several ? row(kept(first), kept(arguments.get(1))) : null;
           case "uniq" -> row(fixed(1), counted(fixed(4)));

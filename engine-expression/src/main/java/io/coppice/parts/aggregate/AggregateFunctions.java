@@ -201,7 +201,8 @@ public final class AggregateFunctions {
     if (!nullable) {
       return function;
     }
-    boolean defaulted = StateLayout.ofNothing(function.name());
+    boolean defaulted =
+        StateLayout.ofNothing(function.name()) || function.name().equals("sumCount");
     DataType type =
         defaulted ? function.type() : Kinds.nullable(nothing ? PlainType.NOTHING : function.type());
     if (nothing && !defaulted) {
@@ -217,6 +218,7 @@ public final class AggregateFunctions {
   /** How states of a function begin whose arguments have NULL. */
   private static Said said(Resolved function) {
     if (function.name().startsWith("count")
+        || function.name().startsWith("sumCount")
         || function.name().startsWith("group") && !function.name().startsWith("groupBit")) {
       return Said.NOTHING;
     }

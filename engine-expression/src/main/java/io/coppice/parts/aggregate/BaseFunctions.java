@@ -66,6 +66,11 @@ final class BaseFunctions {
             allocator -> new DistinctRows(new Counts(), arguments, allocator));
       }
       case "sum" -> sum(name, number(one(name, types)));
+      case "sumCount" -> {
+        Resolved sum = sum(name, one(name, types));
+        yield new Resolved(
+            name, SumCounts.type(sum.type()), allocator -> new SumCounts(sum.create(allocator)));
+      }
       case "avg" -> average(name, one(name, types));
       case "min" -> extreme(name, one(name, types), false);
       case "max" -> extreme(name, one(name, types), true);

@@ -1,5 +1,7 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.base.bytes.ByteReader;
+import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
@@ -104,6 +106,31 @@ final class Moments extends Aggregator {
         }
       }
     }
+  }
+
+  /** Whether the state is three Float64: the count, the sum and the sum of squares. */
+  private boolean hasState() {
+    return measure.arguments == 1 && arguments.get(0) != PlainType.FLOAT32;
+  }
+
+  @Override
+  void save(int group, ByteWriter to) {
+    if (!hasState()) {
+      super.save(group, to);
+    }
+    to.u64(Double.doubleToLongBits((double) counts[group]))
+        .u64(Double.doubleToLongBits(sums[group * SUMS]))
+        .u64(Double.doubleToLongBits(sums[group * SUMS + 1]));
+  }
+
+  @Override
+  void load(int group, ByteReader from) {
+    if (!hasState()) {
+      super.load(group, from);
+    }
+    counts[group] += (long) Double.longBitsToDouble(from.u64());
+    sums[group * SUMS] += Double.longBitsToDouble(from.u64());
+    sums[group * SUMS + 1] += Double.longBitsToDouble(from.u64());
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.coppice.query.exec;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
 
@@ -18,6 +19,15 @@ public final class NamedRows implements Rows {
     this.from = from;
     this.columns = List.copyOf(columns);
     this.schema = Batches.schema(columns);
+  }
+
+  /** A chain whose columns have these names. */
+  public static NamedRows of(Rows from, List<String> names) {
+    return new NamedRows(
+        from,
+        IntStream.range(0, names.size())
+            .mapToObj(i -> new OutputColumn(names.get(i), from.columns().get(i).type()))
+            .toList());
   }
 
   @Override

@@ -3,11 +3,28 @@ package io.coppice.query.system;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 
-/** What a server knows and its engine does not. Thread-safe. */
-public record ServerState(ProcessList processes, List<Host> clusters) {
+/**
+ * What a server knows and its engine does not. Thread-safe.
+ *
+ * @param remoteHosts the hosts, with or without a port, that clients may name in {@code remote()}
+ */
+public record ServerState(ProcessList processes, List<Host> clusters, List<Pattern> remoteHosts) {
   public ServerState {
     clusters = List.copyOf(clusters);
+    remoteHosts = List.copyOf(remoteHosts);
+  }
+
+  /** A server whose clients may not use {@code remote()}. */
+  public ServerState(ProcessList processes, List<Host> clusters) {
+    this(processes, clusters, List.of());
+  }
+
+  /** Whether clients may make the server connect to an address. */
+  public boolean allowsRemote(String host, int port) {
+    return remoteHosts.stream()
+        .anyMatch(one -> one.matcher(host).matches() || one.matcher(host + ":" + port).matches());
   }
 
   /** A row of {@code system.clusters} beside those of the engine; numbers begin at 1. */

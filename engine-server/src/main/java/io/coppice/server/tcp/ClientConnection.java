@@ -6,8 +6,6 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.engine.Storage;
-import io.coppice.engine.Table;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.UseDatabase;
@@ -21,7 +19,7 @@ import io.coppice.protocol.ServerPacket;
 import io.coppice.protocol.TableStatus;
 import io.coppice.protocol.Timeouts;
 import io.coppice.query.Session;
-import io.coppice.query.system.SystemTables;
+import io.coppice.query.shard.TableStatuses;
 import io.coppice.server.admission.Account;
 import io.coppice.server.admission.Admission;
 import io.coppice.server.listen.Port;
@@ -211,22 +209,10 @@ final class ClientConnection implements AutoCloseable {
   private void tablesStatus(Client client) throws IOException {
     Map<TableName, TableStatus> found = new LinkedHashMap<>();
     for (TableName asked : TableStatus.readRequest(connection.reader())) {
-      TableName name = asked.in(client.session().database());
-      if (name.database().orElseThrow().equals(SystemTables.DATABASE)) {
-        found.put(asked, TableStatus.PLAIN);
-      } else {
-        admission.engine().findStorage(name).ifPresent(table -> found.put(asked, status(table)));
-      }
+      TableStatuses.of(admission.engine(), asked.in(client.session().database()))
+          .ifPresent(status -> found.put(asked, status));
     }
     connection.send(TableStatus.response(found, client.revision()));
-  }
-
-  private static TableStatus status(Storage storage) {
-    return storage
-        .table()
-        .flatMap(Table::replica)
-        .map(replica -> new TableStatus(true, replica.delaySeconds(), replica.readOnly()))
-        .orElse(TableStatus.PLAIN);
   }
 
   private synchronized boolean begin() {

@@ -1,6 +1,7 @@
 package io.coppice.server.tcp;
 
 import io.coppice.parts.table.SettingsRegistry;
+import io.coppice.protocol.ClientInfo;
 import io.coppice.protocol.QueryPacket;
 import io.coppice.protocol.Revision;
 import java.util.LinkedHashMap;
@@ -22,6 +23,10 @@ final class ClientSettings {
             name ->
                 !SettingsRegistry.ofQueries().containsKey(name)
                     && !packet.settings().important().contains(name));
+    if (packet.client().kind() == ClientInfo.Kind.SECONDARY) {
+      // ClickHouse changes it by itself for subqueries; it concerns the sender's INSERT.
+      accepted.remove("use_structure_from_insertion_table_in_table_functions");
+    }
     return accepted;
   }
 

@@ -27,6 +27,7 @@ import io.coppice.query.Caller;
 import io.coppice.query.InsertBlocks;
 import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
+import io.coppice.query.shard.StagedSelect;
 import io.coppice.query.system.ProcessList;
 import io.coppice.server.admission.Admission;
 import io.coppice.server.admission.ClientStatement;
@@ -205,9 +206,8 @@ final class NativeQuery implements AutoCloseable {
       return client.session().execute(statement);
     }
     givesRows = statement instanceof Query;
-    if (givesRows && packet.stage() != QueryPacket.Stage.COMPLETE) {
-      throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED, "the query stage %s is not supported", packet.stage());
+    if (packet.stage() != QueryPacket.Stage.COMPLETE) {
+      own.stopAt(new StagedSelect.Request(packet.stage(), client.revision()));
     }
     return own.execute(statement);
   }

@@ -1,0 +1,119 @@
+package io.coppice.query;
+
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Select;
+import io.coppice.query.exec.FixedRows;
+import io.coppice.query.exec.NamedRows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.Rows;
+import io.coppice.query.shard.ResolvedSelect;
+import io.coppice.query.shard.SelectSplit;
+import io.coppice.query.shard.ShardPruning;
+import io.coppice.query.shard.ShardRows;
+import io.coppice.query.shard.ShardedTable;
+import io.coppice.query.shard.ShippedSets;
+import io.coppice.query.shard.Trees;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Makes the chain of a SELECT whose table is on shards: their rows, then the merging SELECT. */
+final class DistributedSelect {
+  private final Context context;
+  private final DistributedSource source;
+  private final ShardedTable table;
+  private final ShardAccess access;
+  private final QueryPlanner planner;
+
+  DistributedSelect(Context context, DistributedSource source) {
+    this.context = context;
+    this.source = source;
+    this.table = source.table();
+    this.access = new ShardAccess(context);
+    // Names are resolved, so what WITH names must not apply again.
+    this.planner = QueryPlanner.of(context);
+  }
+
+  /** The rows of a query, whose items have these names. */
+  Rows plan(ResolvedSelect query, List<String> names) throws IOException {
+    List<Integer> numbers =
+        ShardPruning.shards(
+            table,
+            query,
+            access.settings(),
+            source.types(),
+            context.compiler(Map.of()),
+            context.allocator());
+    SelectSplit split = split(query, false);
+    List<OutputColumn> columns = columns(split.shard(), query);
+    ShardRows shards = ShardRows.connect(access.shardContext(), table, numbers, access);
+    ShippedSets sets =
+        new ShippedSets(access, access.settings(), table.cluster(), context.allocator());
+    Rows all = new HoldingRows(shards, sets);
+    try {
+      if (shards.hasClassicShard()) {
+        split = split(query, true);
+        columns = columns(split.shard(), query);
+      }
+      Select sent = sets.prepare(split.shard());
+      shards.start(
+          number -> Query.of(forShard(sent, number)),
+          sets.tables(),
+          columns,
+          planner::converted,
+          !sent.groupBy().isEmpty() || sent.items().stream().anyMatch(AggregatePlan::in));
+    } catch (IOException | RuntimeException | Error e) {
+      all.close();
+      throw e;
+    }
+    Rows merged =
+        new SelectPlanner(context, planner, forShard(split.merge(), 0))
+            .plan(new RowsSource(context, all, Optional.empty()));
+    return NamedRows.of(merged, names);
+  }
+
+  private SelectSplit split(ResolvedSelect query, boolean classic) {
+    long withoutMerge = access.settings().number("distributed_group_by_no_merge");
+    return withoutMerge > 0
+        ? SelectSplit.withoutMerge(query, table.remote(), withoutMerge > 1)
+        : SelectSplit.of(query, table.remote(), context.compiler(source.types()), classic);
+  }
+
+  /** The columns that a shard is to send: those of its SELECT planned here over no rows. */
+  private List<OutputColumn> columns(Select shard, ResolvedSelect query) throws IOException {
+    List<OutputColumn> read =
+        Needed.columns(query.expressions(), source).stream()
+            .map(name -> new OutputColumn(name, source.types().get(name)))
+            .toList();
+    Select typed =
+        Trees.withExpressions(Trees.withoutSource(forShard(shard, 0)), Trees::withEmptySets);
+    Source none =
+        new RowsSource(context, FixedRows.empty(read, context.allocator()), Optional.empty());
+    try (Rows rows = new SelectPlanner(context, planner, typed).plan(none)) {
+      return rows.columns();
+    }
+  }
+
+  /** A SELECT in which the shard's number and the time of the statement are written out. */
+  private Select forShard(Select select, int number) {
+    Map<Expression, Expression> values =
+        Map.of(
+            Identifier.of(DistributedSource.SHARD_NUM), uint32(number),
+            FunctionCall.of("shardCount"), uint32(table.cluster().shards().size()));
+    return Trees.withExpressions(
+        select,
+        one ->
+            context
+                .surroundings()
+                .fixed(Trees.replace(one, part -> Optional.ofNullable(values.get(part)))));
+  }
+
+  private static Expression uint32(int number) {
+    return FunctionCall.of("toUInt32", Literal.IntegerLiteral.of(number));
+  }
+}

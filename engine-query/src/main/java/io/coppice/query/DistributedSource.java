@@ -1,0 +1,144 @@
+package io.coppice.query;
+
+import io.coppice.engine.DistributedTable;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.language.statement.DescribeTable;
+import io.coppice.language.statement.Select;
+import io.coppice.language.text.ByteText;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.Rows;
+import io.coppice.query.shard.ShardFunctions;
+import io.coppice.query.shard.ShardRows;
+import io.coppice.query.shard.ShardedTable;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.apache.arrow.vector.VarCharVector;
+import org.apache.arrow.vector.VectorSchemaRoot;
+
+/**
+ * A table whose rows are on shards. It gives a query its columns; {@link DistributedSelect} does
+ * the reading, because the whole SELECT decides what the shards do.
+ */
+final class DistributedSource implements Source {
+  static final String SHARD_NUM = "_shard_num";
+
+  /** The hidden columns of any MergeTree table, which the shards fill. */
+  private static final Map<String, DataType> OF_PARTS =
+      Map.of(
+          "_part", new DataType.LowCardinalityType(PlainType.STRING),
+          "_partition_id", new DataType.LowCardinalityType(PlainType.STRING),
+          "_table", new DataType.LowCardinalityType(PlainType.STRING),
+          "_database", new DataType.LowCardinalityType(PlainType.STRING),
+          "_part_index", PlainType.UINT64,
+          "_part_offset", PlainType.UINT64,
+          "_sample_factor", PlainType.FLOAT64);
+
+  private static final List<OutputColumn> DESCRIBED =
+      Stream.of("name", "type", "default_type")
+          .map(name -> new OutputColumn(name, PlainType.STRING))
+          .toList();
+
+  private final ShardedTable table;
+  private final List<OutputColumn> visible = new ArrayList<>();
+  private final Map<String, DataType> types = new LinkedHashMap<>();
+  private final List<List<String>> qualifiers;
+
+  private DistributedSource(
+      ShardedTable table, List<ColumnDefinition> columns, List<List<String>> qualifiers) {
+    this.table = table;
+    this.qualifiers = qualifiers;
+    for (ColumnDefinition column : columns) {
+      if (column.defaultKind() != DefaultKind.EPHEMERAL) {
+        types.put(column.name(), column.type());
+      }
+      if (column.defaultKind() == DefaultKind.DEFAULT) {
+        visible.add(new OutputColumn(column.name(), column.type()));
+      }
+    }
+    OF_PARTS.forEach(types::putIfAbsent);
+    types.put(SHARD_NUM, PlainType.UINT32);
+  }
+
+  static DistributedSource of(DistributedTable table, Optional<String> alias) {
+    String name = table.name().table();
+    return new DistributedSource(
+        new ShardedTable(
+            table.cluster(),
+            new Select.Source.Table(table.remoteTable(), Optional.empty()),
+            table.shardingKey()),
+        table.columns(),
+        alias
+            .map(one -> List.of(List.of(one)))
+            .orElseGet(
+                () ->
+                    List.of(List.of(table.name().database().orElseThrow(), name), List.of(name))));
+  }
+
+  /** That of {@code remote()} or {@code cluster()}. One shard is asked for the columns. */
+  static DistributedSource of(Context context, FunctionCall call, Optional<String> alias)
+      throws IOException {
+    ShardAccess access = new ShardAccess(context);
+    ShardedTable table = ShardFunctions.table(call, access);
+    List<ColumnDefinition> columns = new ArrayList<>();
+    try (ShardRows rows = ShardRows.connectToAny(access.shardContext(), table, access)) {
+      DescribeTable describe = new DescribeTable(table.remote(), Map.of(), Optional.empty());
+      rows.start(shard -> describe, Map.of(), DESCRIBED, QueryPlanner.of(context)::converted, true);
+      while (rows.next()) {
+        for (int row = 0; row < rows.batch().getRowCount(); row++) {
+          columns.add(column(rows.batch(), row));
+        }
+      }
+    }
+    return new DistributedSource(
+        table, columns, alias.map(one -> List.of(List.of(one))).orElse(List.of()));
+  }
+
+  private static ColumnDefinition column(VectorSchemaRoot described, int row) {
+    List<String> cells =
+        described.getFieldVectors().stream()
+            .map(vector -> ByteText.of(((VarCharVector) vector).get(row)))
+            .toList();
+    DefaultKind kind =
+        Stream.of(DefaultKind.values())
+            .filter(one -> one.name().equals(cells.get(2)))
+            .findFirst()
+            .orElse(DefaultKind.DEFAULT);
+    return new ColumnDefinition(
+        cells.get(0), Parser.type(cells.get(1)), Optional.empty(), kind, Optional.empty());
+  }
+
+  ShardedTable table() {
+    return table;
+  }
+
+  @Override
+  public List<OutputColumn> visible() {
+    return visible;
+  }
+
+  @Override
+  public Map<String, DataType> types() {
+    return types;
+  }
+
+  @Override
+  public List<List<String>> qualifiers() {
+    return qualifiers;
+  }
+
+  @Override
+  public Rows open(List<String> columns, Optional<Expression> filter) {
+    throw new IllegalStateException("shards are read by a whole SELECT");
+  }
+}

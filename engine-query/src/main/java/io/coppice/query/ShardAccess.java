@@ -1,0 +1,153 @@
+package io.coppice.query;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.engine.Storage;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.statement.DescribeTable;
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.TableName;
+import io.coppice.protocol.ClientInfo;
+import io.coppice.protocol.TableStatus;
+import io.coppice.query.exec.LimitByRows;
+import io.coppice.query.exec.Rows;
+import io.coppice.query.shard.LocalShard;
+import io.coppice.query.shard.ShardContext;
+import io.coppice.query.shard.ShardFunctions;
+import io.coppice.query.shard.ShardSettings;
+import io.coppice.query.shard.ShippedSets;
+import io.coppice.query.shard.TableStatuses;
+import io.coppice.query.shard.Trees;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.apache.arrow.vector.VectorSchemaRoot;
+
+/** What the classes that read shards need to know of a statement and its engine. */
+final class ShardAccess implements ShardFunctions.Environment, ShippedSets.Environment, LocalShard {
+  /** Ends a loop of Distributed tables when {@code max_distributed_depth} is 0. */
+  private static final int DEEPEST = 50;
+
+  private final Context context;
+  private final ShardSettings settings;
+
+  ShardAccess(Context context) {
+    this.context = context;
+    this.settings = new ShardSettings(context.settings());
+  }
+
+  ShardSettings settings() {
+    return settings;
+  }
+
+  /**
+   * What connections are made with.
+   *
+   * @throws EngineException TOO_LARGE_DISTRIBUTED_DEPTH
+   */
+  ShardContext shardContext() {
+    long most = settings.number("max_distributed_depth");
+    if (context.distributedDepth() >= (most == 0 ? DEEPEST : Math.min(most, DEEPEST))) {
+      throw EngineException.of(
+          ErrorCode.TOO_LARGE_DISTRIBUTED_DEPTH,
+          "the query has been passed on %d times, as often as max_distributed_depth allows; do"
+              + " Distributed tables point at each other?",
+          context.distributedDepth());
+    }
+    return new ShardContext(
+        settings,
+        ClientInfo.secondary(
+            context.client().map(Caller::user).orElse("default"),
+            context.client().map(Caller::queryId).orElse(""),
+            context.distributedDepth() + 1),
+        context.engine().distribution()::endpoint,
+        context.surroundings().random(),
+        context.engine().config().time(),
+        context.read(),
+        context.allocator());
+  }
+
+  @Override
+  public String text(Expression argument) {
+    Subqueries session = new Subqueries(context, QueryPlanner.of(context));
+    Expression constant =
+        Trees.replace(
+            argument,
+            part ->
+                part instanceof Expression.FunctionCall call
+                    ? session.ofSession(call)
+                    : Optional.empty());
+    return new TableFunctions(context)
+        .text(Expression.FunctionCall.of("remote", constant), 0, "argument");
+  }
+
+  @Override
+  public Cluster cluster(String name) {
+    return context.engine().distribution().cluster(name);
+  }
+
+  @Override
+  public void requireAllowed(String host, int port) {
+    if (context.client().filter(client -> !client.server().allowsRemote(host, port)).isPresent()) {
+      throw EngineException.of(
+          ErrorCode.UNACCEPTABLE_URL,
+          "clients of this server may not connect to %s:%d; list it in remote_url_allow_hosts, or"
+              + " use cluster()",
+          host,
+          port);
+    }
+  }
+
+  @Override
+  public long mostAddresses() {
+    return settings.number("table_function_remote_max_addresses");
+  }
+
+  @Override
+  public String database() {
+    return context.database();
+  }
+
+  @Override
+  public boolean isInput(String table) {
+    return context.inputs().containsKey(table);
+  }
+
+  @Override
+  public Optional<Storage> storage(TableName table) {
+    return context.engine().findStorage(table);
+  }
+
+  @Override
+  public Rows run(Query.Body query) throws IOException {
+    Rows rows = QueryPlanner.of(context).plan(query);
+    return new LimitByRows(
+        rows, IntStream.range(0, rows.columns().size()).toArray(), 1, 0, context.allocator());
+  }
+
+  @Override
+  public Optional<TableStatus> status(Cluster.Replica self, TableName table) {
+    return TableStatuses.of(context.engine(), table.in(database(self)));
+  }
+
+  @Override
+  public Rows run(
+      Cluster.Replica self, Statement statement, Map<String, List<VectorSchemaRoot>> tables)
+      throws IOException {
+    Map<String, InputTable> inputs = new HashMap<>();
+    tables.forEach((name, batches) -> inputs.put(name, InputTable.of(name, batches)));
+    Context shard = context.ofLocalShard(database(self), inputs);
+    return statement instanceof Query query
+        ? QueryPlanner.of(shard).plan(query.body())
+        : new Descriptions(shard).describe((DescribeTable) statement);
+  }
+
+  private static String database(Cluster.Replica self) {
+    return self.defaultDatabase().isEmpty() ? "default" : self.defaultDatabase();
+  }
+}

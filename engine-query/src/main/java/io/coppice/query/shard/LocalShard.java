@@ -1,0 +1,22 @@
+package io.coppice.query.shard;
+
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.TableName;
+import io.coppice.protocol.TableStatus;
+import io.coppice.query.exec.Rows;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.arrow.vector.VectorSchemaRoot;
+
+/** This engine, as a replica of a shard. */
+public interface LocalShard {
+  /** The status of one of its tables; empty if it has none of that name. */
+  Optional<TableStatus> status(Cluster.Replica self, TableName table);
+
+  /** The rows of a statement, which can read these tables by name. The caller closes them. */
+  Rows run(Cluster.Replica self, Statement statement, Map<String, List<VectorSchemaRoot>> tables)
+      throws IOException;
+}

@@ -1,0 +1,78 @@
+package io.coppice.query.shard;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.aggregate.AggregateFunctions;
+import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.table.ArrowMapping;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * An aggregate function in two steps: a state on each shard, and the merge of the states.
+ *
+ * @param state the call that a shard evaluates
+ * @param merge the name of the function that takes the states
+ * @param classic whether ClickHouse 18.16 has the same bytes for the state
+ */
+record PartialAggregate(FunctionCall state, String merge, boolean classic) {
+  private static final Pattern SAME_IN_CLASSIC =
+      Pattern.compile("(count|sum|avg|min|max|any|uniq|uniqExact)(If)?");
+
+  /** The two steps of a call; empty if Coppice has no state for it. */
+  static Optional<PartialAggregate> of(FunctionCall call, ExpressionCompiler compiler) {
+    List<Number> parameters = new ArrayList<>();
+    for (Expression parameter : call.parameters()) {
+      if (parameter instanceof Literal.FloatLiteral number) {
+        parameters.add(number.value());
+      } else if (parameter instanceof Literal.IntegerLiteral number) {
+        parameters.add(number.value().longValue());
+      } else {
+        return Optional.empty();
+      }
+    }
+    try {
+      List<DataType> types =
+          call.arguments().stream().map(one -> compiler.typeOf(Trees.withEmptySets(one))).toList();
+      AggregateFunctions.Resolved whole =
+          AggregateFunctions.resolve(call.name(), parameters, types);
+      String name = whole.name();
+      String base = name.replaceFirst("(MergeState|State|Merge)$", "");
+      String state = name.endsWith("State") ? name : name + "State";
+      String merge = base + (name.endsWith("State") ? "MergeState" : "Merge");
+      DataType stateType = AggregateFunctions.resolve(state, parameters, types).type();
+      if (!ArrowMapping.readable(stateType)
+          || name.matches("(var|stddev).*") && types.get(0).bare() == PlainType.FLOAT32
+          || !AggregateFunctions.resolve(merge, parameters, List.of(stateType))
+              .type()
+              .equals(whole.type())) {
+        return Optional.empty();
+      }
+      return Optional.of(
+          new PartialAggregate(
+              new FunctionCall(state, call.parameters(), call.arguments(), false),
+              merge,
+              sameInClassic(name, types)));
+    } catch (EngineException e) {
+      return Optional.empty(); // if the call itself is wrong, planning it says so
+    }
+  }
+
+  private static boolean sameInClassic(String name, List<DataType> types) {
+    String plain = "U?Int(8|16|32|64)|Float(32|64)|Date|DateTime(\\(.*)?|String";
+    return SAME_IN_CLASSIC.matcher(name).matches()
+        && types.size() <= (name.endsWith("If") ? 2 : 1)
+        && types.stream().allMatch(type -> type.text().matches(plain));
+  }
+
+  /** The call that merges the states of a column. */
+  FunctionCall merging(Expression states) {
+    return new FunctionCall(merge, state.parameters(), List.of(states), false);
+  }
+}

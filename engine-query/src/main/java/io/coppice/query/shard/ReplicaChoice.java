@@ -1,0 +1,207 @@
+package io.coppice.query.shard;
+
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.language.statement.TableName;
+import io.coppice.protocol.NativeClient;
+import io.coppice.protocol.ServerException;
+import io.coppice.protocol.TableStatus;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * Finds a replica of one shard that answers, has the table and is not far behind, and another one
+ * when that fails. Confined to one thread.
+ */
+final class ReplicaChoice {
+  private static final int MOST_TRIES = 100;
+
+  private final ShardContext context;
+  private final ShardSettings settings;
+  private final ShardedTable table;
+  private final int shard;
+  private final List<Cluster.Replica> candidates;
+  private final Map<String, String> failures = new LinkedHashMap<>();
+  private ErrorCode verdict = ErrorCode.ALL_CONNECTION_TRIES_FAILED;
+
+  /**
+   * A replica to read.
+   *
+   * @param client empty if the replica is this engine; else the caller closes it
+   */
+  record Chosen(Cluster.Replica replica, Optional<NativeClient> client) {}
+
+  private record Stale(Cluster.Replica replica, long delaySeconds) {}
+
+  ReplicaChoice(ShardContext context, ShardedTable table, int shard) {
+    this.context = context;
+    this.settings = context.settings();
+    this.table = table;
+    this.shard = shard;
+    this.candidates = ordered(table.cluster().shard(shard).replicas());
+  }
+
+  private List<Cluster.Replica> ordered(List<Cluster.Replica> replicas) {
+    String balancing =
+        settings.choice(
+            "load_balancing",
+            ErrorCode.UNKNOWN_LOAD_BALANCING,
+            "random",
+            "in_order",
+            "first_or_random",
+            "round_robin",
+            "nearest_hostname",
+            "hostname_levenshtein_distance");
+    List<Cluster.Replica> ordered = new ArrayList<>(replicas);
+    int kept =
+        balancing.equals("in_order") ? ordered.size() : balancing.equals("first_or_random") ? 1 : 0;
+    for (int i = kept; i < ordered.size(); i++) {
+      Collections.swap(ordered, i, context.random().nextInt(i, ordered.size()));
+    }
+    ordered.sort(
+        Comparator.comparing((Cluster.Replica one) -> !isRead(one))
+            .thenComparing(Cluster.Replica::priority));
+    return ordered;
+  }
+
+  /** Whether a replica is read without a connection. */
+  private boolean isRead(Cluster.Replica replica) {
+    return replica.local() && (replica.port() == 0 || settings.flag("prefer_localhost_replica"));
+  }
+
+  /**
+   * The best of the replicas that have not failed; empty if none is usable.
+   *
+   * @param leastRevision of the protocol that it must speak
+   * @param local the status of the table on this engine, if it is there
+   */
+  Optional<Chosen> choose(int leastRevision, LocalShard local) {
+    long tries = Math.min(MOST_TRIES, settings.number("connections_with_failover_max_tries"));
+    long mostDelay = settings.number("max_replica_delay_for_distributed_queries");
+    List<Stale> stale = new ArrayList<>();
+    List<Cluster.Replica> unreachable = new ArrayList<>(candidates);
+    for (long round = 0; round < Math.max(1, tries); round++) {
+      for (Cluster.Replica replica : List.copyOf(unreachable)) {
+        Optional<Chosen> connected = connect(replica);
+        try {
+          if (connected.isEmpty()) {
+            continue;
+          }
+          Optional<TableStatus> status = status(connected.get(), local);
+          unreachable.remove(replica);
+          if (status.isEmpty()) {
+            failed(replica, "it has no table " + table.remoteTable().orElseThrow().text());
+          } else if (connected
+              .get()
+              .client()
+              .filter(c -> c.revision() < leastRevision)
+              .isPresent()) {
+            failed(replica, "it is older than the replica for which the query was planned");
+          } else if (mostDelay > 0 && status.get().delaySeconds() >= mostDelay) {
+            stale.add(new Stale(replica, status.get().delaySeconds()));
+          } else {
+            Optional<Chosen> chosen = connected;
+            connected = Optional.empty();
+            return chosen;
+          }
+        } catch (IOException e) {
+          failures.put(replica.address(), reason(e));
+        } finally {
+          connected.flatMap(Chosen::client).ifPresent(NativeClient::close);
+        }
+      }
+    }
+    return leastStale(stale);
+  }
+
+  private Optional<Chosen> leastStale(List<Stale> stale) {
+    stale.sort(Comparator.comparing(Stale::delaySeconds));
+    for (Stale one : stale) {
+      if (!settings.flag("fallback_to_stale_replicas_for_distributed_queries")) {
+        verdict = ErrorCode.ALL_REPLICAS_ARE_STALE;
+        failed(one.replica(), "it is " + one.delaySeconds() + " s behind");
+        continue;
+      }
+      Optional<Chosen> chosen = connect(one.replica());
+      if (chosen.isPresent()) {
+        return chosen;
+      }
+    }
+    return Optional.empty();
+  }
+
+  private Optional<Chosen> connect(Cluster.Replica replica) {
+    context.read().refuseIfCancelled();
+    if (isRead(replica)) {
+      return Optional.of(new Chosen(replica, Optional.empty()));
+    }
+    try (Cancellation.Binding bound = context.read().cancellation().bind()) {
+      NativeClient client =
+          NativeClient.connect(
+              context.endpoints().apply(replica),
+              settings.timeouts(replica.secure()),
+              context.allocator());
+      client.whileWaiting(context.read()::refuseIfCancelled);
+      return Optional.of(new Chosen(replica, Optional.of(client)));
+    } catch (IOException e) {
+      failures.put(replica.address(), reason(e));
+      return Optional.empty();
+    } catch (ServerException e) {
+      throw e.within(describe(replica));
+    }
+  }
+
+  private Optional<TableStatus> status(Chosen chosen, LocalShard local) throws IOException {
+    if (table.remoteTable().isEmpty()) {
+      return Optional.of(TableStatus.PLAIN);
+    }
+    TableName name = table.remoteTable().get();
+    if (chosen.client().isEmpty()) {
+      return local.status(chosen.replica(), name);
+    }
+    try {
+      return chosen.client().get().tablesStatus(List.of(name)).values().stream().findFirst();
+    } catch (ServerException e) {
+      throw e.within(describe(chosen.replica()));
+    }
+  }
+
+  /** Does not offer a replica again. */
+  void failed(Cluster.Replica replica, String why) {
+    candidates.remove(replica);
+    failures.put(replica.address(), why);
+  }
+
+  static String reason(IOException failure) {
+    return Objects.toString(failure.getMessage(), failure.toString());
+  }
+
+  /** The error for a shard that has no usable replica. */
+  EngineException unavailable() {
+    return EngineException.of(
+        verdict,
+        "%s has no usable replica: %s",
+        table.describe(shard),
+        failures.entrySet().stream()
+            .map(one -> one.getKey() + ": " + one.getValue())
+            .collect(Collectors.joining("; ")));
+  }
+
+  /** A replica of this shard, for messages. */
+  String describe(Cluster.Replica replica) {
+    return table.describe(shard)
+        + " ("
+        + (isRead(replica) ? "this server" : replica.address())
+        + ")";
+  }
+}

@@ -1,0 +1,178 @@
+package io.coppice.query.shard;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Select;
+import io.coppice.parts.aggregate.AggregateFunctions;
+import io.coppice.parts.expression.ExpressionCompiler;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+
+/**
+ * A query as two: one for every shard, and one over the rows of all shards together.
+ *
+ * <ul>
+ *   <li>Without aggregation a shard filters, computes the items, and applies DISTINCT and the
+ *       limits as far as its own rows allow.
+ *   <li>With aggregation it sends a state for each group and function.
+ *   <li>If a function has no state that both sides read, it sends keys and arguments row by row.
+ * </ul>
+ *
+ * @param merge has no FROM; its columns are the items of {@code shard}
+ */
+public record SelectSplit(Select shard, Select merge) {
+  /**
+   * Splits a query.
+   *
+   * @param from what a shard reads
+   * @param compiler over the columns of that
+   * @param classic whether a shard is as old as ClickHouse 18.16
+   * @throws EngineException NOT_AN_AGGREGATE
+   */
+  public static SelectSplit of(
+      ResolvedSelect query, Select.Source from, ExpressionCompiler compiler, boolean classic) {
+    if (!query.grouped()) {
+      return sorting(query, ShardSelect.leading(query, from, false, false), true);
+    }
+    Map<FunctionCall, PartialAggregate> partial = new LinkedHashMap<>();
+    for (FunctionCall call : query.aggregates()) {
+      PartialAggregate.of(call, compiler)
+          .filter(steps -> steps.classic() || !classic)
+          .ifPresent(steps -> partial.put(call, steps));
+    }
+    if (partial.size() < query.aggregates().size()) {
+      return byRows(query, from);
+    }
+    ShardSelect shard =
+        ShardSelect.grouped(
+            query, from, partial.values().stream().map(PartialAggregate::state).toList());
+    return grouping(
+        query, shard, call -> partial.get(call).merging(shard.column(partial.get(call).state())));
+  }
+
+  /**
+   * Splits a query whose groups are not merged, as {@code distributed_group_by_no_merge} asks.
+   *
+   * @param sortsAll whether ORDER BY and LIMIT apply to the rows of all shards together
+   */
+  public static SelectSplit withoutMerge(
+      ResolvedSelect query, Select.Source from, boolean sortsAll) {
+    if (query.distinctIsAmbiguous() || (!sortsAll && query.offset() > 0)) {
+      throw new EngineException(
+          ErrorCode.NOT_IMPLEMENTED,
+          "distributed_group_by_no_merge is not supported with this DISTINCT or OFFSET");
+    }
+    ShardSelect shard = ShardSelect.leading(query, from, !sortsAll, true);
+    if (sortsAll) {
+      return sorting(query, shard, false);
+    }
+    List<Expression> items = query.items().stream().<Expression>map(shard::column).toList();
+    return new SelectSplit(
+        shard.select(), Trees.withoutSource(Trees.select(List.of(), false, items, from)));
+  }
+
+  private static SelectSplit sorting(ResolvedSelect query, ShardSelect shard, boolean limitsBy) {
+    return new SelectSplit(
+        shard.select(), merge(query, shard::column, List.of(), Optional.empty(), limitsBy));
+  }
+
+  private static SelectSplit byRows(ResolvedSelect query, Select.Source from) {
+    List<Expression> wanted = new ArrayList<>(query.keys());
+    for (FunctionCall call : query.aggregates()) {
+      call.arguments().stream().filter(Trees::hasColumns).forEach(wanted::add);
+    }
+    ShardSelect shard = ShardSelect.filtered(query, from, wanted);
+    return grouping(
+        query,
+        shard,
+        call ->
+            new FunctionCall(
+                call.name(),
+                call.parameters(),
+                call.arguments().stream()
+                    .map(one -> Trees.hasColumns(one) ? shard.column(one) : one)
+                    .toList(),
+                false));
+  }
+
+  private static SelectSplit grouping(
+      ResolvedSelect query, ShardSelect shard, Function<FunctionCall, Expression> merged) {
+    Set<String> sent =
+        shard.outputs().stream().map(one -> shard.column(one).name()).collect(Collectors.toSet());
+    UnaryOperator<Expression> overGroups =
+        expression -> {
+          Expression rewritten =
+              Trees.replace(
+                  expression,
+                  part ->
+                      query.keys().contains(part) && !(part instanceof Literal)
+                          ? Optional.of(shard.column(part))
+                          : part instanceof FunctionCall call
+                                  && AggregateFunctions.known(call.name())
+                              ? Optional.of(merged.apply(call))
+                              : Optional.empty());
+          requireOnly(sent, rewritten);
+          return rewritten;
+        };
+    List<Expression> keys = query.keys().stream().<Expression>map(shard::column).toList();
+    return new SelectSplit(
+        shard.select(), merge(query, overGroups, keys, query.having().map(overGroups), true));
+  }
+
+  private static void requireOnly(Set<String> sent, Expression expression) {
+    Set<String> names = new TreeSet<>();
+    expression.collectNames(names);
+    names.removeAll(sent);
+    if (!names.isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.NOT_AN_AGGREGATE,
+          "column %s is neither in GROUP BY nor in an aggregate function",
+          Identifier.of(names.iterator().next()).text());
+    }
+  }
+
+  private static Select merge(
+      ResolvedSelect query,
+      UnaryOperator<Expression> change,
+      List<Expression> keys,
+      Optional<Expression> having,
+      boolean limitsBy) {
+    UnaryOperator<Expression> notPositional =
+        change.andThen(
+                one ->
+                    one instanceof Literal.IntegerLiteral ? new Expression.Parenthesized(one) : one)
+            ::apply;
+    return new Select(
+        List.of(),
+        query.written().distinct(),
+        query.items().stream().map(change).toList(),
+        Optional.empty(),
+        false,
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        keys,
+        false,
+        false,
+        having,
+        query.orderBy(notPositional),
+        false,
+        query.limitBy(query.byLimit(), query.byOffset(), notPositional).filter(by -> limitsBy),
+        ResolvedSelect.number(query.limit(), Long.MAX_VALUE),
+        ResolvedSelect.number(query.offset(), 0),
+        query.written().withTies(),
+        Map.of());
+  }
+}

@@ -1,0 +1,209 @@
+package io.coppice.query.shard;
+
+import io.coppice.base.error.Closing;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.statement.Statement;
+import io.coppice.protocol.Revision;
+import io.coppice.query.exec.Batches;
+import io.coppice.query.exec.BorrowedRows;
+import io.coppice.query.exec.NamedRows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.Rows;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.IntFunction;
+import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.Field;
+import org.apache.arrow.vector.types.pojo.Schema;
+
+/**
+ * The rows of several shards as one stream. All shards get their statement at once and work at the
+ * same time. Closing it cancels those that have not finished. Confined to one thread.
+ */
+public final class ShardRows implements Rows {
+  private static final Duration WAIT = Duration.ofMillis(5);
+
+  private final ShardContext context;
+  private final List<ShardStream> all = new ArrayList<>();
+  private final Deque<ShardStream> unfinished = new ArrayDeque<>();
+  private List<OutputColumn> columns = List.of();
+  private Conversion conversion;
+  private boolean inTurn;
+  private Optional<Rows> current = Optional.empty();
+
+  /** Gives rows other types. */
+  @FunctionalInterface
+  public interface Conversion {
+    Rows convert(Rows rows, List<OutputColumn> to);
+  }
+
+  private ShardRows(ShardContext context) {
+    this.context = context;
+  }
+
+  /**
+   * Connects to a replica of each of some shards.
+   *
+   * @throws EngineException ALL_CONNECTION_TRIES_FAILED for a shard without a usable replica; with
+   *     {@code skip_unavailable_shards} only if no shard has one
+   */
+  public static ShardRows connect(
+      ShardContext context, ShardedTable table, List<Integer> shards, LocalShard local)
+      throws IOException {
+    return connect(context, table, shards, local, shards.size());
+  }
+
+  /** Connects to the first shard of a table that has a usable replica. */
+  public static ShardRows connectToAny(ShardContext context, ShardedTable table, LocalShard local)
+      throws IOException {
+    return connect(context, table, table.shardNumbers(), local, 1);
+  }
+
+  private static ShardRows connect(
+      ShardContext context, ShardedTable table, List<Integer> shards, LocalShard local, int enough)
+      throws IOException {
+    boolean skips = enough < shards.size() || context.settings().flag("skip_unavailable_shards");
+    ShardRows rows = new ShardRows(context);
+    List<EngineException> skipped = new ArrayList<>();
+    try {
+      for (int i = 0; i < shards.size() && rows.all.size() < enough; i++) {
+        ReplicaChoice replicas = new ReplicaChoice(context, table, shards.get(i));
+        Optional<ReplicaChoice.Chosen> chosen = replicas.choose(Revision.OLDEST, local);
+        if (chosen.isPresent()) {
+          rows.all.add(new ShardStream(context, local, replicas, shards.get(i), chosen.get()));
+        } else if (skips) {
+          skipped.add(replicas.unavailable());
+        } else {
+          throw replicas.unavailable();
+        }
+      }
+      if (rows.all.isEmpty() && !skipped.isEmpty()) {
+        throw skipped.get(0);
+      }
+      return rows;
+    } catch (RuntimeException | Error e) {
+      rows.close();
+      throw e;
+    }
+  }
+
+  /** Whether a replica that was chosen is as old as ClickHouse 18.16. */
+  public boolean hasClassicShard() {
+    return all.stream().anyMatch(shard -> shard.revision() < Revision.SETTINGS_AS_STRINGS);
+  }
+
+  /**
+   * Sends each shard its statement.
+   *
+   * @param statements by the number of the shard
+   * @param tables that the statements can read; borrowed until this is closed
+   * @param expected the first columns of the answers, to whose types they are converted
+   * @param ordered whether the shards take turns, so that sums of floats come out the same each
+   *     time; else whichever has rows goes first
+   */
+  public void start(
+      IntFunction<Statement> statements,
+      Map<String, List<VectorSchemaRoot>> tables,
+      List<OutputColumn> expected,
+      Conversion converting,
+      boolean ordered) {
+    columns = List.copyOf(expected);
+    conversion = converting;
+    inTurn = ordered;
+    int revision = hasClassicShard() ? Revision.OLDEST : Revision.SETTINGS_AS_STRINGS;
+    for (ShardStream shard : all) {
+      shard.start(statements.apply(shard.number()), tables, revision);
+      unfinished.add(shard);
+    }
+  }
+
+  @Override
+  public List<OutputColumn> columns() {
+    return columns;
+  }
+
+  @Override
+  public boolean next() throws IOException {
+    release();
+    while (!unfinished.isEmpty()) {
+      ShardStream shard = awaitReady();
+      unfinished.remove(shard);
+      Optional<VectorSchemaRoot> batch = shard.next();
+      if (batch.isEmpty()) {
+        shard.close();
+        continue;
+      }
+      unfinished.add(shard);
+      try {
+        current = Optional.of(expected(batch.get()));
+        if (current.get().next()) {
+          return true;
+        }
+      } catch (EngineException e) {
+        throw shard.failure(e);
+      }
+      release();
+    }
+    return false;
+  }
+
+  /** Looks at every shard, so that a failure of any ends the wait. */
+  private ShardStream awaitReady() {
+    while (true) {
+      context.read().refuseIfCancelled();
+      List<ShardStream> ready = unfinished.stream().filter(ShardStream::ready).toList();
+      ShardStream first = unfinished.element();
+      if (!ready.isEmpty() && (!inTurn || ready.get(0).equals(first))) {
+        return ready.get(0);
+      }
+      first.await(WAIT);
+    }
+  }
+
+  private Rows expected(VectorSchemaRoot batch) {
+    List<Field> fields = batch.getSchema().getFields();
+    if (fields.size() < columns.size()) {
+      throw EngineException.of(
+          ErrorCode.INCOMPATIBLE_COLUMNS,
+          "it sent %d columns, expected %d",
+          fields.size(),
+          columns.size());
+    }
+    VectorSchemaRoot first =
+        Batches.of(
+            new Schema(fields.subList(0, columns.size())),
+            batch.getFieldVectors().subList(0, columns.size()),
+            batch.getRowCount());
+    return new NamedRows(conversion.convert(new BorrowedRows(List.of(first)), columns), columns);
+  }
+
+  private void release() throws IOException {
+    Optional<Rows> rows = current;
+    current = Optional.empty();
+    if (rows.isPresent()) {
+      rows.get().close();
+    }
+  }
+
+  @Override
+  public VectorSchemaRoot batch() {
+    return current.map(Rows::batch).orElse(null);
+  }
+
+  @Override
+  public void close() throws IOException {
+    all.forEach(ShardStream::cancel);
+    try {
+      release();
+    } finally {
+      Closing.all(all);
+    }
+  }
+}

@@ -1,0 +1,212 @@
+package io.coppice.query.shard;
+
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.Aliased;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.expression.Expression.Lambda;
+import io.coppice.language.expression.Expression.Parenthesized;
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Select;
+import io.coppice.language.statement.TableName;
+import io.coppice.language.text.Identifiers;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+
+/** Builds and rewrites the trees of queries. Stateless. */
+public final class Trees {
+  private Trees() {}
+
+  /** A SELECT with no other clause. */
+  public static Select select(
+      List<Select.With> with, boolean distinct, List<Expression> items, Select.Source from) {
+    return new Select(
+        with,
+        distinct,
+        items,
+        Optional.of(from),
+        false,
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        List.of(),
+        false,
+        false,
+        Optional.empty(),
+        List.of(),
+        false,
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        false,
+        Map.of());
+  }
+
+  /** {@code SELECT * FROM} a table. */
+  public static Select all(TableName table) {
+    return select(
+        List.of(),
+        false,
+        List.of(new Expression.Asterisk()),
+        new Select.Source.Table(table, Optional.empty()));
+  }
+
+  /** A query after those elements of a WITH whose names occur in it, or in another that does. */
+  public static Query.Body after(List<Select.With> elements, Query.Body query) {
+    Set<Select.With> used = new HashSet<>();
+    Deque<String> texts = new ArrayDeque<>(List.of(query.text(0)));
+    while (!texts.isEmpty()) {
+      String text = texts.remove();
+      for (Select.With element : elements) {
+        String word =
+            "(?<!\\w)" + Pattern.quote(Identifiers.backQuoteIfNeeded(name(element))) + "(?!\\w)";
+        if (Pattern.compile(word).matcher(text).find() && used.add(element)) {
+          texts.add(
+              element instanceof Select.With.Table table
+                  ? table.body().text(0)
+                  : ((Select.With.Value) element).expression().text());
+        }
+      }
+    }
+    return used.isEmpty()
+        ? query
+        : select(
+            elements.stream().filter(used::contains).toList(),
+            false,
+            List.of(new Expression.Asterisk()),
+            new Select.Source.Subquery(query, Optional.empty()));
+  }
+
+  static String name(Select.With element) {
+    return element instanceof Select.With.Table table
+        ? table.name()
+        : ((Select.With.Value) element).name();
+  }
+
+  /** An expression in which the outermost parts that have a replacement are replaced. */
+  public static Expression replace(
+      Expression expression, Function<Expression, Optional<Expression>> replacement) {
+    return replacement.apply(expression).orElseGet(() -> replaceWithin(expression, replacement));
+  }
+
+  /** As {@link #replace}, for the children of an expression only. */
+  static Expression replaceWithin(
+      Expression expression, Function<Expression, Optional<Expression>> replacement) {
+    List<Expression> children =
+        expression.children().stream().map(child -> replace(child, replacement)).toList();
+    if (expression instanceof FunctionCall call) {
+      return new FunctionCall(call.name(), call.parameters(), children, call.operator());
+    }
+    if (expression instanceof Lambda lambda) {
+      return new Lambda(lambda.parameters(), children.get(0));
+    }
+    if (expression instanceof Aliased aliased) {
+      return new Aliased(children.get(0), aliased.alias());
+    }
+    return expression instanceof Parenthesized ? new Parenthesized(children.get(0)) : expression;
+  }
+
+  /** A SELECT with other expressions in its clauses; WITH, FROM and the limits stay. */
+  public static Select withExpressions(Select select, UnaryOperator<Expression> change) {
+    return new Select(
+        select.with(),
+        select.distinct(),
+        select.items().stream().map(change).toList(),
+        select.from(),
+        select.finalRead(),
+        select.sample(),
+        select.prewhere().map(change),
+        select.where().map(change),
+        select.groupBy().stream().map(change).toList(),
+        select.groupByAll(),
+        select.withTotals(),
+        select.having().map(change),
+        select.orderBy().stream().map(by -> with(by, change.apply(by.expression()))).toList(),
+        select.orderByAll(),
+        select
+            .limitBy()
+            .map(
+                by ->
+                    new Select.LimitBy(
+                        by.limit(), by.offset(), by.by().stream().map(change).toList())),
+        select.limit(),
+        select.offset(),
+        select.withTies(),
+        select.settings());
+  }
+
+  /** A SELECT that reads something else. */
+  static Select withSource(Select select, List<Select.With> with, Optional<Select.Source> from) {
+    return withSource(select, with, from, true);
+  }
+
+  /** A SELECT without FROM, FINAL and SAMPLE, for a source that the planner is handed. */
+  public static Select withoutSource(Select select) {
+    return withSource(select, select.with(), Optional.empty(), false);
+  }
+
+  private static Select withSource(
+      Select select, List<Select.With> with, Optional<Select.Source> from, boolean modifiers) {
+    return new Select(
+        with,
+        select.distinct(),
+        select.items(),
+        from,
+        select.finalRead() && modifiers,
+        select.sample().filter(sample -> modifiers),
+        select.prewhere(),
+        select.where(),
+        select.groupBy(),
+        select.groupByAll(),
+        select.withTotals(),
+        select.having(),
+        select.orderBy(),
+        select.orderByAll(),
+        select.limitBy(),
+        select.limit(),
+        select.offset(),
+        select.withTies(),
+        select.settings());
+  }
+
+  static Select.OrderElement with(Select.OrderElement element, Expression other) {
+    return new Select.OrderElement(
+        other, element.descending(), element.nullsFirst(), element.collation());
+  }
+
+  static boolean hasColumns(Expression expression) {
+    Set<String> names = new HashSet<>();
+    expression.collectNames(names);
+    return !names.isEmpty();
+  }
+
+  /** A resolved expression with a column replaced by a value. */
+  static Expression substitute(Expression expression, Map<String, Expression> values) {
+    return replace(
+        expression,
+        part ->
+            part instanceof Identifier column
+                ? Optional.ofNullable(values.get(column.name()))
+                : Optional.empty());
+  }
+
+  /**
+   * A resolved expression that has the same type and reads no table: its IN subqueries are empty.
+   */
+  public static Expression withEmptySets(Expression expression) {
+    return replace(
+        expression,
+        part ->
+            part instanceof Expression.Subquery
+                ? Optional.of(FunctionCall.of("tuple"))
+                : Optional.empty());
+  }
+}

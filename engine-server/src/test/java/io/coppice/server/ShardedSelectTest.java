@@ -1,0 +1,380 @@
+package io.coppice.server;
+
+import static io.coppice.server.NativeSql.refused;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.base.error.Closing;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.distributed.cluster.Cluster.Replica;
+import io.coppice.distributed.cluster.Clusters;
+import io.coppice.engine.DistributionConfig;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.fixtures.RandomQueries;
+import io.coppice.fixtures.Sweep;
+import io.coppice.fixtures.peer.SocketProxy;
+import io.coppice.parts.text.DataFormat;
+import io.coppice.query.InputTable;
+import io.coppice.query.QueryResult;
+import io.coppice.query.Session;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * SELECT across shards. An embedded engine is the first of three shards and asks two servers for
+ * the rest. It also has all rows in {@code default.t}; {@code dist.t} is the Distributed table.
+ */
+@Tag("sweep")
+@Timeout(900)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class ShardedSelectTest {
+  private final List<CoppiceServer> servers = new ArrayList<>();
+  private Engine engine;
+  private SocketProxy proxy;
+  private Session session;
+  private int closedPort;
+
+  @BeforeAll
+  void start(@TempDir Path directory) throws IOException {
+    for (int i = 1; i <= 2; i++) {
+      servers.add(
+          NativeSql.start(
+              directory.resolve("server" + i),
+              i == 1 ? "remote_url_allow_hosts: {host_regexp: '127\\.0\\.0\\.1:\\d+'}" : ""));
+      ShardedRows.createShare(http(i)::sql, i, 3);
+    }
+    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      closedPort = socket.getLocalPort();
+    }
+    proxy = new SocketProxy(port(2));
+    Replica dead = Replica.at("127.0.0.1", closedPort);
+    Replica proxied = Replica.at("127.0.0.1", Integer.parseInt(proxy.address().split(":", 2)[1]));
+    Cluster.Shard self = Cluster.Shard.of(Replica.thisEngine());
+    Cluster.Shard second = Cluster.Shard.of(replica(1));
+    Clusters clusters =
+        Clusters.of(
+            Cluster.of("three", self, second, Cluster.Shard.of(replica(2))),
+            Cluster.of("lame", self, second, Cluster.Shard.of(dead)),
+            Cluster.of("spare", self, second, Cluster.Shard.of(dead, proxied, replica(2))),
+            Cluster.of("proxied", second, Cluster.Shard.of(proxied)),
+            Cluster.of("pair", Cluster.Shard.of(replica(1), replica(2))),
+            Cluster.of("self", self));
+    engine =
+        Engine.open(
+            EngineConfig.at(directory.resolve("engine"))
+                .withBackgroundThreads(0)
+                .withDistribution(DistributionConfig.of(clusters)));
+    session = new Session(engine);
+    ShardedRows.createShare(this::ask, 0, 3);
+    ask(RandomQueries.CREATE);
+    ask(RandomQueries.INSERT);
+    ask("CREATE DATABASE dist");
+    for (String cluster : List.of("three", "lame", "spare")) {
+      String name = cluster.equals("three") ? "t" : cluster;
+      ask(
+          "CREATE TABLE dist.%s AS t ENGINE = Distributed(%s, share, t, id)"
+              .formatted(name, cluster));
+    }
+  }
+
+  @BeforeEach
+  void reset() throws IOException {
+    session = new Session(engine);
+    ask("USE dist");
+    proxy.reset();
+  }
+
+  /** Fails too if memory was not given back. */
+  @AfterAll
+  void stop() throws IOException {
+    Closing.all(engine, proxy, servers.get(0), servers.get(1));
+  }
+
+  private int port(int server) {
+    return NativeSql.port(servers.get(server - 1));
+  }
+
+  private Replica replica(int server) {
+    return Replica.at("127.0.0.1", port(server));
+  }
+
+  private Client http(int server) {
+    return new Client(servers.get(server - 1).addresses().get(0));
+  }
+
+  private String ask(String sql) throws IOException {
+    return ShardedRows.text(session, sql, "TSV", engine.allocator()).strip();
+  }
+
+  private List<String> differences(List<String> queries) throws IOException {
+    ask("SET distributed_product_mode = 'global'");
+    Session whole = new Session(engine);
+    return ShardedRows.differences(
+        queries,
+        sql -> ShardedRows.text(whole, sql, ShardedRows.FORMAT, engine.allocator()),
+        sql -> ShardedRows.text(session, sql, ShardedRows.FORMAT, engine.allocator()));
+  }
+
+  /** The rows that the last query of a shard sent. */
+  private long rowsSent(int server) {
+    return Long.parseLong(
+        http(server)
+            .sql(
+                "SELECT anyLast(result_rows) FROM system.query_log WHERE NOT is_initial_query OR query LIKE '%\\_\\_c1%' AND query NOT LIKE '%query_log%'")
+            .strip());
+  }
+
+  @Test
+  void randomQueriesOverThreeShardsEqualThoseOverOneTable() throws IOException {
+    long seed = Long.getLong("coppice.seed", 20261226L);
+    int count = Integer.getInteger("coppice.queries", Sweep.size(120, 1500));
+    assertThat(differences(ShardedRows.queries(seed, count))).isEmpty();
+  }
+
+  @Test
+  void awkwardQueriesEqualThoseOverOneTable() throws IOException {
+    assertThat(
+            differences(
+                List.of(
+                    "SELECT * FROM t ORDER BY ALL LIMIT 3",
+                    "SELECT 5 AS x, count() FROM t GROUP BY x ORDER BY x",
+                    "SELECT count() FROM t WHERE 0",
+                    "SELECT 1 AS x, id FROM t ORDER BY x, id DESC LIMIT 2 BY x",
+                    "SELECT k + 1 AS k, sum(id) AS id FROM t GROUP BY ALL ORDER BY 2 DESC, 1",
+                    "SELECT k, k, count(), count() FROM t GROUP BY k, k ORDER BY k",
+                    "SELECT k FROM t ORDER BY k LIMIT 3 WITH TIES",
+                    "SELECT k, id FROM t ORDER BY id LIMIT 2, 2 BY k LIMIT 3, 9",
+                    "SELECT k, id FROM t ORDER BY id DESC LIMIT 2 BY k LIMIT 9",
+                    "SELECT DISTINCT k FROM t ORDER BY -k LIMIT 4",
+                    "SELECT DISTINCT count() FROM t GROUP BY k ORDER BY 1",
+                    "SELECT id FROM t ORDER BY id OFFSET 1997",
+                    "SELECT id AS x FROM t HAVING x < 3 ORDER BY x",
+                    "SELECT uniqExact(now()), count(1), sum(2), corr(id, u8) > 0 FROM t",
+                    "SELECT sumCount(n), sumCount(dec), sumMap([k], [u8]), sumArray(arr) FROM t",
+                    "SELECT sumMerge(s) FROM (SELECT sumState(id) AS s FROM t GROUP BY k)",
+                    "SELECT finalizeAggregation(uniqExactState(k)), median(k), quantile(k) FROM t",
+                    "SELECT k FROM t GROUP BY k HAVING k IN (SELECT 2) OR count() IN (SELECT 181) ORDER BY k",
+                    "SELECT countIf(id IN (SELECT number FROM numbers(9))) FROM t",
+                    "SELECT count() FROM t WHERE id GLOBAL NOT IN (SELECT number * 2 FROM numbers(100000))",
+                    "SELECT count() FROM t WHERE (k, s) GLOBAL IN (SELECT k, s FROM t WHERE id < 0)",
+                    "WITH 7 AS top, q AS (SELECT number FROM numbers(top)) SELECT sum(id) FROM t WHERE id IN q",
+                    "SELECT arrayMap(k -> k + t.k, arr), `t`.`s` FROM t WHERE s != '\\'\\\\' ORDER BY id LIMIT 5",
+                    "SELECT count() FROM numbers(3000) WHERE number IN (SELECT id FROM t)",
+                    "SELECT toDateTime(1700000000 + id) FROM t WHERE toHour(toDateTime(id * 60)) = 9 ORDER BY id LIMIT 1 SETTINGS session_timezone = 'Asia/Tokyo'",
+                    "SELECT count() FROM t SETTINGS max_result_rows = 1",
+                    "SELECT k, count() FROM t GROUP BY k ORDER BY k LIMIT 2 SETTINGS max_result_rows = 2, result_overflow_mode = 'break', max_block_size = 2")))
+        .isEmpty();
+    refused(ErrorCode.NOT_AN_AGGREGATE, () -> ask("SELECT s, count() FROM t GROUP BY k"));
+    refused(ErrorCode.ILLEGAL_AGGREGATION, () -> ask("SELECT k FROM t WHERE count() > 1"));
+    refused(ErrorCode.NOT_IMPLEMENTED, () -> ask("EXPLAIN SELECT k FROM t"));
+  }
+
+  @Test
+  void filtersAggregationAndLimitsRunOnTheShards() throws IOException {
+    ask("SELECT k, uniq(id), avg(f) FROM t GROUP BY k");
+    assertThat(rowsSent(1)).isEqualTo(11);
+    ask("SELECT id FROM t ORDER BY f, id LIMIT 2, 3");
+    assertThat(rowsSent(1)).isEqualTo(5);
+    assertThat(ask("SELECT id, _shard_num, shardCount() FROM t WHERE id IN (4, 5) ORDER BY id"))
+        .isEqualTo("4\t2\t3\n5\t3\t3");
+    assertThat(rowsSent(2)).isEqualTo(1);
+    assertThat(session.read().rows()).isPositive();
+    assertThat(ask("SELECT count() FROM t ORDER BY 1 SETTINGS distributed_group_by_no_merge = 2"))
+        .isEqualTo("666\n667\n667");
+    refused(
+        ErrorCode.TOO_MANY_ROWS,
+        () -> ask("SELECT sum(id) FROM t SETTINGS max_rows_to_read = 1500"));
+  }
+
+  @Test
+  void finalAndSampleApplyOnEachShard() throws IOException {
+    for (ShardedRows.Asking shard :
+        List.<ShardedRows.Asking>of(this::ask, http(1)::sql, http(2)::sql)) {
+      shard.ask(
+          "CREATE TABLE share.r (k UInt8, v UInt8) ENGINE = ReplacingMergeTree ORDER BY k SAMPLE BY k");
+      shard.ask("INSERT INTO share.r VALUES (1, 1), (200, 1)");
+      shard.ask("INSERT INTO share.r VALUES (1, 10)");
+    }
+    assertThat(ask("SELECT sum(v) FROM cluster(three, share.r) FINAL")).isEqualTo("33");
+    assertThat(ask("SELECT max(k), any(_sample_factor) FROM cluster('three', share, r) SAMPLE 1/2"))
+        .isEqualTo("1\t2");
+  }
+
+  @Test
+  void aPlainInReadsEachShardsOwnTableAndGlobalInThatOfTheInitiator() throws IOException {
+    String next = " (SELECT id + 1 FROM share.t)";
+    assertThat(ask("SELECT count() FROM t WHERE id IN" + next)).isEqualTo("0");
+    assertThat(ask("SELECT count() FROM t WHERE id GLOBAL IN" + next)).isEqualTo("667");
+    String twice = "SELECT count() FROM t WHERE id IN (SELECT id + 1 FROM t)";
+    refused(ErrorCode.DISTRIBUTED_IN_JOIN_SUBQUERY_DENIED, () -> ask(twice));
+    assertThat(ask(twice + " SETTINGS distributed_product_mode = 'local'")).isEqualTo("0");
+    assertThat(ask(twice + " SETTINGS prefer_global_in_and_join = 1")).isEqualTo("1999");
+    refused(
+        ErrorCode.SET_SIZE_LIMIT_EXCEEDED,
+        () -> ask(twice + " SETTINGS prefer_global_in_and_join = 1, max_rows_to_transfer = 9"));
+  }
+
+  @Test
+  void unusedShardsAreSkippedOnlyWhereTheFilterProvesIt() throws IOException {
+    ask("SET optimize_skip_unused_shards = 1");
+    for (String filter :
+        List.of(
+            "id = 3", "4 = id AND k < 99", "id IN (3, 4)", "id = 3 OR id = '4'", "id = 1 + 2")) {
+      assertThat(ask("SELECT sum(id) FROM lame WHERE " + filter))
+          .isEqualTo(ask("SELECT sum(id) FROM default.t WHERE " + filter));
+    }
+    for (String filter : List.of("id = 5", "id < 2", "id = 3 OR k = 1", "id != 3", "id = 3.5")) {
+      refused(
+          ErrorCode.ALL_CONNECTION_TRIES_FAILED, () -> ask("SELECT id FROM lame WHERE " + filter));
+    }
+    refused(
+        ErrorCode.UNABLE_TO_SKIP_UNUSED_SHARDS,
+        () -> ask("SELECT id FROM t SETTINGS force_optimize_skip_unused_shards = 1"));
+  }
+
+  @Test
+  void aShardThatFailsIsNamedAndSkippedOnlyWhenUnavailableAndAskedTo() throws IOException {
+    assertThatThrownBy(() -> ask("SELECT count() FROM lame"))
+        .hasMessageContainingAll("shard 3 of cluster lame", "127.0.0.1:" + closedPort);
+    ask("SET skip_unavailable_shards = 1");
+    assertThat(ask("SELECT count() FROM lame")).isEqualTo("1334");
+    assertThatThrownBy(() -> ask("SELECT intDiv(1, id - 1999) FROM t"))
+        .isInstanceOfSatisfying(
+            EngineException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.ILLEGAL_DIVISION))
+        .hasMessageContaining("shard 2 of cluster three (127.0.0.1:" + port(1) + ")");
+    refused(
+        ErrorCode.ALL_CONNECTION_TRIES_FAILED,
+        () -> ask("SELECT * FROM cluster(three, share.absent)"));
+  }
+
+  @Test
+  void anotherReplicaTakesOverUntilTheFirstRowHasCome() throws IOException {
+    ask("SET load_balancing = 'in_order', handshake_timeout_ms = 1000");
+    for (SocketProxy.Mode mode :
+        List.of(SocketProxy.Mode.SWALLOW_REPLIES, SocketProxy.Mode.CUT_AT_REPLY)) {
+      proxy.set(mode);
+      assertThat(ask("SELECT count() FROM spare")).as("%s", mode).isEqualTo("2000");
+    }
+    proxy.reset();
+    // The set of GLOBAL IN is read between the choice of the replicas and the query.
+    InputTable.Opening cutting =
+        () -> {
+          proxy.reset();
+          return new ByteArrayInputStream("3\n4\n5\n".getBytes(StandardCharsets.UTF_8));
+        };
+    session.input(
+        "ids", new InputTable("ids", DataFormat.named("TSV"), Optional.of("id UInt64"), cutting));
+    assertThat(ask("SELECT sum(id) FROM spare WHERE id IN ids")).isEqualTo("12");
+    http(2).sql("CREATE TABLE only (k UInt8) ENGINE = MergeTree ORDER BY k AS SELECT 7");
+    assertThat(ask("SELECT k FROM cluster(pair, default.only)")).isEqualTo("7");
+    assertThat(ask("SELECT count() FROM clusterAllReplicas(pair, share.t)")).isEqualTo("1333");
+  }
+
+  @Test
+  void aShardLostAmidItsRowsIsAnErrorAndNoShortResult() throws IOException {
+    ask("SET skip_unavailable_shards = 1");
+    try (QueryResult result =
+        session.execute(
+            "SELECT number FROM cluster(proxied, system.numbers) WHERE _shard_num = 2 OR number = 1e18")) {
+      assertThat(result.next()).isTrue();
+      proxy.reset();
+      assertThatThrownBy(
+              () -> {
+                while (result.next()) {
+                  assertThat(result.batch().getRowCount()).isPositive();
+                }
+              })
+          .isInstanceOf(EngineException.class)
+          .hasMessageContaining("shard 2 of cluster proxied");
+    }
+  }
+
+  private void awaitEndless(int count) {
+    for (int server = 1; server <= 2; server++) {
+      Client client = http(server);
+      Shard.eventually(
+          () ->
+              assertThat(client.sql("SELECT count() - 1 FROM system.processes"))
+                  .isEqualTo(count + "\n"));
+    }
+  }
+
+  @Test
+  void cancellingAndALimitThatIsMetEndTheQueriesOfTheShards() throws IOException {
+    try (QueryResult result =
+        session.execute("SELECT count() FROM cluster(three, system.numbers)")) {
+      CompletableFuture<Void> killer =
+          CompletableFuture.runAsync(
+              () -> {
+                try {
+                  awaitEndless(1);
+                } finally {
+                  session.cancel();
+                }
+              });
+      refused(ErrorCode.QUERY_WAS_CANCELLED, result::next);
+      killer.join();
+    }
+    awaitEndless(0);
+    assertThat(
+            ask(
+                "SELECT number FROM clusterAllReplicas(pair, system.numbers) WHERE number + _shard_num = 2 LIMIT 1"))
+        .isIn("0", "1");
+    awaitEndless(0);
+    refused(
+        ErrorCode.TIMEOUT_EXCEEDED,
+        () ->
+            ask(
+                "SELECT count() FROM cluster(pair, system.numbers) SETTINGS max_execution_time = 0.2"));
+    awaitEndless(0);
+  }
+
+  @Test
+  void remoteTakesPatternsAndIsForClientsOnlyWhereTheServerAllowsIt() throws IOException {
+    String both = "'127.0.0.1:{%d,%d}'".formatted(port(1), port(2));
+    String count = "SELECT count() FROM remote(" + both + ", share.t, 'default', '')";
+    assertThat(ask(count)).isEqualTo("1333");
+    assertThat(
+            ask(
+                "SELECT count() FROM remote('127.0.0.1:{%d|%d}', 'share', 't')"
+                    .formatted(closedPort, port(2))))
+        .isEqualTo("666");
+    assertThat(ask("SELECT * FROM remote(" + both + ")")).isEqualTo("0\n0");
+    assertThat(ask("DESCRIBE remote(" + both + ", numbers(1))")).startsWith("number\tUInt64");
+    assertThat(http(1).sql(count)).isEqualTo("1333\n");
+    refused(ErrorCode.UNACCEPTABLE_URL, () -> http(2).sql(count));
+    refused(ErrorCode.UNACCEPTABLE_URL, () -> http(1).sql(count.replace("127.0.0.1", "localhost")));
+    refused(ErrorCode.AUTHENTICATION_FAILED, () -> ask(count.replace("''", "'wrong'")));
+    refused(ErrorCode.CLUSTER_DOESNT_EXIST, () -> ask("SELECT * FROM cluster(absent)"));
+  }
+
+  @Test
+  void tablesThatPointAtEachOtherEndAtTheDepthLimit() throws IOException {
+    ask("CREATE TABLE ping (k UInt8) ENGINE = Distributed(self, dist, pong)");
+    ask("CREATE TABLE pong (k UInt8) ENGINE = Distributed(self, dist, ping)");
+    refused(ErrorCode.TOO_LARGE_DISTRIBUTED_DEPTH, () -> ask("SELECT * FROM ping"));
+    assertThat(
+            ask(
+                "SELECT uniqExact(k), count() FROM cluster(self, dist.t) WHERE id GLOBAL IN (SELECT * FROM numbers(50))"))
+        .isEqualTo("11\t50");
+  }
+}
