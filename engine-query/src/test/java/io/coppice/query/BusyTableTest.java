@@ -50,7 +50,7 @@ class BusyTableTest {
       }
       engine.runBackgroundWork();
       assertThat(number(engine, "uniqExact(a)"))
-          .isEqualTo(THREADS * INSERTS)
+          .isEqualTo((long) THREADS * INSERTS)
           .isEqualTo(number(engine, "count()"));
     } finally {
       threads.shutdown();
