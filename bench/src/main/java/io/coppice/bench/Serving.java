@@ -187,7 +187,7 @@ public final class Serving {
     ask(pair.second(), "DROP TABLE wide");
   }
 
-  private static long number(int port, String sql) throws IOException {
+  static long number(int port, String sql) throws IOException {
     return Long.parseLong(ask(port, sql).strip());
   }
 
@@ -208,7 +208,7 @@ public final class Serving {
     }
   }
 
-  private static InputStream post(int port, String sql, byte[] body) throws IOException {
+  static InputStream post(int port, String sql, byte[] body) throws IOException {
     HttpURLConnection connection =
         (HttpURLConnection)
             URI.create(

@@ -98,6 +98,20 @@ class BenchmarksRunTest {
   }
 
   @Test
+  void shardsRunAndPrintARowEach() throws Exception {
+    System.setProperty("coppice.bench.dir", data.toString());
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    String options =
+        "--inserts 3 --files 20 --scale 0.001 --backlog 50 --warmup 0 --rounds 1 --no-server";
+    new Sharding(
+            Sharding.Options.of(options.split(" ")),
+            new PrintStream(out, true, StandardCharsets.UTF_8))
+        .run();
+    assertThat(out.toString(StandardCharsets.UTF_8))
+        .contains("visible on the shard: p50", "draining", "lineitem", "backlog of 50 files");
+  }
+
+  @Test
   @Tag("peer")
   void serversRunAndPrintARowEach() throws Exception {
     System.setProperty("coppice.bench.dir", data.toString());

@@ -290,7 +290,7 @@ public final class DistributedInsert implements AutoCloseable {
       try {
         spool.disk().delete(path);
       } catch (NoSuchFileException e) {
-        continue;
+        // It was never created, or its table was dropped.
       } catch (IOException e) {
         LOG.log(System.Logger.Level.WARNING, Destination.masked("can't delete a spool file: " + e));
       }

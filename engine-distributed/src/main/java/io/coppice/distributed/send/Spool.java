@@ -273,7 +273,6 @@ public final class Spool {
         return number;
       } catch (FileAlreadyExistsException e) {
         // Somebody has put a file there since the start; a flush will find it.
-        continue;
       }
     }
   }

@@ -436,7 +436,7 @@ class SenderTest {
     start();
     warmUp();
     for (int size : new int[] {1, 3}) {
-      long first = a.rows.size() + 1;
+      long first = a.rows.size() + 1L;
       for (long key = first; key < first + size; key++) {
         front.insert(key);
       }

@@ -91,7 +91,7 @@ class SpoolCrashTest {
           front.insert(next, next + 1);
           acknowledged.addAll(List.of(next, next + 1));
         } catch (IOException | EngineException e) {
-          continue; // not acknowledged: the rows may arrive or not
+          // Not acknowledged: the rows may arrive or not.
         }
       }
     }
