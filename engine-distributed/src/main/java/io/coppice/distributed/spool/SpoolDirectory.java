@@ -120,9 +120,7 @@ public final class SpoolDirectory {
   }
 
   private List<Entry> list(String directory) throws IOException {
-    if (!disk.exists(directory)
-        || (!directory.isEmpty()
-            && disk.list("", directory::equals).stream().noneMatch(Disk.Entry::directory))) {
+    if (!disk.exists(directory) || (!directory.isEmpty() && !isDirectory(directory))) {
       return List.of();
     }
     List<Entry> files = new ArrayList<>();
@@ -140,6 +138,10 @@ public final class SpoolDirectory {
     }
     files.sort(Comparator.comparingLong(Entry::number));
     return files;
+  }
+
+  private boolean isDirectory(String name) throws IOException {
+    return disk.list("", name::equals).stream().anyMatch(Disk.Entry::directory);
   }
 
   /** Notes a file that has been linked into the directory. */
@@ -193,6 +195,9 @@ public final class SpoolDirectory {
 
   /** The numbers in {@code current_batch.txt}; none if that is absent or is no such list. */
   public List<Long> recordedBatch() throws IOException {
+    if (disk.exists(BATCH) && isDirectory(BATCH)) {
+      return List.of();
+    }
     List<String> lines = text(BATCH).orElse("").lines().toList();
     return lines.stream().allMatch(line -> LINE.matcher(line).matches())
         ? lines.stream().map(Long::valueOf).distinct().toList()
@@ -200,13 +205,7 @@ public final class SpoolDirectory {
   }
 
   private Optional<String> text(String path) throws IOException {
-    String directory = path.substring(0, Math.max(0, path.indexOf('/')));
-    String name = path.substring(path.indexOf('/') + 1);
-    boolean readable =
-        disk.exists(path)
-            && disk.list(directory, name::equals).stream()
-                .anyMatch(entry -> !entry.directory() && entry.sizeBytes() <= MOST_TEXT_BYTES);
-    return readable
+    return disk.exists(path) && disk.sizeBytes(path) <= MOST_TEXT_BYTES
         ? Optional.of(new String(disk.readAll(path, MOST_TEXT_BYTES), StandardCharsets.UTF_8))
         : Optional.empty();
   }
