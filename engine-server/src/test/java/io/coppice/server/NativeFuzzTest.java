@@ -126,7 +126,7 @@ class NativeFuzzTest {
 
   /** What the server answers, up to its closing the connection. */
   private byte[] play(byte[] requests) throws IOException {
-    try (Socket socket = new Socket("127.0.0.1", NativeSql.port(server))) {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), NativeSql.port(server))) {
       socket.setSoTimeout(60_000);
       socket.getOutputStream().write(requests);
       socket.shutdownOutput();

@@ -18,6 +18,7 @@ import io.coppice.protocol.TableStatus;
 import io.coppice.protocol.Timeouts;
 import io.coppice.protocol.WireSettings;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.net.URI;
@@ -343,7 +344,7 @@ class NativePortTest {
   @Test
   void anHttpClientIsToldWhichPortThisIs() throws IOException {
     start("");
-    try (Socket socket = new Socket("127.0.0.1", NativeSql.port(server))) {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), NativeSql.port(server))) {
       socket.getOutputStream().write("GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.UTF_8));
       assertThat(socket.getInputStream()).asString(StandardCharsets.UTF_8).contains("http_port");
     }

@@ -242,7 +242,15 @@ class ShardedSelectTest {
       assertThat(ask("SELECT sum(id) FROM lame WHERE " + filter))
           .isEqualTo(ask("SELECT sum(id) FROM default.t WHERE " + filter));
     }
-    for (String filter : List.of("id = 5", "id < 2", "id = 3 OR k = 1", "id != 3", "id = 3.5")) {
+    for (String filter :
+        List.of(
+            "id = 5",
+            "id < 2",
+            "id = 3 OR k = 1",
+            "id != 3",
+            "id = 3.5",
+            "id IN (SELECT 3)",
+            "id IN (3, NULL)")) {
       refused(
           ErrorCode.ALL_CONNECTION_TRIES_FAILED, () -> ask("SELECT id FROM lame WHERE " + filter));
     }

@@ -145,9 +145,7 @@ final class NativeQuery implements AutoCloseable {
     } catch (IOException | RuntimeException | StackOverflowError | OutOfMemoryError e) {
       failure = Optional.of(Admission.typed(e));
     } finally {
-      wire.lock();
-      watched = false;
-      wire.unlock();
+      setWatched(false, reportsProgress);
       connection.whileWaiting(() -> {});
     }
     if (listed.isPresent()) {
@@ -187,7 +185,7 @@ final class NativeQuery implements AutoCloseable {
         statement instanceof Insert insert
             && insert.source() instanceof Insert.Source.Data
             && (isBlank(inline) || client.hello().alwaysSendsBlocks());
-    startWatching(!ofBlocks); // old clients refuse progress amid an INSERT
+    setWatched(true, !ofBlocks); // old clients refuse progress amid an INSERT
     try (QueryResult result =
         ofBlocks
             ? own.execute((Insert) statement, new ClientBlocks())
@@ -391,11 +389,14 @@ final class NativeQuery implements AutoCloseable {
     }
   }
 
-  private void startWatching(boolean withProgress) {
+  private void setWatched(boolean on, boolean withProgress) {
     wire.lock();
-    watched = true;
-    reportsProgress = withProgress;
-    wire.unlock();
+    try {
+      watched = on;
+      reportsProgress = withProgress;
+    } finally {
+      wire.unlock();
+    }
   }
 
   /** Looks for a Cancel packet or the end of the connection, and sends progress. Never waits. */
