@@ -17,6 +17,7 @@
   <modules>
     <module>engine-base</module>
     <module>engine-coordination</module>
+    <module>engine-keeper</module>
     <module>engine-language</module>
     <module>data-fixtures</module>
     <module>engine-column</module>
@@ -45,6 +46,8 @@
     <arrow.version>19.0.0</arrow.version>
     <parquet.version>1.17.0</parquet.version>
     <zookeeper.version>3.9.5</zookeeper.version>
+    <!-- The one that ZooKeeper brings. -->
+    <netty.version>4.1.130.Final</netty.version>
     <curator.version>5.9.0</curator.version>
     <errorprone.version>2.42.0</errorprone.version>
     <gjf.version>1.28.0</gjf.version>
@@ -89,6 +92,11 @@
       <dependency>
         <groupId>io.coppice</groupId>
         <artifactId>engine-coordination</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.coppice</groupId>
+        <artifactId>engine-keeper</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -308,6 +316,41 @@
         <groupId>org.apache.curator</groupId>
         <artifactId>curator-client</artifactId>
         <version>${curator.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.curator</groupId>
+        <artifactId>curator-framework</artifactId>
+        <version>${curator.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.curator</groupId>
+        <artifactId>curator-recipes</artifactId>
+        <version>${curator.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.microraft</groupId>
+        <artifactId>microraft</artifactId>
+        <version>0.9</version>
+      </dependency>
+      <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-buffer</artifactId>
+        <version>${netty.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-common</artifactId>
+        <version>${netty.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-handler</artifactId>
+        <version>${netty.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-transport</artifactId>
+        <version>${netty.version}</version>
       </dependency>
       <dependency>
         <groupId>io.dropwizard.metrics</groupId>

@@ -51,6 +51,10 @@
     </dependency>
     <dependency>
       <groupId>io.coppice</groupId>
+      <artifactId>engine-keeper</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.coppice</groupId>
       <artifactId>engine-replicated</artifactId>
     </dependency>
     <dependency>
@@ -68,6 +72,10 @@
     <dependency>
       <groupId>io.coppice</groupId>
       <artifactId>data-fixtures</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.zookeeper</groupId>
+      <artifactId>zookeeper</artifactId>
     </dependency>
     <dependency>
       <groupId>org.apache.arrow</groupId>

@@ -48,6 +48,11 @@
       </dependency>
       <dependency>
         <groupId>io.coppice</groupId>
+        <artifactId>engine-keeper</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.coppice</groupId>
         <artifactId>engine-expression</artifactId>
         <version>${project.version}</version>
       </dependency>

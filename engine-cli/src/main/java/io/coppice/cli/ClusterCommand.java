@@ -16,7 +16,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "cluster",
     description =
-        "Runs a cluster of several servers and a ZooKeeper on this machine, until SIGTERM or Ctrl-C.",
+        "Runs a cluster of several servers and a keeper on this machine, until SIGTERM or Ctrl-C.",
     mixinStandardHelpOptions = true)
 final class ClusterCommand implements Callable<Integer> {
   private static final int MOST_SERVERS = 64;
@@ -77,7 +77,7 @@ final class ClusterCommand implements Callable<Integer> {
 
   private void describe(LocalCluster cluster) {
     List<CoppiceServer> servers = cluster.servers();
-    shell.line("ZooKeeper at 127.0.0.1:" + cluster.zooKeeperPort());
+    shell.line("keeper at 127.0.0.1:" + cluster.keeperPort());
     for (int i = 0; i < servers.size(); i++) {
       shell.line(
           "shard %d, replica %d: HTTP at %s, native protocol at %s"

@@ -1,6 +1,6 @@
 package io.coppice.cli;
 
-import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
+import io.coppice.keeper.Keeper;
 import io.coppice.server.CoppiceServer;
 import io.coppice.server.ServerConfig;
 import java.io.IOException;
@@ -13,7 +13,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 
 /**
- * Servers of several shards and replicas in this process, on loopback, with an embedded ZooKeeper.
+ * Servers of several shards and replicas in this process, on loopback, with an embedded keeper.
  * They form the cluster {@link #NAME}. The owner closes it.
  */
 final class LocalCluster implements AutoCloseable {
@@ -21,7 +21,7 @@ final class LocalCluster implements AutoCloseable {
 
   private static final String HOST = "127.0.0.1";
 
-  private final EmbeddedZooKeeper zookeeper;
+  private final Keeper keeper;
   private final List<CoppiceServer> servers = new CopyOnWriteArrayList<>();
 
   /**
@@ -33,10 +33,10 @@ final class LocalCluster implements AutoCloseable {
   LocalCluster(Path directory, int shards, int replicas, int httpPort, int tcpPort)
       throws IOException {
     List<Integer> tcpPorts = ports(tcpPort, shards * replicas);
-    zookeeper = EmbeddedZooKeeper.start(directory.resolve("zookeeper"));
+    keeper = Keeper.start(directory.resolve("keeper"));
     ServerConfig shared =
         ServerConfig.NONE
-            .with("zookeeper/hosts", HOST + ":" + zookeeper.port())
+            .with("zookeeper/hosts", HOST + ":" + keeper.port())
             .with("interserver_http_port", 0)
             .with("distributed_ddl/host_name", HOST)
             .with("macros/cluster", NAME);
@@ -94,13 +94,13 @@ final class LocalCluster implements AutoCloseable {
     return List.copyOf(servers);
   }
 
-  int zooKeeperPort() {
-    return zookeeper.port();
+  int keeperPort() {
+    return keeper.port();
   }
 
   @Override
   public synchronized void close() {
-    try (zookeeper) {
+    try (keeper) {
       servers.parallelStream().forEach(CoppiceServer::close);
     }
   }

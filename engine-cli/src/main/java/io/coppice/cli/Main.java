@@ -53,7 +53,7 @@ public final class Main {
         Arrays.stream(arguments).filter(a -> !a.equals("--debug")).toArray(String[]::new);
     String asked = given.length == 0 ? "" : given[0];
     if (System.getProperty(LOG_FORMAT) == null) { // read once, at the first message
-      boolean timed = asked.equals("server") || asked.equals("load");
+      boolean timed = asked.equals("server") || asked.equals("keeper") || asked.equals("load");
       System.setProperty(LOG_FORMAT, (timed ? LOG_TIME : "") + "coppice: %4$s: %5$s%n");
     }
     if (asked.equals("local") || asked.equals("demo")) {

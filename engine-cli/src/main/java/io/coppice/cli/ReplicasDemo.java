@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Ensemble;
-import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.distributed.cluster.DdlConfig;
 import io.coppice.engine.Engine;
@@ -14,6 +13,7 @@ import io.coppice.engine.InsertResult;
 import io.coppice.engine.ReplicationConfig;
 import io.coppice.fixtures.ArrowBatches;
 import io.coppice.fixtures.Flights;
+import io.coppice.keeper.Keeper;
 import io.coppice.query.ClusterDdl;
 import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
@@ -21,7 +21,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The end of the demo: two engines hold one table through a ZooKeeper in this process. */
+/** The end of the demo: two engines hold one table through a keeper in this process. */
 final class ReplicasDemo {
   private static final int BATCH_ROWS = 20_000;
   private static final int MISSED_BATCHES = 3;
@@ -43,10 +43,9 @@ final class ReplicasDemo {
     String create =
         Flights.createSql("flights ON CLUSTER pair").replaceFirst("MergeTree(\\(\\))?", ENGINE);
     try (Temporary temporary = new Temporary("coppice-replicas");
-        EmbeddedZooKeeper zookeeper =
-            EmbeddedZooKeeper.start(temporary.directory().resolve("zookeeper"));
-        Ensemble first = zookeeper.connect();
-        Ensemble second = zookeeper.connect();
+        Keeper keeper = Keeper.start(temporary.directory().resolve("keeper"));
+        Ensemble first = keeper.connect();
+        Ensemble second = keeper.connect();
         Engine r1 = open(temporary, first, "r1");
         ArrowBatches flights = Flights.open(r1.allocator(), BATCH_ROWS)) {
       say("");

@@ -61,6 +61,9 @@ final class ServerCommand implements Callable<Integer> {
       server.nativeAddresses().forEach(address -> shell.line("native protocol at " + address));
       server.addresses().forEach(address -> shell.line("ready for statements at " + address));
       shell.flush();
+      if (server.keeper().isPresent() && server.keeper().get().stopped().join().isPresent()) {
+        return Main.WRONG; // the keeper has logged why
+      }
       new CountDownLatch(1).await();
     }
     return 0;

@@ -6,6 +6,7 @@ import io.coppice.distributed.cluster.DdlConfig;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.keeper.Keeper;
 import io.coppice.query.system.ProcessList;
 import io.coppice.query.system.ServerState;
 import io.coppice.server.admission.Admission;
@@ -39,6 +40,7 @@ public final class CoppiceServer implements AutoCloseable {
   private final Shutdown shutdown = new Shutdown();
   private final Duration stopLimit;
 
+  private final Optional<Keeper> keeper;
   private final Engine engine;
   private final HttpInterface http;
   private final TcpInterface tcp;
@@ -78,9 +80,13 @@ public final class CoppiceServer implements AutoCloseable {
                   default -> throw config.wrong("durability", "durable or fast");
                 });
     try {
-      if (!config.below("zookeeper").isEmpty()) {
+      keeper = config.keeper().map(Keeper::start);
+      keeper.ifPresent(own -> shutdown.before("closing the keeper", own::close));
+      if (keeper.isPresent() || !config.below("zookeeper").isEmpty()) {
         warnOfOpenInterserverPort(config);
-        ReplicaLinks links = new ReplicaLinks(config, 9009);
+        ReplicaLinks links =
+            new ReplicaLinks(
+                keeper.map(own -> KeeperSection.withOwnKeeper(config, own)).orElse(config), 9009);
         shutdown.before("leaving ZooKeeper and the other replicas", links::close);
         local = local.withReplication(links.replication());
       }
@@ -200,6 +206,11 @@ public final class CoppiceServer implements AutoCloseable {
   /** Its engine, which it closes. */
   public Engine engine() {
     return engine;
+  }
+
+  /** The keeper of {@code keeper_server}, which it closes. */
+  public Optional<Keeper> keeper() {
+    return keeper;
   }
 
   /** Where statements are taken: the plain port first. */

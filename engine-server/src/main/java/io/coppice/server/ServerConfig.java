@@ -2,6 +2,7 @@ package io.coppice.server;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.keeper.KeeperSettings;
 import io.coppice.parts.text.DecodedText;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -48,6 +49,8 @@ public record ServerConfig(SortedMap<String, String> values) {
                   + "(hosts|root|identity|(session|operation)_timeout_ms|node/([0-9]+/)?(host|port))",
               ENSEMBLE
                   + "(secure|node/([0-9]+/)?secure|(trust|key)_store(_password)?|max_request_size)",
+              "keeper_server/((coordination_settings|raft_configuration)/)?\\w+",
+              "keeper_server/raft_configuration/server/([0-9]+/)?(id|hostname|port)",
               "compatibility",
               "macros/[^/]+",
               "remote_servers/[^/]+/shard/([0-9]+/)?(weight|internal_replication|replica/([0-9]+/)?(host|port|user|password|default_database|secure|priority))",
@@ -159,6 +162,11 @@ public record ServerConfig(SortedMap<String, String> values) {
     SortedMap<String, String> more = new TreeMap<>(values);
     more.put(key, value.toString());
     return new ServerConfig(more);
+  }
+
+  /** The settings of the section {@code keeper_server}; empty without it. */
+  public Optional<KeeperSettings> keeper() {
+    return KeeperSection.read(this);
   }
 
   Optional<String> text(String key) {

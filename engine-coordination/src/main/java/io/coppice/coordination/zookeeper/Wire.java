@@ -6,9 +6,11 @@ import io.coppice.coordination.Op;
 import io.coppice.coordination.Znode;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.OpResult;
@@ -75,10 +77,26 @@ final class Wire {
     return path.equals("/") ? settings.root() : settings.root() + path;
   }
 
-  List<org.apache.zookeeper.Op> request(List<Op> ops) {
+  /** A multi, and the positions of its checks that are Keeper's check-not-exists. */
+  record Request(List<org.apache.zookeeper.Op> ops, Set<Integer> negated) {}
+
+  /**
+   * An absent znode takes two operations: check-not-exists and a check of its parent if the servers
+   * support that, else a create and a delete.
+   */
+  Request request(List<Op> ops, boolean checkNotExists) {
     List<org.apache.zookeeper.Op> request = new ArrayList<>();
+    Set<Integer> negated = new HashSet<>();
     for (Op op : ops) {
       String path = op.kind().sequential() ? settings.root() + op.path() : path(op.path());
+      if (checkNotExists && op.kind() == Op.Kind.CHECK_ABSENT) {
+        negated.add(request.size());
+        request.add(org.apache.zookeeper.Op.check(path, Op.ANY));
+        request.add(
+            org.apache.zookeeper.Op.check(
+                path.substring(0, Math.max(1, path.lastIndexOf('/'))), Op.ANY));
+        continue;
+      }
       request.add(
           switch (op.kind()) {
             case CREATE, CHECK_ABSENT -> create(path, op, CreateMode.PERSISTENT);
@@ -93,7 +111,7 @@ final class Wire {
         request.add(org.apache.zookeeper.Op.delete(path, Op.ANY));
       }
     }
-    return request;
+    return new Request(request, negated);
   }
 
   private org.apache.zookeeper.Op create(String path, Op op, CreateMode mode) {

@@ -32,7 +32,6 @@ import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.OpResult;
 import org.apache.zookeeper.WatchedEvent;
 import org.apache.zookeeper.Watcher;
-import org.apache.zookeeper.ZooKeeper;
 
 /** One session with real servers, over one connection. Thread-safe. */
 final class ZooKeeperSession implements Coordinator {
@@ -57,7 +56,7 @@ final class ZooKeeperSession implements Coordinator {
   private final CountDownLatch released = new CountDownLatch(1);
   private final AtomicReference<String> whyEnded = new AtomicReference<>();
   private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
-  private final ZooKeeper handle;
+  private final KeeperClient handle;
   private volatile Set<KeeperFeature> keeperFeatures = Set.of();
   private volatile boolean multiRead;
   private volatile boolean begun;
@@ -71,7 +70,7 @@ final class ZooKeeperSession implements Coordinator {
         new CuratorZookeeperClient(
             // Curator is not told of events: it would answer an expiry with a session of its own.
             (hosts, timeout, watcher, readOnly) ->
-                new ZooKeeper(hosts, timeout, this::changed, readOnly, wire.clientConfig()),
+                new KeeperClient(hosts, timeout, this::changed, readOnly, wire.clientConfig()),
             new FixedEnsembleProvider(settings.hosts()),
             (int) settings.sessionTimeout().toMillis(),
             (int) settings.connectionTimeout().toMillis(),
@@ -80,7 +79,7 @@ final class ZooKeeperSession implements Coordinator {
             false);
     try {
       client.start();
-      handle = client.getZooKeeper();
+      handle = (KeeperClient) client.getZooKeeper();
     } catch (Exception e) {
       client.close();
       throw new SessionLostException("can't connect to ZooKeeper at " + settings + ": " + e, e);
@@ -150,8 +149,11 @@ final class ZooKeeperSession implements Coordinator {
       } else if (ops.isEmpty() || malformed.isPresent()) {
         answers.put(i, malformed.orElseGet(() -> new MultiResult.Committed(List.of())));
       } else {
+        Wire.Request request =
+            wire.request(ops, keeperFeatures.contains(KeeperFeature.CHECK_NOT_EXISTS));
         handle.multi(
-            wire.request(ops),
+            request.ops(),
+            request.negated(),
             (code, path, context, results) -> {
               MultiResult result = wire.result(ops, code, results);
               answers.put(
@@ -159,8 +161,7 @@ final class ZooKeeperSession implements Coordinator {
                   result instanceof MultiResult.Unknown unknown
                       ? new MultiResult.Unknown(end(unknown.why()))
                       : result);
-            },
-            null);
+            });
       }
     }
     return answers.allOr(() -> new MultiResult.Unknown(whyEnded.get()));

@@ -45,6 +45,7 @@ final class EntryWait {
   private final Map<HostId, Boolean> online = new ConcurrentHashMap<>();
 
   private int failures;
+  private boolean watching;
 
   /**
    * @param onlyActive whether to stop waiting when only inactive hosts remain
@@ -76,7 +77,14 @@ final class EntryWait {
   private boolean done() {
     try {
       Coordinator session = context.ensemble().session();
-      collect(session);
+      // A watch left by the last read would stay on the server until the entry is deleted.
+      if (watching) {
+        collect(session, Read.children(path + "/finished"));
+      }
+      if (!waiting.isEmpty()) {
+        collect(session, Read.children(path + "/finished").watched(watch));
+        watching = true;
+      }
       failures = 0;
       return waiting.isEmpty() || onlyActive && onlyInactiveRemain(session);
     } catch (SessionLostException e) {
@@ -87,11 +95,9 @@ final class EntryWait {
     }
   }
 
-  private void collect(Coordinator session) {
+  private void collect(Coordinator session, Read finishedHosts) {
     List<Optional<Znode>> nodes =
-        session.read(
-            List.of(
-                Read.children(path + "/finished").watched(watch), Read.children(path + "/active")));
+        session.read(List.of(finishedHosts, Read.children(path + "/active")));
     if (nodes.get(0).isEmpty()) {
       session.sync();
       if (session.get(path).isEmpty()) {

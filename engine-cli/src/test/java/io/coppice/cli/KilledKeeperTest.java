@@ -1,0 +1,320 @@
+package io.coppice.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.time.TimeSource;
+import io.coppice.coordination.Ensemble;
+import io.coppice.coordination.MultiResult;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.SessionLostException;
+import io.coppice.coordination.zookeeper.ZooKeeperEnsemble;
+import io.coppice.coordination.zookeeper.ZooKeeperSettings;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Three {@code coppice keeper} processes under load, which are killed, stopped and cut off. {@code
+ * -Dcoppice.kills=N} sets the number of faults.
+ */
+@Timeout(1800)
+class KilledKeeperTest {
+  private static final long SEED = Long.getLong("coppice.seed", 20261226L);
+  private static final int FAULTS = Integer.getInteger("coppice.kills", 4);
+  private static final int WRITERS = 3;
+  private static final int WINDOW = 50;
+
+  private final Random random = new Random(SEED);
+  private final Process[] keepers = new Process[3];
+  private final String[] hosts = {"127.0.0.1", "127.0.0.1", "127.0.0.1"};
+  private final List<List<String>> prefixes =
+      new ArrayList<>(List.of(List.of(), List.of(), List.of()));
+  private final List<Process> namespaces = new ArrayList<>();
+  private final List<Integer> ports = new ArrayList<>();
+
+  /** For each acknowledged create, its path and the data that was sent. */
+  private final Map<String, String> acknowledged = new ConcurrentHashMap<>();
+
+  private volatile boolean writing = true;
+
+  @TempDir Path directory;
+
+  @AfterEach
+  void endProcesses() {
+    writing = false;
+    Stream.concat(Stream.of(keepers).filter(Objects::nonNull), namespaces.stream())
+        .forEach(process -> process.destroyForcibly().onExit().join());
+  }
+
+  @Test
+  @Tag("slow")
+  void nothingAcknowledgedIsLostToSigkillAndSigstop() throws Exception {
+    run(2);
+  }
+
+  /** Run it in a network namespace of its own, as by {@code unshare -rn mvn -o ...}. */
+  @Test
+  @Tag("hunt")
+  void nothingAcknowledgedIsLostToPartitionsBetweenNetworkNamespaces() throws Exception {
+    assertThat(Files.readAllLines(Path.of("/proc/self/net/route")))
+        .as("the routes of an empty network namespace")
+        .hasSizeLessThan(2);
+    shell(
+        "ip link set lo up && ip link add hub type bridge && ip addr add 10.77.0.254/24 dev hub && ip link set hub up");
+    for (int i = 0; i < 3; i++) {
+      Process holder = new ProcessBuilder("unshare", "-n", "sh", "-c", "echo && exec cat").start();
+      namespaces.add(holder);
+      holder.inputReader(UTF_8).readLine();
+      hosts[i] = "10.77.0." + (i + 1);
+      prefixes.set(i, List.of("nsenter", "-n", "-t", Long.toString(holder.pid())));
+      shell(
+          "ip link add v"
+              + i
+              + " type veth peer name eth netns "
+              + holder.pid()
+              + " && ip link set v"
+              + i
+              + " master hub up");
+      shell(
+          String.join(" ", prefixes.get(i))
+              + " sh -c 'ip addr add "
+              + hosts[i]
+              + "/24 dev eth && ip link set eth up && ip link set lo up'");
+    }
+    run(3);
+  }
+
+  private static void shell(String command) throws IOException, InterruptedException {
+    assertThat(new ProcessBuilder("sh", "-c", command).inheritIO().start().waitFor())
+        .as(command)
+        .isZero();
+  }
+
+  private void run(int kindCount) throws Exception {
+    System.out.println("seed: -Dcoppice.seed=" + SEED);
+    // Below the range of outgoing connections, which could otherwise take the port of a killed
+    // member.
+    for (int port = 10_000 + new Random().nextInt(10_000); ports.size() < 6; port++) {
+      try (ServerSocket free = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+        ports.add(free.getLocalPort());
+      } catch (java.net.BindException inUse) {
+        port += 10;
+      }
+    }
+    for (int i = 0; i < 3; i++) {
+      start(i);
+    }
+    ExecutorService threads = Executors.newFixedThreadPool(WRITERS);
+    try {
+      List<Future<Void>> writers =
+          IntStream.range(0, WRITERS)
+              .mapToObj(writer -> threads.submit(() -> write(writer)))
+              .toList();
+      for (int fault = 0; fault < FAULTS; fault++) {
+        awaitProgress();
+        inject(fault % kindCount, fault / kindCount % 2 == 0 ? leader() : random.nextInt(3));
+      }
+      awaitProgress();
+      Stream.of(keepers).forEach(Process::destroyForcibly);
+      for (int i = 0; i < 3; i++) {
+        keepers[i].waitFor();
+        start(i);
+      }
+      awaitProgress();
+      writing = false;
+      for (Future<Void> writer : writers) {
+        writer.get();
+      }
+    } finally {
+      threads.shutdownNow();
+    }
+    for (int i = 0; i < 3; i++) {
+      verify(i);
+    }
+    Cli.Result diff =
+        Cli.run("keeper", "diff", directory.resolve("keeper0"), directory.resolve("keeper1"));
+    assertThat(diff.text()).startsWith("no differences at log index ");
+    System.out.println(
+        acknowledged.size()
+            + " acknowledged writes are on all members after "
+            + FAULTS
+            + " faults");
+  }
+
+  private void inject(int kind, int victim) throws Exception {
+    switch (kind) {
+      case 0 -> keepers[victim].destroyForcibly().waitFor();
+      case 1 -> shell("kill -STOP " + keepers[victim].pid());
+      default -> route("add", victim);
+    }
+    await(
+        () -> IntStream.range(0, 3).anyMatch(i -> i != victim && srvr(i).contains("Mode: leader")));
+    awaitProgress();
+    switch (kind) {
+      case 0 -> start(victim);
+      case 1 -> shell("kill -CONT " + keepers[victim].pid());
+      default -> route("del", victim);
+    }
+    await(() -> srvr(victim).contains("Mode: "));
+  }
+
+  /** Cuts a member off from the other members, but not from the clients. */
+  private void route(String verb, int victim) throws Exception {
+    for (int other : new int[] {(victim + 1) % 3, (victim + 2) % 3}) {
+      shell(
+          String.join(" ", prefixes.get(victim))
+              + " ip route "
+              + verb
+              + " blackhole "
+              + hosts[other]);
+    }
+  }
+
+  private void start(int i) throws IOException {
+    String peers =
+        IntStream.range(0, 3)
+            .mapToObj(each -> (each + 1) + "=" + hosts[each] + ":" + ports.get(3 + each))
+            .collect(Collectors.joining(","));
+    ProcessBuilder builder =
+        Cli.process(
+            directory,
+            "keeper",
+            "--path",
+            directory.resolve("keeper" + i),
+            "--listen-host",
+            hosts[i],
+            "--port",
+            ports.get(i),
+            "--id",
+            i + 1,
+            "--peers",
+            peers,
+            "--set",
+            "secret=shared",
+            "--set",
+            "snapshot_distance=5000");
+    keepers[i] =
+        builder
+            .command(Stream.concat(prefixes.get(i).stream(), builder.command().stream()).toList())
+            .redirectErrorStream(true)
+            .redirectOutput(ProcessBuilder.Redirect.appendTo(directory.resolve("log").toFile()))
+            .start();
+  }
+
+  private String srvr(int i) {
+    try (Socket socket = new Socket(hosts[i], ports.get(i))) {
+      socket.setSoTimeout(1000);
+      socket.getOutputStream().write("srvr".getBytes(UTF_8));
+      return new String(socket.getInputStream().readAllBytes(), UTF_8);
+    } catch (IOException e) {
+      return e.toString();
+    }
+  }
+
+  private int leader() throws IOException {
+    AtomicInteger leader = new AtomicInteger();
+    await(() -> srvr(leader.updateAndGet(i -> (i + 1) % 3)).contains("Mode: leader"));
+    return leader.get();
+  }
+
+  private void awaitProgress() throws IOException {
+    int wanted = acknowledged.size() + 500 + random.nextInt(2000);
+    await(() -> acknowledged.size() > wanted);
+  }
+
+  private void await(BooleanSupplier condition) throws IOException {
+    TimeSource time = TimeSource.system();
+    for (long start = time.monotonicNanos();
+        !condition.getAsBoolean();
+        time.pause(Duration.ofMillis(20))) {
+      if (time.monotonicNanos() - start > Duration.ofMinutes(3).toNanos()) {
+        throw new AssertionError(
+            "no progress; the keepers logged:\n" + Files.readString(directory.resolve("log")));
+      }
+    }
+  }
+
+  private Ensemble connect(int i) {
+    return ZooKeeperEnsemble.of(ZooKeeperSettings.of(hosts[i] + ":" + ports.get(i)));
+  }
+
+  /** Each writer stays with one member, so one keeps writing to whichever is cut off. */
+  private Void write(int writer) {
+    try (var ensemble = connect(writer)) {
+      for (int round = 0; writing; round++) {
+        String label = writer + "-" + round + "-";
+        List<List<Op>> creates =
+            IntStream.range(0, WINDOW)
+                .mapToObj(i -> List.of(Op.create(Op.Kind.CREATE_SEQUENTIAL, "/n-", label + i)))
+                .toList();
+        try {
+          List<MultiResult> results = ensemble.session().pipeline(creates);
+          for (int i = 0; i < WINDOW; i++) {
+            if (results.get(i) instanceof MultiResult.Committed done) {
+              assertThat(acknowledged.put(done.paths().get(0), label + i))
+                  .as("a sequence number given out twice")
+                  .isNull();
+            }
+          }
+        } catch (SessionLostException e) {
+          TimeSource.system().pause(Duration.ofMillis(50));
+        }
+        TimeSource.system().pause(Duration.ofMillis(10));
+      }
+    }
+    return null;
+  }
+
+  private void verify(int i) throws IOException {
+    await(() -> srvr(i).contains("Mode: "));
+    try (var ensemble = connect(i)) {
+      List<String> paths =
+          ensemble.session().children("/").stream()
+              .filter(name -> name.startsWith("n-"))
+              .map(name -> "/" + name)
+              .toList();
+      Iterator<String> path = paths.iterator();
+      Map<String, String> found = new HashMap<>();
+      ensemble
+          .session()
+          .read(paths.stream().map(Read::data).toList())
+          .forEach(node -> found.put(path.next(), node.orElseThrow().text()));
+      assertThat(
+              acknowledged.entrySet().stream()
+                  .filter(write -> !write.getValue().equals(found.get(write.getKey()))))
+          .as("lost writes")
+          .isEmpty();
+      assertThat(new HashSet<>(found.values()).size())
+          .as("writes that ran once")
+          .isEqualTo(found.size());
+    }
+  }
+}

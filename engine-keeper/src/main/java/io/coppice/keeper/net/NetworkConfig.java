@@ -1,0 +1,53 @@
+package io.coppice.keeper.net;
+
+import java.net.InetSocketAddress;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.net.ssl.SSLContext;
+
+/**
+ * The ports of a member.
+ *
+ * @param peers the peer ports of all members, not resolved; empty for a keeper that runs alone
+ * @param peerTls present if the members talk over TLS
+ * @param bufferBytes the most that all client connections together may buffer
+ */
+public record NetworkConfig(
+    Optional<InetSocketAddress> plain,
+    Optional<InetSocketAddress> secure,
+    Optional<InetSocketAddress> metrics,
+    Optional<SSLContext> clientTls,
+    Map<Integer, InetSocketAddress> peers,
+    String secret,
+    Optional<SSLContext> peerTls,
+    int mostConnections,
+    int requestBytes,
+    long bufferBytes) {
+
+  private static final Pattern ADDRESS =
+      Pattern.compile("(?:([\\w.-]+)|\\[([\\w:.%]+)]):(\\d{1,5})");
+
+  /** Reads {@code host:port} without resolving it; empty if the text is not that. */
+  public static Optional<InetSocketAddress> address(String text) {
+    Matcher parts = ADDRESS.matcher(text);
+    int port = parts.matches() ? Integer.parseInt(parts.group(3)) : 0;
+    return port < 1 || port > 65_535
+        ? Optional.empty()
+        : Optional.of(
+            InetSocketAddress.createUnresolved(
+                Objects.requireNonNullElse(parts.group(1), parts.group(2)), port));
+  }
+
+  static InetSocketAddress resolve(InetSocketAddress address) {
+    return new InetSocketAddress(address.getHostString(), address.getPort());
+  }
+
+  /** Without the secret. */
+  @Override
+  public String toString() {
+    return "ports " + plain + " and " + secure + ", peers " + peers;
+  }
+}

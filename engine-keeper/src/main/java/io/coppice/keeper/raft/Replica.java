@@ -1,0 +1,564 @@
+package io.coppice.keeper.raft;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.keeper.state.Command;
+import io.coppice.keeper.state.Outcome;
+import io.coppice.keeper.state.Tree;
+import io.coppice.keeper.store.Changelog;
+import io.coppice.keeper.store.Entry;
+import io.coppice.keeper.store.Evidence;
+import io.coppice.keeper.store.LogContents;
+import io.coppice.keeper.store.MemberFile;
+import io.coppice.keeper.store.Membership;
+import io.coppice.keeper.store.Snapshot;
+import io.coppice.keeper.store.Snapshots;
+import io.microraft.model.message.AppendEntriesRequest;
+import io.microraft.model.message.AppendEntriesSuccessResponse;
+import io.microraft.model.message.InstallSnapshotRequest;
+import io.microraft.model.message.RaftMessage;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * One member of an ensemble. It puts commands into the log by way of the leader, and tells its
+ * listener what is committed. Confined to the thread of its {@link Host}.
+ *
+ * <p>A follower whose digest differs from an entry's does not append the entry and tells the
+ * leader. If the entry is committed anyway, a majority agrees with the leader and the follower
+ * stops. If a majority refuses it, the leader stops and the others elect a new one.
+ */
+public final class Replica {
+  private static final System.Logger LOG = System.getLogger(Replica.class.getName());
+  private static final long TICK_MILLIS = 100;
+  private static final int FORWARD_BYTES = 2 << 20;
+
+  /**
+   * Is told what happens, on the replica's thread. It may call {@link #submit} and {@link #touch}.
+   */
+  public interface Listener {
+    /** A command is committed, and {@link #tree} is the tree after it. */
+    void committed(Outcome outcome);
+
+    /** A snapshot has replaced the tree, so the commands before it were not reported. */
+    void replaced();
+
+    /** A new leader has truncated entries that were never committed. */
+    default void rolledBack() {}
+
+    /** Called ten times a second. */
+    void tick();
+
+    /** The replica has stopped for good. It still has to be closed. */
+    void failed(EngineException cause);
+  }
+
+  /**
+   * A replica at one moment.
+   *
+   * @param leader 0 if none is known
+   * @param syncedFollowers empty unless this member leads
+   */
+  public record Report(
+      int id,
+      int leader,
+      int term,
+      Membership members,
+      List<Integer> syncedFollowers,
+      long committedIndex,
+      long lastIndex,
+      long snapshotIndex,
+      long snapshotCount,
+      long syncCount) {}
+
+  private final ReplicaConfig config;
+  private final Disk disk;
+  private final Host host;
+  private final Listener listener;
+  private final Loop loop;
+  private final Snapshots files;
+  private final MemberFile member;
+  private final Changelog changelog;
+  private final SnapshotStore snapshots;
+  private final Speculation state;
+  private final Deque<byte[]> inbox = new ArrayDeque<>();
+  private final Set<Long> touched = new LinkedHashSet<>();
+  private long inboxBytes;
+  private boolean pumping;
+
+  /** What the disk holds, until Raft has started. */
+  private LogContents log;
+
+  private Snapshot start;
+  private Consensus consensus;
+  private Leadership leadership;
+  private Membership members;
+  private int knownLeader;
+  private long tickCount;
+
+  /** The entry that this follower refuses, and the term of the leader that sent it. */
+  private long disputedIndex;
+
+  private int disputedTerm;
+
+  /**
+   * Opens the directory.
+   *
+   * @throws EngineException CORRUPTED_DATA or UNKNOWN_FORMAT_VERSION for its files, BAD_ARGUMENTS
+   *     if it is another member's, CHECKSUM_DOESNT_MATCH if this member has diverged and is not
+   *     told to recover
+   */
+  public Replica(
+      ReplicaConfig config,
+      Disk disk,
+      Changelog.SegmentFiles segments,
+      Host host,
+      Listener listener)
+      throws IOException {
+    this.config = config;
+    this.disk = disk;
+    this.host = host;
+    this.listener = listener;
+    loop = new Loop(host, this::failed);
+    files = new Snapshots(disk, config.hashed(), config.zstd());
+    Optional<MemberFile> stored = MemberFile.read(disk);
+    member = stored.orElse(new MemberFile(config.id(), config.initialVoters()));
+    log = LogContents.read(disk);
+    checkDirectory(stored.isPresent());
+    start = config.recover() ? Snapshot.initial(config.hashed()) : files.recover(log);
+    files.prepare();
+    changelog = new Changelog(disk, segments, config.logLimits(), log);
+    if (stored.isEmpty()) {
+      member.write(disk);
+    }
+    snapshots = new SnapshotStore(disk, files, host, loop, changelog);
+    state = new Speculation(config, changelog::command, start);
+    members = member.initialMembership();
+  }
+
+  private void checkDirectory(boolean used) throws IOException {
+    String directory = disk.describe("");
+    if (member.id() != config.id()) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "%s belongs to member %d, not to member %d",
+          directory,
+          member.id(),
+          config.id());
+    } else if (member.initialVoters().size() == 1 != (config.initialVoters().size() == 1)) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "%s was first started with the members %s, and now with %s; a keeper cannot change between running alone and in an ensemble",
+          directory,
+          member.initialVoters(),
+          config.initialVoters());
+    } else if (used ? log.isAbsent() : log.term() > 0) {
+      throw EngineException.of(
+          ErrorCode.CORRUPTED_DATA,
+          "%s has lost its %s; replace this member by a new one (coppice keeper replace), or restore the directory from a copy if it runs alone",
+          directory,
+          used ? "changelog" : "member file");
+    } else if (disk.exists(Evidence.DIRECTORY) && !config.recover()) {
+      throw EngineException.of(
+          ErrorCode.CHECKSUM_DOESNT_MATCH,
+          "this keeper stopped at a digest mismatch, see %s; 'coppice keeper diff' names the znodes that differ; start it with --recover to rejoin",
+          disk.describe(Evidence.DIRECTORY));
+    }
+  }
+
+  /** Replays the log and joins the ensemble. Failures from here on go to the listener. */
+  public void start() {
+    loop.run(
+        () -> {
+          if (config.recover()) {
+            LOG.log(
+                System.Logger.Level.INFO,
+                "member " + config.id() + " waits for a leader's snapshot to recover from");
+          } else {
+            startRaft();
+          }
+          loop.after(TICK_MILLIS, this::tick);
+        });
+  }
+
+  private void startRaft() throws IOException {
+    if (log.termAt(start.index()) != start.term()) {
+      changelog.endAt(start.index(), start.term());
+      changelog.flush();
+    }
+    state.reset(start);
+    snapshots.loaded(start);
+    List<Entry> entries = log.after(start);
+    // The snapshot at the committed mark was taken but may not have reached the disk.
+    int known = (int) Math.min(entries.size(), Math.max(0, log.committedIndex() - start.index()));
+    Membership membership = start.membership();
+    for (Entry entry : entries.subList(0, known)) {
+      state.append(entry);
+      state.commit(entry.index(), outcome -> {});
+      membership = entry.change() == null ? membership : entry.change().after();
+    }
+    if (known > 0) {
+      start =
+          new Snapshot(
+              state.committedIndex(),
+              state.termAt(state.committedIndex()),
+              membership,
+              state.committed());
+      snapshots.write(start);
+    }
+    List<Entry> rest = entries.subList(known, entries.size());
+    rest.forEach(state::restore);
+    int term = Math.max(log.term(), start.term());
+    consensus =
+        new Consensus(
+            config,
+            host,
+            loop,
+            changelog,
+            snapshots,
+            state,
+            listener,
+            RaftModels.restored(member, start, rest, term, term == log.term() ? log.vote() : 0));
+    log = null;
+    start = null;
+    consensus.start();
+  }
+
+  /**
+   * The term, the vote and the log stay, so that every promise this member has made still holds.
+   */
+  private void recoverFrom(int leader, Snapshots.Key key) throws IOException {
+    if (key.index() < log.baseIndex()) {
+      return;
+    }
+    Loop.Task adopt =
+        () -> {
+          disk.createDirectories(Evidence.DIRECTORY);
+          disk.syncDirectory("");
+          files.moveTo(Evidence.DIRECTORY);
+          start = key.index() == 0 ? start : snapshots.adopt();
+          Evidence.archive(disk);
+          LOG.log(
+              System.Logger.Level.INFO,
+              "recovered from the snapshot of member " + leader + " at index " + key.index());
+          startRaft();
+        };
+    if (key.index() == 0) {
+      snapshots.cancel();
+      adopt.run();
+    } else {
+      snapshots.fetch(leader, key, adopt);
+    }
+  }
+
+  private void tick() throws IOException {
+    loop.after(TICK_MILLIS, this::tick);
+    snapshots.tick(state.committedIndex());
+    if (consensus != null) {
+      tickRaft();
+    } else if (tickCount++ % 5 == 0) {
+      config.initialVoters().stream()
+          .filter(id -> id != config.id())
+          .forEach(id -> host.send(id, new Message.AskLatest().encode()));
+    }
+    listener.tick();
+  }
+
+  private void tickRaft() {
+    if (consensus.hasTerminated()) {
+      throw EngineException.of(
+          ErrorCode.KEEPER_EXCEPTION,
+          "member %d was removed from its ensemble, or Raft has failed",
+          config.id());
+    }
+    Membership now = consensus.members();
+    if (!now.equals(members)) {
+      members = now;
+      host.membersChanged(now);
+    }
+    int leader = consensus.leader();
+    if (leader != knownLeader && members.members().size() > 1) {
+      LOG.log(
+          System.Logger.Level.INFO,
+          "member "
+              + config.id()
+              + ", term "
+              + term()
+              + ": "
+              + (leader == 0 ? "no leader" : "member " + leader + " leads"));
+    }
+    knownLeader = leader;
+    if (leadership() != null) {
+      leadership.touch(touched);
+      leadership.expire(state.tip(), command -> submit(command.encode()));
+    } else if (leader != 0 && !touched.isEmpty()) {
+      host.send(leader, new Message.Touch(touched).encode());
+    }
+    touched.clear();
+    schedulePump();
+  }
+
+  /** Null unless this member leads. */
+  private Leadership leadership() {
+    if (leader() != config.id()) {
+      leadership = null;
+    } else if (leadership == null || leadership.term() != term()) {
+      leadership = new Leadership(term(), host, config.reapPeriodMillis());
+    }
+    return leadership;
+  }
+
+  /** Passes a command on to the leader. It may get lost; commands are safe to submit again. */
+  public void submit(byte[] command) {
+    if (inboxBytes < config.logLimits().cacheBytes()) {
+      inbox.add(command);
+      inboxBytes += command.length;
+      schedulePump();
+    }
+  }
+
+  private void schedulePump() {
+    if (!pumping && !inbox.isEmpty()) {
+      pumping = true;
+      loop.later(this::pump);
+    }
+  }
+
+  private byte[] takeCommand() {
+    inboxBytes -= inbox.element().length;
+    return inbox.remove();
+  }
+
+  private void pump() {
+    int leader = leader();
+    while (leader == config.id() && !inbox.isEmpty() && hasRoom() && !loop.isStopped()) {
+      byte[] command = takeCommand();
+      if (!Command.decode(command).isRedundant(state.tip())) {
+        consensus.append(command);
+      }
+    }
+    while (leader != config.id() && !inbox.isEmpty()) {
+      List<byte[]> batch = new ArrayList<>();
+      for (long until = inboxBytes - FORWARD_BYTES; !inbox.isEmpty() && inboxBytes > until; ) {
+        batch.add(takeCommand());
+      }
+      if (leader != 0) {
+        host.send(leader, new Message.Forward(batch).encode());
+      }
+    }
+    pumping = false;
+  }
+
+  private boolean hasRoom() {
+    return state.lastIndex() - state.committedIndex() < Consensus.MOST_PENDING_ENTRIES
+        && state.pendingBytes() < config.logLimits().cacheBytes();
+  }
+
+  /** Notes that a session's client is alive. */
+  public void touch(long session) {
+    touched.add(session);
+  }
+
+  /**
+   * Handles a message of another member.
+   *
+   * @throws MalformedPacketException if it is not one, which leaves the replica as it was
+   */
+  public void receive(int sender, byte[] bytes) {
+    Message message = Message.decode(sender, bytes);
+    loop.run(() -> dispatch(sender, message));
+  }
+
+  private void dispatch(int sender, Message message) throws IOException {
+    if (message instanceof Message.Piece piece) {
+      snapshots.receive(sender, piece);
+    } else if (consensus == null) {
+      if (message instanceof Message.Latest latest) {
+        recoverFrom(sender, latest.key());
+      }
+    } else if (message instanceof Message.Raft raft) {
+      handle(sender, raft.message(), raft.senderLastIndex());
+    } else if (message instanceof Message.Fetch fetch) {
+      snapshots.serve(sender, fetch);
+    } else if (leadership() != null) {
+      lead(sender, message);
+    }
+  }
+
+  private void lead(int sender, Message message) {
+    if (message instanceof Message.Forward forward) {
+      forward.commands().forEach(this::submit);
+    } else if (message instanceof Message.Touch touch) {
+      leadership.touch(touch.sessions());
+    } else if (message instanceof Message.AskLatest) {
+      host.send(sender, new Message.Latest(snapshots.latest()).encode());
+    } else if (message instanceof Message.Dispute dispute
+        && dispute.term() == term()
+        && leadership.isOutvoted(sender, dispute.index(), consensus.members().voters())) {
+      state
+          .outvoted(dispute.index(), dispute.digest())
+          .ifPresent(
+              mismatch -> {
+                throw mismatch;
+              });
+    }
+  }
+
+  private void handle(int sender, RaftMessage message, long senderLastIndex) throws IOException {
+    boolean current = message.getTerm() >= term();
+    if (current && message instanceof AppendEntriesRequest append) {
+      consensus.handle(vetted(sender, append), senderLastIndex);
+    } else if (current
+        && message instanceof InstallSnapshotRequest install
+        && install.getSnapshotChunk() != null
+        && install.getSnapshotIndex() > state.committedIndex()) {
+      snapshots.fetch(
+          sender,
+          new Snapshots.Key(install.getSnapshotIndex(), install.getSnapshotTerm()),
+          () -> consensus.handle(install, senderLastIndex));
+    } else {
+      if (current
+          && message instanceof AppendEntriesSuccessResponse success
+          && leadership() != null) {
+        leadership.acknowledged(sender, success.getLastLogIndex());
+      }
+      consensus.handle(message, senderLastIndex);
+    }
+    schedulePump();
+  }
+
+  /** The request without the entries from the first mismatch on. */
+  private AppendEntriesRequest vetted(int leader, AppendEntriesRequest request) {
+    if (request.getLogEntries().isEmpty()) {
+      return request;
+    }
+    List<Entry> entries = request.getLogEntries().stream().map(RaftModels::entry).toList();
+    DigestMismatchException mismatch =
+        state
+            .vet(request.getPreviousLogIndex(), request.getPreviousLogTerm(), entries)
+            .orElse(null);
+    if (mismatch == null) {
+      return request;
+    } else if (request.getCommitIndex() >= mismatch.index()) {
+      throw mismatch;
+    }
+    if (disputedIndex != mismatch.index() || disputedTerm != request.getTerm()) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "member "
+              + config.id()
+              + " refuses entry "
+              + mismatch.index()
+              + " of member "
+              + leader
+              + " because of its digest, and waits for the majority");
+    }
+    disputedIndex = mismatch.index();
+    disputedTerm = request.getTerm();
+    host.send(
+        leader,
+        new Message.Dispute(
+                disputedTerm, disputedIndex, mismatch.evidence().snapshot().tree().digest())
+            .encode());
+    return RaftModels.shortened(request, (int) (disputedIndex - request.getPreviousLogIndex() - 1));
+  }
+
+  /** Takes the next step of a replacement, if this member leads. */
+  public Replacement.Progress replace(Replacement replacement) {
+    if (loop.isStopped() || leadership() == null) {
+      return new Replacement.Progress(
+          Replacement.Stage.NOT_THE_LEADER, "member " + config.id() + " does not lead");
+    }
+    Replacement.Progress progress =
+        replacement.step(config.id(), consensus, leadership.synced(state.committedIndex()));
+    loop.drain();
+    return progress;
+  }
+
+  /** Asks another voter to lead, if this member leads and one is ready. Returns whether it did. */
+  public boolean handOver() {
+    Optional<Integer> next =
+        loop.isStopped()
+            ? Optional.empty()
+            : report().syncedFollowers().stream().filter(members.voters()::contains).findFirst();
+    next.ifPresent(successor -> loop.run(() -> consensus.transferLeadership(successor)));
+    return next.isPresent();
+  }
+
+  /** The committed tree. */
+  public Tree tree() {
+    return state.committed();
+  }
+
+  /** Whether clients may read the tree: the replica runs, and its digest is not in doubt. */
+  public boolean isTrusted() {
+    return consensus != null
+        && !loop.isStopped()
+        && !state.hasSuspect()
+        && (disputedTerm != term() || disputedIndex <= state.lastIndex());
+  }
+
+  /** 0 if none is known. */
+  public int leader() {
+    return consensus == null ? 0 : consensus.leader();
+  }
+
+  public int term() {
+    return consensus == null ? 0 : consensus.term();
+  }
+
+  public long committedIndex() {
+    return state.committedIndex();
+  }
+
+  public Report report() {
+    List<Integer> synced =
+        leadership() == null ? List.of() : leadership.synced(state.committedIndex());
+    return new Report(
+        config.id(),
+        leader(),
+        term(),
+        members,
+        synced.stream().filter(members.ids()::contains).toList(),
+        state.committedIndex(),
+        state.lastIndex(),
+        snapshots.latest().index(),
+        snapshots.writtenCount(),
+        changelog.syncCount());
+  }
+
+  private void failed(Throwable cause) {
+    EngineException failure =
+        cause instanceof EngineException engine
+            ? engine
+            : new EngineException(
+                ErrorCode.KEEPER_EXCEPTION,
+                "the keeper in " + disk.describe("") + " has stopped: " + cause,
+                cause);
+    if (cause instanceof DigestMismatchException mismatch) {
+      try {
+        mismatch.evidence().write(disk, mismatch.getMessage());
+      } catch (IOException | RuntimeException e) {
+        failure.addSuppressed(e);
+      }
+    }
+    listener.failed(failure);
+  }
+
+  /** Stops it and closes its files. */
+  public void close() throws IOException {
+    try (changelog) {
+      if (loop.stop()) {
+        changelog.seal();
+      }
+      snapshots.cancel();
+    }
+  }
+}

@@ -1,0 +1,207 @@
+package io.coppice.keeper;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.fixtures.Sweep;
+import io.coppice.keeper.raft.Replacement;
+import io.coppice.keeper.raft.ReplicaConfig;
+import io.coppice.keeper.store.LogContents;
+import java.io.IOException;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** {@code -Dcoppice.keeper.seeds=N} runs that many seeds, and {@code -Dcoppice.seed=N} one. */
+@Tag("sweep")
+@ExtendWith(QuietLog.class)
+class SimulationTest {
+  private static Simulation faulty(long seed) {
+    Simulation world = new Simulation(seed, seed % 3 == 0 ? 5 : 3);
+    if (seed % 10 == 1) {
+      world.member(1).digest = ReplicaConfig.DigestMode.RECOMPUTED;
+    } else if (seed % 10 == 2) {
+      world.member(2).digest = ReplicaConfig.DigestMode.OFF;
+    }
+    world.runWithFaults(25_000);
+    world.settle();
+    return world;
+  }
+
+  @Test
+  void writesAreLinearizableAndNoneIsLostWhateverFails() {
+    Long only = Long.getLong("coppice.seed");
+    long first = Long.getLong("coppice.keeper.first", 0);
+    int count = Integer.getInteger("coppice.keeper.seeds", Sweep.size(30, 300));
+    Map<String, Long> counts = new TreeMap<>();
+    for (long seed :
+        only != null ? new long[] {only} : LongStream.range(first, first + count).toArray()) {
+      faulty(seed).counts.forEach((what, times) -> counts.merge(what, times, Long::sum));
+    }
+    System.out.println(
+        "keeper simulation, "
+            + (only != null ? "seed " + only : count + " seeds from " + first)
+            + ": "
+            + counts);
+    if (only == null) {
+      assertThat(counts)
+          .containsKeys(
+              "power cuts",
+              "rollbacks",
+              "snapshot installs",
+              "replaced members",
+              "expired sessions",
+              "resumed sessions",
+              "watch events",
+              "equal snapshots");
+    }
+  }
+
+  @Test
+  void aSeedDecidesEverything() {
+    assertThat(faulty(7).trace).isEqualTo(faulty(7).trace).isNotEqualTo(faulty(8).trace);
+  }
+
+  /**
+   * Elections, rotation, snapshots, compaction, a truncation and a snapshot install, in a short
+   * time.
+   */
+  private static long scenario(int memberCount, int victim, long cutAt) {
+    Simulation world = new Simulation(4, memberCount);
+    world.snapshotDistance = 15;
+    world.member(victim).disk.crashAt(cutAt);
+    SimDisk disk = world.member(victim).disk;
+    world.run(1500);
+    if (memberCount > 1) {
+      world.isolate(world.leader().orElse(world.member(1)));
+      world.run(6000);
+      world.heal();
+    }
+    world.run(2000);
+    long operations = disk.operations();
+    world.member(victim).close();
+    world.settle();
+    if (cutAt == Long.MAX_VALUE && memberCount > 1) {
+      assertThat(world.counts).containsKeys("rollbacks", "snapshot installs");
+    }
+    return operations;
+  }
+
+  /**
+   * Covers ClickHouse's issues 111339 (a snapshot lost with the power) and 112101 (a truncation).
+   */
+  @Test
+  void thePowerMayFailAtEveryDiskOperation() {
+    int stride = Sweep.size(41, 1);
+    for (int[] victim : new int[][] {{1, 1}, {3, 1}, {3, 2}, {3, 3}}) {
+      long operations = scenario(victim[0], victim[1], Long.MAX_VALUE);
+      System.out.println(
+          "power cuts: member "
+              + victim[1]
+              + " of "
+              + victim[0]
+              + " has "
+              + operations
+              + " disk operations");
+      for (long cutAt = 0; cutAt < operations; cutAt += stride) {
+        long at = cutAt;
+        org.assertj.core.api.Assertions.assertThatCode(() -> scenario(victim[0], victim[1], at))
+            .as("member %d of %d, operation %d", victim[1], victim[0], at)
+            .doesNotThrowAnyException();
+      }
+    }
+  }
+
+  @Test
+  void theChecksCatchDisksThatDoNotSync() {
+    Simulation world = new Simulation(1, 3);
+    world.snapshotDistance = 10_000;
+    world.members.forEach(member -> member.diskWrapper = HookedDisk::withoutSync);
+    assertThatThrownBy(
+            () -> {
+              for (int i = 0; i < 10; i++) {
+                world.run(5000);
+                world.cutAllPower();
+              }
+            })
+        .isInstanceOf(AssertionError.class)
+        .hasMessageMatching(".*(committed at one index|has stopped)");
+  }
+
+  @Test
+  void theChecksCatchADivergenceThatNoDigestStops() {
+    Simulation world = new Simulation(1, 3);
+    world.members.forEach(member -> member.digest = ReplicaConfig.DigestMode.OFF);
+    world
+        .member(1)
+        .plant((committing, index, tree) -> index == 10 ? tree.withData("/", new byte[1]) : tree);
+    world.snapshotDistance = 10_000;
+    world.run(3000);
+    assertThatThrownBy(world::settle)
+        .isInstanceOf(AssertionError.class)
+        .hasMessageContaining("a committed write is lost");
+  }
+
+  @Test
+  void writesGoOnWhileASnapshotIsBeingWritten() {
+    Simulation world = new Simulation(1, 3);
+    world.snapshotDistance = 20;
+    world.members.forEach(
+        member -> member.backgroundStalledUntilMillis = world.nowMillis() + 1_000_000);
+    world.runUntil("many writes are acknowledged", () -> world.checks.acknowledgedCount > 200);
+    assertThat(world.leader().orElseThrow().process.replica.report().snapshotCount()).isZero();
+    world.members.forEach(member -> member.backgroundStalledUntilMillis = 0);
+    world.cutAllPower();
+    world.settle();
+  }
+
+  /** Covers ClickHouse's issue 57242. */
+  @Test
+  void oldSnapshotsThatCannotBeDeletedDoNotHoldUpNewOnes() throws IOException {
+    Simulation world = new Simulation(1, 1);
+    world.snapshotDistance = 20;
+    world.member(1).diskWrapper =
+        disk -> HookedDisk.failing(disk, "delete", path -> path.endsWith(".snapshot"));
+    world.runUntil(
+        "eight snapshots are written",
+        () ->
+            world.member(1).process != null
+                && world.member(1).process.replica.report().snapshotCount() >= 8);
+    assertThat(world.member(1).disk.list("snapshots")).hasSizeGreaterThanOrEqualTo(8);
+    world.cutAllPower();
+    world.settle();
+  }
+
+  /** Covers ClickHouse's issue 42741, in which logs used all inodes. */
+  @Test
+  void theFilesDoNotGrowWithTheNumberOfWrites() throws IOException {
+    Simulation world = new Simulation(1, 1);
+    world.snapshotDistance = 20;
+    world.run(60_000);
+    assertThat(world.checks.lastIndex).isGreaterThan(1500);
+    assertThat(world.member(1).disk.list("snapshots")).hasSize(3);
+    LogContents log = LogContents.read(world.member(1).disk);
+    assertThat(log.lastIndex() - log.baseIndex()).isLessThan(500);
+  }
+
+  @Test
+  void theLeaderItselfCanBeReplacedButNoMemberOfFive() {
+    Simulation world = new Simulation(1, 3);
+    world.run(3000);
+    world.beginReplacement(world.leader().orElseThrow().id);
+    world.settle();
+    assertThat(world.counts).containsEntry("replaced members", 1L);
+
+    Simulation five = new Simulation(1, 5);
+    five.run(3000);
+    assertThat(five.leader().orElseThrow().process.replica.replace(new Replacement(1, 6, "host:6")))
+        .isEqualTo(
+            new Replacement.Progress(
+                Replacement.Stage.REFUSED,
+                "only an ensemble of three can replace a member, and the voters are [1, 2, 3, 4, 5]"));
+  }
+}

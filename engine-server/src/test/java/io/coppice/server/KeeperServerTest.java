@@ -1,0 +1,115 @@
+package io.coppice.server;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.fixtures.Sweep;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A server with {@code keeper_server}. */
+@Tag("sweep")
+@Timeout(600)
+class KeeperServerTest {
+  @TempDir Path directory;
+
+  private ServerConfig config(String yaml) throws IOException {
+    return ServerConfig.read(Files.writeString(directory.resolve("config.yaml"), yaml))
+        .with("path", directory.resolve("data"));
+  }
+
+  private static String watchCount(CoppiceServer server) throws IOException {
+    try (Socket socket =
+        new Socket(InetAddress.getLoopbackAddress(), server.keeper().orElseThrow().port())) {
+      socket.getOutputStream().write("mntr".getBytes(UTF_8));
+      return new String(socket.getInputStream().readAllBytes(), UTF_8)
+          .replaceAll("(?s).*zk_watch_count\t(\\d+).*", "$1");
+    }
+  }
+
+  /** Covers ClickHouse's issues 8337 and 9479, in which each statement left a watch. */
+  @Test
+  void aServerReplicatesThroughItsOwnKeeperAndItsWatchesDoNotGrowWithDdl() throws IOException {
+    int port;
+    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      port = free.getLocalPort();
+    }
+    ServerConfig config =
+        config(
+            """
+            keeper_server: {tcp_port: 0, coordination_settings: {snapshot_distance: 500}}
+            http_port: 0
+            tcp_port: PORT
+            interserver_http_port: 0
+            durability: fast
+            distributed_ddl: {host_name: 127.0.0.1}
+            remote_servers: {c: {shard: {replica: {host: 127.0.0.1, port: PORT}}}}
+            """
+                .replace("PORT", Integer.toString(port)));
+    try (CoppiceServer server = new CoppiceServer(config)) {
+      Client client = new Client(server.addresses().get(0));
+      client.sql(
+          "CREATE TABLE t ON CLUSTER c (x Int32) ENGINE = ReplicatedMergeTree('/t', 'r') ORDER BY x");
+      client.sql("INSERT INTO t VALUES (1)");
+      int before = Integer.parseInt(watchCount(server));
+      int statements = Sweep.size(20, 1000);
+      for (int i = 0; i < statements; i++) {
+        client.sql(
+            "ALTER TABLE t ON CLUSTER c " + (i % 2 == 0 ? "ADD COLUMN y Int32" : "DROP COLUMN y"));
+      }
+      // One stays until its entry is deleted if the host finishes just before the watch is set.
+      assertThat(Integer.parseInt(watchCount(server)))
+          .isPositive()
+          .isLessThan(before + 5 + statements / 2);
+      System.out.println(
+          "watches: " + before + ", and after " + statements + " statements " + watchCount(server));
+    }
+    assertThat(directory.resolve("data/coordination/member")).exists();
+    try (CoppiceServer server = new CoppiceServer(config)) {
+      Client client = new Client(server.addresses().get(0));
+      Shard.eventually(() -> client.sql("INSERT INTO t VALUES (1)"));
+      assertThat(client.sql("SELECT count() FROM t").strip())
+          .as("the block's id was kept")
+          .isEqualTo("1");
+    }
+  }
+
+  @Test
+  void clickHousesNestedKeysAreRead() throws IOException {
+    ServerConfig config =
+        config(
+            """
+            keeper_server:
+              server_id: 2
+              coordination_settings: {session_timeout_ms: 5000}
+              raft_configuration:
+                secure: true
+                server: [{id: 1, hostname: a, port: 1}, {id: 2, hostname: '::1', port: 2}]
+            """);
+    assertThat(config.keeper().orElseThrow().values())
+        .isEqualTo(
+            Map.of(
+                "path",
+                directory.resolve("data/coordination").toString(),
+                "server_id",
+                "2",
+                "session_timeout_ms",
+                "5000",
+                "secure",
+                "true",
+                "peers",
+                "1=a:1,2=[::1]:2"));
+    assertThatThrownBy(() -> new CoppiceServer(config("keeper_server: {log_storage_path: x}")))
+        .hasMessageContaining("has no setting log_storage_path");
+  }
+}
