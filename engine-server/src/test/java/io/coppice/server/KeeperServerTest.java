@@ -65,7 +65,10 @@ class KeeperServerTest {
       int statements = Sweep.size(20, 1000);
       for (int i = 0; i < statements; i++) {
         client.sql(
-            "ALTER TABLE t ON CLUSTER c " + (i % 2 == 0 ? "ADD COLUMN y Int32" : "DROP COLUMN y"));
+            i % 20 > 1
+                ? "DROP TABLE IF EXISTS missing ON CLUSTER c"
+                : "ALTER TABLE t ON CLUSTER c "
+                    + (i % 2 == 0 ? "ADD COLUMN y Int32" : "DROP COLUMN y"));
       }
       // One stays until its entry is deleted if the host finishes just before the watch is set.
       assertThat(Integer.parseInt(watchCount(server)))
