@@ -66,7 +66,7 @@ public final class OnCluster {
             .with("tcp_port", peer.tcpPort(host) + 1)
             .with("distributed_ddl/path", "/coppice/ddl");
     for (int shard = 1; shard <= HOSTS; shard++) {
-      String replica = "remote_servers/shards/shard/" + shard + "/replica/";
+      String replica = "remote_servers/shards/shard/" + (shard - 1) + "/replica/";
       config =
           config
               .with(replica + "host", "127.0.0.1")

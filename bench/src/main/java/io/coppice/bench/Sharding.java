@@ -344,6 +344,7 @@ public final class Sharding {
       session.execute(insert(i)).close();
     }
     long held = heapBytes() - before;
+    writeBack();
     double seconds = secondsToDrain(trio, files);
     out.printf(
         Locale.ROOT,
@@ -352,6 +353,14 @@ public final class Sharding {
         held / 1e6,
         seconds);
     return seconds;
+  }
+
+  /**
+   * A long backlog reaches the disk while it grows. So must a short one, or its files cost less.
+   */
+  private static void writeBack() throws IOException {
+    int status = new ProcessBuilder("sync").start().onExit().join().exitValue();
+    Check.invariant(status == 0, "sync ended with status %d", status);
   }
 
   private static long heapBytes() {
