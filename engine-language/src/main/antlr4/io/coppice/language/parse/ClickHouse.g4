@@ -279,13 +279,29 @@ otherStatement
   | SYSTEM identifier+ ('.' identifier)?                                       # systemCommand
   | KILL (MUTATION | ID) onCluster? WHERE expression (SYNC | ASYNC | TEST)?
     (FORMAT formatName)?                                                       # kill
-  | BACKUP backupSubject TO backupPlace                                        # backup
-  | RESTORE backupSubject FROM backupPlace                                     # backup
+  | BACKUP backupElement (',' backupElement)* onCluster? TO backupPlace        # backup
+  | RESTORE backupElement (',' backupElement)* onCluster? FROM backupPlace     # backup
   ;
 
-backupSubject: TABLE tableName (AS tableName)?;
+// The names are VIEW or DICTIONARY, and PARTITIONS.
+backupElement
+  : (TABLE | kind=ID) tableName (AS tableName)?
+    ((PARTITION | plural=ID) partition (',' partition)*)?                      # backupOfTable
+  | DATABASE identifier (AS identifier)? exceptTables?                         # backupOfDatabase
+  | ALL (EXCEPT (DATABASE | DATABASES) identifier (',' identifier)*)?
+    exceptTables?                                                              # backupOfAll
+  ;
 
-backupPlace: ID '(' STRING ')' (SETTINGS setting (',' setting)*)?;
+exceptTables: EXCEPT (TABLE | TABLES) tableName (',' tableName)*;
+
+backupPlace
+  : backupLocation (SETTINGS backupSetting (',' backupSetting)*)? (SYNC | ASYNC)?
+    (FORMAT formatName)?
+  ;
+
+backupLocation: (ID | DISK) '(' (STRING (',' STRING)*)? ')';
+
+backupSetting: identifier '=' backupLocation | setting;
 
 columnsModifier
   : EXCEPT ('(' identifier (',' identifier)* ')' | identifier)                 # exceptColumns

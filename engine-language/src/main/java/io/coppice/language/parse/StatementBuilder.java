@@ -4,7 +4,6 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.AttachTable;
-import io.coppice.language.statement.BackupTable;
 import io.coppice.language.statement.CheckTable;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
@@ -684,7 +683,9 @@ final class StatementBuilder {
               format(kill.formatName())));
     }
     if (node instanceof ClickHouseParser.BackupContext backup) {
-      return backup(backup);
+      return on(
+          backup.onCluster(),
+          new BackupBuilder(expressions, one -> partition(one, null)).statement(backup));
     }
     if (node instanceof ClickHouseParser.SyncReplicaContext sync) {
       return on(sync.onCluster(), syncReplica(sync));
@@ -699,19 +700,6 @@ final class StatementBuilder {
     }
     ClickHouseParser.SystemCommandContext system = (ClickHouseParser.SystemCommandContext) node;
     return on(system.onCluster(), system(system));
-  }
-
-  private Statement backup(ClickHouseParser.BackupContext node) {
-    ClickHouseParser.BackupPlaceContext place = node.backupPlace();
-    if (!place.ID().getText().equals("File")) {
-      throw UnservedWords.error("a backup in " + place.ID().getText(), place.getStart());
-    }
-    return new BackupTable(
-        node.RESTORE() != null,
-        QueryBuilder.tableName(node.backupSubject().tableName(0)),
-        Optional.ofNullable(node.backupSubject().tableName(1)).map(QueryBuilder::tableName),
-        TreeBuilder.string(place.STRING().getSymbol()),
-        expressions.settings(place.setting()));
   }
 
   private static Statement syncReplica(ClickHouseParser.SyncReplicaContext node) {

@@ -1,6 +1,7 @@
 package io.coppice.language.statement;
 
 import io.coppice.language.expression.Literal;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -30,5 +31,17 @@ public record BackupTable(
         + StatementText.quoted(path)
         + ")"
         + StatementText.settings(" SETTINGS ", settings);
+  }
+
+  /** The same statement in its general form. */
+  public Backup general() {
+    return new Backup(
+        restore,
+        List.of(new Backup.OfTable(table, as, List.of())),
+        BackupLocation.file(path),
+        Optional.empty(),
+        settings,
+        false,
+        Optional.empty());
   }
 }

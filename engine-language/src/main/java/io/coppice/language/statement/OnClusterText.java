@@ -28,6 +28,12 @@ final class OnClusterText {
                 ? StatementText.name(on.cluster())
                 : StatementText.quoted(on.cluster()));
     Statement statement = on.statement();
+    if (statement instanceof Backup backup) {
+      return backup.text(clause);
+    }
+    if (statement instanceof BackupTable backup) {
+      return backup.general().text(clause);
+    }
     if (statement instanceof Alter alter) {
       // Without the brackets around commands, which servers before 24.2 cannot parse.
       return alter.commands().stream()

@@ -10,6 +10,7 @@ import java.util.Optional;
 public sealed interface Statement
     permits Alter,
         AttachTable,
+        Backup,
         BackupTable,
         CheckTable,
         CreateDatabase,
