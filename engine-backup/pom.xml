@@ -8,7 +8,7 @@
   </parent>
 
   <artifactId>engine-backup</artifactId>
-  <description>Backups in ClickHouse's form: one manifest, each file once, all verified.</description>
+  <description>Backups in ClickHouse's format: whole, incremental, and of a cluster.</description>
 
   <properties>
     <module.name>io.coppice.backup</module.name>
@@ -21,7 +21,23 @@
     </dependency>
     <dependency>
       <groupId>io.coppice</groupId>
+      <artifactId>engine-language</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.coppice</groupId>
+      <artifactId>engine-coordination</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.coppice</groupId>
       <artifactId>engine-column</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.commons</groupId>
+      <artifactId>commons-compress</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.google.errorprone</groupId>
+      <artifactId>error_prone_annotations</artifactId>
     </dependency>
     <dependency>
       <groupId>io.coppice</groupId>

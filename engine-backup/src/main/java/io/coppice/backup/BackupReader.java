@@ -1,110 +1,158 @@
 package io.coppice.backup;
 
+import io.coppice.backup.io.DirectoryStore;
+import io.coppice.backup.io.Locations;
+import io.coppice.backup.io.Scratch;
+import io.coppice.backup.manifest.BackupChain;
+import io.coppice.backup.manifest.Copier;
+import io.coppice.backup.manifest.FileInfo;
+import io.coppice.backup.manifest.Manifest;
+import io.coppice.backup.store.Destinations;
+import io.coppice.backup.store.FileStore;
 import io.coppice.base.disk.Disk;
-import io.coppice.base.disk.DiskPath;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.statement.BackupLocation;
 import io.coppice.parts.format.ChecksumsFile;
+import java.io.Closeable;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
+import java.util.function.LongConsumer;
 
 /**
- * Reads a backup. No byte is believed: a file whose size or checksum is not the manifest's is
- * refused by BACKUP_DAMAGED. Thread-safe.
+ * Reads a backup and its base backups, without an engine. A file whose size or checksum is not the
+ * manifest's is refused by BACKUP_DAMAGED. Thread-safe. Close it, unless it reads only directories.
  */
-public final class BackupReader {
-  private static final int MOST_SMALL_BYTES = 64 << 20;
+public final class BackupReader implements Closeable {
+  private static final String DISK = "backup";
 
-  private final Disk backup;
-  private final NavigableMap<String, BackupFile> files;
+  private final Scratch scratch;
+  private final BackupChain chain;
 
   /**
-   * Reads the manifest.
+   * Reads the manifest of a directory.
    *
    * @throws EngineException BACKUP_NOT_FOUND; BACKUP_DAMAGED; BACKUP_VERSION_NOT_SUPPORTED;
-   *     NOT_IMPLEMENTED for an increment
+   *     WRONG_BASE_BACKUP
    */
   public BackupReader(Disk backup) throws IOException {
-    if (!backup.exists(BackupManifest.NAME)) {
-      throw EngineException.of(
-          ErrorCode.BACKUP_NOT_FOUND,
-          "there is no %s: this is not a backup, or the backup is unfinished",
-          backup.describe(BackupManifest.NAME));
-    }
-    this.backup = backup;
-    this.files = BackupManifest.read(backup);
+    this(BackupLocation.disk(DISK, ""), Optional.empty(), Destinations.NONE.withDisk(DISK, backup));
   }
 
-  /** The files in and below a directory; all for the empty path. */
+  /**
+   * Reads the manifest at any location. A compressed archive is unpacked in {@code java.io.tmpdir}.
+   *
+   * @param base where the base backup is, if not where the manifest says
+   * @param known the keys for S3, and the disks
+   */
+  public BackupReader(BackupLocation location, Optional<BackupLocation> base, Destinations known)
+      throws IOException {
+    scratch = Scratch.temporary(UUID.randomUUID());
+    try {
+      chain = BackupChain.open(new Locations(known, false, scratch), location, base);
+    } catch (IOException | RuntimeException e) {
+      scratch.close();
+      throw e;
+    }
+  }
+
+  /** The backup's UUID. */
+  public UUID uuid() {
+    return chain.manifest().uuid();
+  }
+
+  /** When it was finished. ClickHouse writes its local time, which is read as UTC. */
+  public Instant made() {
+    return chain.manifest().made();
+  }
+
+  /** The location of its base backup as the manifest has it, which may include keys. */
+  public Optional<String> base() {
+    return chain.manifest().base().map(Manifest.Base::location);
+  }
+
+  /** The files in and below a directory, by name; all for the empty path. */
   public List<BackupFile> files(String directory) {
-    return List.copyOf(
-        (directory.isEmpty() ? files : files.subMap(directory + '/', directory + (char) ('/' + 1)))
-            .values());
+    return chain.filesBelow(directory).stream()
+        .map(BackupFile::of)
+        .sorted(Comparator.comparing(BackupFile::name))
+        .toList();
   }
 
   /** Reads each content in and below a directory once, and tells what is wrong. */
   public List<EngineException> faults(String directory) throws IOException {
+    return faults(directory, bytes -> {});
+  }
+
+  /**
+   * As {@link #faults(String)}.
+   *
+   * @param progress gets the size of each file when it has been checked
+   */
+  public List<EngineException> faults(String directory, LongConsumer progress) throws IOException {
     List<EngineException> faults = new ArrayList<>();
-    Set<List<String>> seen = new HashSet<>();
-    for (BackupFile file : files(directory)) {
+    Set<FileInfo> seen = new HashSet<>();
+    Copier copier = new Copier(bytes -> Cancellation.current().check());
+    for (FileInfo file : chain.filesBelow(directory)) {
       try {
-        if (seen.add(List.of(file.dataFile(), file.content()))) {
-          file.verify(backup, file.dataFile(), bytes -> {});
+        String stored = file.storedBytes() == 0 ? "" : file.storedName();
+        if (seen.add(new FileInfo("", "", file.content(), file.base(), stored))) {
+          chain.read(file, copier, bytes -> {});
         }
-        if (DiskPath.name(file.name()).equals(ChecksumsFile.NAME) && faults.isEmpty()) {
-          requireWholePart(file.name());
+        if (file.file().equals(ChecksumsFile.NAME) && faults.isEmpty()) {
+          chain.requireWholePart(file, copier);
         }
       } catch (EngineException e) {
+        Cancellation.current().check();
         faults.add(e);
       }
+      progress.accept(file.content().sizeBytes());
     }
     return faults;
   }
 
-  /** The manifest has no checksum of itself, but a part knows its files. */
-  private void requireWholePart(String checksums) throws IOException {
-    ChecksumsFile.read(bytes(checksums), backup.describe(checksums))
-        .files()
-        .forEach(
-            (name, listed) -> {
-              String path = DiskPath.parent(checksums) + "/" + name;
-              if (files.containsKey(path)
-                  ? files.get(path).sizeBytes() != listed.sizeBytes()
-                  : files(path).isEmpty()) {
-                throw EngineException.of(
-                    ErrorCode.BACKUP_DAMAGED,
-                    "the manifest of %s has no %s of %d bytes, which that part needs",
-                    backup.describe(""),
-                    path,
-                    listed.sizeBytes());
-              }
-            });
-  }
-
   /** The bytes of a small file; BACKUP_ENTRY_NOT_FOUND if the manifest has none of that name. */
   public byte[] bytes(String name) throws IOException {
-    BackupFile file = files.get(name);
-    if (file == null) {
-      throw EngineException.of(
-          ErrorCode.BACKUP_ENTRY_NOT_FOUND,
-          "backup %s has no %s; it has %s",
-          backup.describe(""),
-          name,
-          files("metadata").stream().map(BackupFile::name).limit(20).toList());
-    }
-    file.verify(backup, file.dataFile(), bytes -> {});
-    return file.sizeBytes() == 0 ? new byte[0] : backup.readAll(file.dataFile(), MOST_SMALL_BYTES);
+    FileInfo file =
+        chain
+            .find(name)
+            .orElseThrow(
+                () ->
+                    EngineException.of(
+                        ErrorCode.BACKUP_ENTRY_NOT_FOUND,
+                        "backup %s has no %s; it has %s",
+                        chain.describe(),
+                        name,
+                        files("metadata").stream().map(BackupFile::name).limit(20).toList()));
+    return chain.bytes(file, new Copier(bytes -> {}));
   }
 
   /** Copies a directory to a new one, in which all is durable when this returns. */
   public void copy(String directory, Disk to, String target) throws IOException {
-    for (BackupFile file : files(directory)) {
-      file.copy(backup, file.dataFile(), to, target + file.name().substring(directory.length()));
+    DirectoryStore store = new DirectoryStore(to, target, true);
+    Copier copier = new Copier(bytes -> Cancellation.current().check());
+    for (FileInfo file : chain.filesBelow(directory)) {
+      String name = file.name().substring(directory.isEmpty() ? 0 : directory.length() + 1);
+      try (FileStore.Output out = store.create(name, file.content().sizeBytes())) {
+        chain.read(file, copier, out::write);
+        out.finish();
+      }
     }
-    BackupFile.syncNames(to, target);
+    store.syncNames();
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (scratch) {
+      chain.close();
+    }
   }
 }

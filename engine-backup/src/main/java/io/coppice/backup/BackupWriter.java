@@ -1,40 +1,45 @@
 package io.coppice.backup;
 
-import io.coppice.base.disk.AtomicFile;
+import io.coppice.backup.io.BackupOutput;
+import io.coppice.backup.io.ByteSink;
+import io.coppice.backup.manifest.Content;
+import io.coppice.backup.manifest.Copier;
+import io.coppice.backup.manifest.FileInfo;
+import io.coppice.backup.manifest.Manifest;
+import io.coppice.backup.manifest.PartFiles;
+import io.coppice.backup.store.FileStore;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.DiskPath;
-import io.coppice.base.disk.WritableFile;
-import io.coppice.base.error.EngineException;
-import io.coppice.base.error.ErrorCode;
-import io.coppice.base.hash.FileHash;
-import io.coppice.parts.format.ChecksumsFile;
+import io.coppice.base.duty.Cancellation;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * Makes a backup. Files of parts are compared with their checksums.txt as they are read, and all
- * are read back once they are written. The manifest comes last, so a backup that has one is whole
- * and durable.
+ * Makes a backup from loose parts, without an engine. Their files are compared with checksums.txt
+ * as they are copied. The manifest comes last, so a backup that has one is whole and durable.
  *
  * <p>Confined to one thread. Its owner closes it, which deletes a backup that was not finished.
  */
 public final class BackupWriter implements Closeable {
-  private static final String LOCK = ".lock";
-
-  private final Disk backup;
+  private final BackupOutput output;
   private final UUID uuid;
-  private final Map<String, BackupFile> files = new TreeMap<>();
+  private final Copier copier = new Copier(bytes -> Cancellation.current().check());
+  private final Set<FileInfo> files = new TreeSet<>(FileInfo.BY_NAME);
 
-  /** Where each content lies. */
-  private final Map<String, String> stored = new HashMap<>();
+  /** Where each content is. */
+  private final Map<Content, String> stored = new HashMap<>();
 
-  private boolean ended;
+  private interface Bytes {
+    void into(ByteSink sink) throws IOException;
+  }
 
   /**
    * Takes an empty directory.
@@ -42,101 +47,55 @@ public final class BackupWriter implements Closeable {
    * @throws EngineException BACKUP_ALREADY_EXISTS when it is not empty
    */
   public BackupWriter(Disk backup, UUID uuid) throws IOException {
-    this.backup = backup;
+    this.output = BackupOutput.on(backup, uuid);
     this.uuid = uuid;
-    backup.createDirectories("");
-    requireEntries(0);
-    try (WritableFile lock = backup.create(LOCK)) {
-      lock.write(StandardCharsets.UTF_8.encode(uuid.toString()));
-    }
-    requireEntries(1); // another may have begun and finished meanwhile
-  }
-
-  private void requireEntries(int count) throws IOException {
-    if (backup.list("").size() != count) {
-      throw EngineException.of(
-          ErrorCode.BACKUP_ALREADY_EXISTS,
-          "can't write a backup to %s, which is not empty; choose another directory",
-          backup.describe(""));
-    }
+    output.claim();
   }
 
   /** Adds a small file. */
   public void add(String name, byte[] bytes) throws IOException {
-    backup.createDirectories(DiskPath.parent(name));
-    AtomicFile.write(backup, name, bytes);
-    written(new BackupFile(name, bytes.length, FileHash.of(bytes), name));
+    add(
+        FileInfo.of(DiskPath.parent(name), DiskPath.name(name), Content.of(bytes)),
+        sink -> sink.take(ByteBuffer.wrap(bytes)));
   }
 
   /**
    * Adds the directory of a part, with its projections.
    *
-   * @throws EngineException BACKUP_DAMAGED naming a file, of the part or of the backup, that is not
-   *     what it should be
+   * @throws EngineException BACKUP_DAMAGED naming a file that is not what it should be
    */
   public void addPart(String name, Disk part) throws IOException {
-    Map<String, ChecksumsFile.Entry> listed = new TreeMap<>();
-    if (part.exists(ChecksumsFile.NAME)) {
-      listed.putAll(
-          ChecksumsFile.read(
-                  part.readAll(ChecksumsFile.NAME, ChecksumsFile.LIMIT_BYTES),
-                  part.describe(ChecksumsFile.NAME))
-              .files());
-    }
-    for (Disk.Entry entry : part.list("")) {
-      if (entry.directory()) {
-        listed.remove(entry.name());
-        addPart(name + "/" + entry.name(), part.within(entry.name()));
-      } else if (!listed.containsKey(entry.name())) {
-        BackupFile found = BackupFile.read(part, entry.name(), bytes -> {});
-        listed.put(entry.name(), ChecksumsFile.Entry.of(found.sizeBytes(), found.checksum()));
-      }
-    }
-    for (Map.Entry<String, ChecksumsFile.Entry> entry : listed.entrySet()) {
-      String path = name + "/" + entry.getKey();
-      BackupFile file =
-          new BackupFile(path, entry.getValue().sizeBytes(), entry.getValue().hash(), path);
-      if (file.sizeBytes() == 0 || stored.containsKey(file.content())) {
-        files.put(
-            path,
-            new BackupFile(
-                path,
-                file.sizeBytes(),
-                file.checksum(),
-                stored.getOrDefault(file.content(), path)));
-      } else {
-        file.copy(part, entry.getKey(), backup, path);
-        written(file);
-      }
-    }
+    PartFiles.list(
+        part,
+        name,
+        copier,
+        (disk, directory, file, content) ->
+            add(
+                FileInfo.of(directory, file, content),
+                sink -> PartFiles.copy(disk, file, content, 0, copier, sink)));
   }
 
-  private void written(BackupFile file) throws IOException {
-    file.verify(backup, file.name(), bytes -> {});
-    stored.put(file.content(), file.name());
-    files.put(file.name(), file);
+  private void add(FileInfo file, Bytes bytes) throws IOException {
+    if (file.storedBytes() > 0 && !stored.containsKey(file.content())) {
+      try (FileStore.Output out = output.create(file.name(), file.storedBytes())) {
+        bytes.into(out::write);
+        out.finish();
+      }
+      stored.put(file.content(), file.name());
+      files.add(file);
+    } else {
+      files.add(file.storedAs(stored.getOrDefault(file.content(), "")));
+    }
   }
 
   /** Writes the manifest. */
   public void finish(Instant made) throws IOException {
-    BackupFile.syncNames(backup, "");
-    AtomicFile.write(backup, BackupManifest.NAME, BackupManifest.bytes(uuid, made, files.values()));
-    ended = true;
-    backup.delete(LOCK);
-    backup.syncDirectory("");
+    Manifest manifest = new Manifest(uuid, made, uuid.toString(), true, Optional.empty());
+    output.commit(out -> manifest.write(out, files));
   }
 
   @Override
   public void close() throws IOException {
-    if (!ended) {
-      ended = true;
-      for (Disk.Entry entry : backup.list("")) { // the manifest is the first, if there is one
-        if (entry.directory()) {
-          backup.deleteRecursively(entry.name());
-        } else {
-          backup.delete(entry.name());
-        }
-      }
-    }
+    output.close();
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Backups in ClickHouse's form: a directory of files, each content once, and the manifest {@code
- * .backup} that names them. Nothing here knows of tables.
+ * Backups in ClickHouse's format: the configuration, the state of an operation, and a reader.
+ * {@code Engine.backups()} runs BACKUP and RESTORE.
  *
  * <p>Public API.
  */

@@ -3,6 +3,7 @@ package io.coppice.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.backup.store.Destinations;
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.LocalDisk;
@@ -10,6 +11,7 @@ import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.fixtures.Golden;
+import io.coppice.language.statement.BackupLocation;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -18,8 +20,14 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.zip.GZIPInputStream;
+import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
+import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
+import org.apache.commons.compress.archivers.tar.TarConstants;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -70,7 +78,6 @@ class BackupTest {
     for (Disk backup : List.of(ours, golden("db_all"), golden("byname"), golden("dup_nodedup"))) {
       assertThat(new BackupReader(backup).faults("")).isEmpty();
     }
-    refused(ErrorCode.NOT_IMPLEMENTED, () -> new BackupReader(golden("incr_t")));
   }
 
   @Test
@@ -111,7 +118,7 @@ class BackupTest {
         assertThat(disk.crashed()).isTrue();
       }
       Disk after = disk.reboot();
-      if (done || after.exists(BackupManifest.NAME)) {
+      if (done || after.exists(".backup")) {
         assertThat(new BackupReader(after).faults("")).as("cut and seed %d", cut).isEmpty();
       }
     }
@@ -127,12 +134,20 @@ class BackupTest {
             "<name>",
             "<name>../x</name><size>0</size>",
             "<name>x</name><size>1</size>",
+            "<name>x</name><size>-1</size>",
+            "<name>x</name><size>0</size><!--" + "x".repeat(1 << 20) + "-->",
+            "<name>x</name><size>0</size><a b='" + "x".repeat(1 << 20) + "'/>",
+            "<name>" + "x".repeat(1 << 20) + "</name><size>0</size>",
+            "<a>".repeat(100_000),
+            IntStream.range(0, 1000).mapToObj(i -> "<a" + i + "/>").collect(Collectors.joining()),
             "<name>&e;</name><size>0</size>",
             "<name>x</name><size>0</size><data_file>/etc/passwd</data_file>")) {
       AtomicFile.write(
           disk,
-          BackupManifest.NAME,
-          ("<!DOCTYPE config [<!ENTITY e 'x'>]><config><version>1</version><file>"
+          ".backup",
+          ("<!DOCTYPE config [<!ENTITY e 'x'>]><config><version>1</version><uuid>"
+                  + ID
+                  + "</uuid><timestamp>2026-01-01 00:00:00</timestamp><file>"
                   + file
                   + "</file></config>")
               .getBytes(StandardCharsets.UTF_8));
@@ -143,17 +158,103 @@ class BackupTest {
   @Test
   void aFileThatTheManifestHasLostIsMissed() throws IOException {
     Disk backup = golden("full_t");
+    String manifest = new String(backup.readAll(".backup", 1 << 20), StandardCharsets.UTF_8);
     AtomicFile.write(
         backup,
-        BackupManifest.NAME,
-        BackupManifest.bytes(
-            ID,
-            Instant.EPOCH,
-            new BackupReader(backup)
-                .files("").stream().filter(file -> !file.name().equals(PART + "/k.bin")).toList()));
+        ".backup",
+        manifest
+            .replaceFirst("<file><name>" + PART + "/k.bin<.*?</file>", "")
+            .getBytes(StandardCharsets.UTF_8));
     assertThat(new BackupReader(backup).faults(""))
         .singleElement()
         .asString()
         .contains(PART + "/k.bin");
+  }
+
+  private BackupReader open(String name) throws IOException {
+    return new BackupReader(
+        BackupLocation.file(directory.resolve(name).toString()),
+        Optional.empty(),
+        Destinations.NONE);
+  }
+
+  @Test
+  void incrementsOfClickHouseAreReadThroughBasesThatWereMovedWithThem() throws IOException {
+    for (String name : List.of("incr_t", "lg_incr")) {
+      golden(name);
+      refused(ErrorCode.BACKUP_NOT_FOUND, () -> open(name));
+    }
+    golden("full_t");
+    Disk base = golden("lg_full");
+    for (String name : List.of("incr_t", "lg_incr")) {
+      assertThat(open(name).faults("")).isEmpty();
+    }
+    // The base has the first 28 bytes of this file.
+    assertThat(open("lg_incr").bytes("data/d/lg/k.bin"))
+        .hasSize(55)
+        .startsWith(base.readAll("data/d/lg/k.bin", 28));
+    AtomicFile.write(base, "data/d/lg/k.bin", new byte[28]);
+    assertThat(open("lg_incr").faults(""))
+        .singleElement()
+        .asString()
+        .contains("lg_full/data/d/lg/k.bin + ", "lg_incr/data/d/lg/k.bin");
+  }
+
+  @Test
+  void everyFlippedByteOfOurManifestIsFound() throws IOException {
+    Disk backup = new SimDisk(1);
+    try (BackupWriter writer = new BackupWriter(backup, ID)) {
+      writer.add("metadata/d/t.sql", new byte[] {1, 2, 3});
+      writer.add("metadata/d/u.sql", new byte[] {1, 2, 3});
+      writer.finish(Instant.EPOCH);
+    }
+    List<BackupFile> files = new BackupReader(backup).files("");
+    byte[] manifest = backup.readAll(".backup", 1 << 20);
+    for (int at = 0; at < manifest.length; at++) {
+      for (int bit : new int[] {1, 128}) {
+        byte[] flipped = manifest.clone();
+        flipped[at] = (byte) (flipped[at] ^ bit);
+        AtomicFile.write(backup, ".backup", flipped);
+        assertThatThrownBy(() -> new BackupReader(backup), "byte %d", at)
+            .isInstanceOf(EngineException.class)
+            .hasMessageContaining(".backup");
+      }
+    }
+    assertThat(files).hasSize(2);
+  }
+
+  @Test
+  void aDamagedOrHostileArchiveIsRefusedAndWritesNothing() throws IOException {
+    Files.copy(Golden.root().resolve("backup-26.7/t.tzst"), directory.resolve("t.tzst"));
+    try (BackupReader reader = open("t.tzst")) {
+      assertThat(reader.files("")).hasSize(121);
+      assertThat(reader.faults("")).isEmpty();
+    }
+    byte[] whole = Files.readAllBytes(directory.resolve("t.tzst"));
+    Files.write(directory.resolve("cut.tzst"), Arrays.copyOf(whole, whole.length / 2));
+    Files.write(directory.resolve("other.zip"), whole);
+    Files.write(directory.resolve("other.tar"), whole);
+    Files.write(directory.resolve("other.tar.gz"), whole);
+    try (TarArchiveOutputStream tar =
+        new TarArchiveOutputStream(Files.newOutputStream(directory.resolve("long.tar")))) {
+      tar.setLongFileMode(TarArchiveOutputStream.LONGFILE_GNU);
+      tar.putArchiveEntry(new TarArchiveEntry("x".repeat(70_000)));
+      tar.closeArchiveEntry();
+    }
+    for (String name : List.of("cut.tzst", "other.zip", "other.tar", "other.tar.gz", "long.tar")) {
+      refused(ErrorCode.BACKUP_DAMAGED, () -> open(name));
+    }
+    Files.createDirectory(directory.resolve("inner"));
+    try (TarArchiveOutputStream tar =
+        new TarArchiveOutputStream(Files.newOutputStream(directory.resolve("inner/up.tar")))) {
+      tar.putArchiveEntry(new TarArchiveEntry("../outside", true));
+      tar.closeArchiveEntry();
+      TarArchiveEntry link = new TarArchiveEntry(".backup", TarConstants.LF_SYMLINK);
+      link.setLinkName("../t.tzst");
+      tar.putArchiveEntry(link);
+      tar.closeArchiveEntry();
+    }
+    refused(ErrorCode.BACKUP_NOT_FOUND, () -> open("inner/up.tar"));
+    assertThat(directory.resolve("outside")).doesNotExist();
   }
 }

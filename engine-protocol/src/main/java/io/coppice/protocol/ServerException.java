@@ -4,7 +4,6 @@ import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.io.IOException;
-import java.util.stream.Stream;
 
 /**
  * An error that a server has reported, as opposed to trouble with the connection to it.
@@ -26,12 +25,7 @@ public final class ServerException extends EngineException {
 
   /** An error with ClickHouse's number, which need not be among the {@link ErrorCode}s. */
   public ServerException(int number, String message) {
-    super(
-        Stream.of(ErrorCode.values())
-            .filter(code -> code.number() == number)
-            .findFirst()
-            .orElse(ErrorCode.UNKNOWN_EXCEPTION),
-        message);
+    super(ErrorCode.ofNumber(number), message);
     this.number = number;
   }
 

@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.DdlConfig;
 import io.coppice.engine.Engine;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.SetSettings;
 import io.coppice.language.statement.Statement;
@@ -49,6 +50,10 @@ public final class ClusterDdl {
 
   private static void run(
       Session template, Statement statement, String database, Map<String, Literal> settings) {
+    if (statement instanceof Backup backup) {
+      template.join(backup);
+      return;
+    }
     // The query of CREATE TABLE AS SELECT is resolved in the database of the new table.
     Session session =
         template.copyIn(

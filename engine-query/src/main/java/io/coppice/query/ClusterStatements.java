@@ -11,6 +11,7 @@ import io.coppice.distributed.ddl.HostId;
 import io.coppice.distributed.ddl.HostResult;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
@@ -66,15 +67,7 @@ final class ClusterStatements {
   }
 
   private DdlNode node() {
-    return context
-        .engine()
-        .ddl()
-        .node()
-        .orElseThrow(
-            () ->
-                new EngineException(
-                    ErrorCode.NO_ELEMENTS_IN_CONFIG,
-                    "ON CLUSTER needs distributed_ddl in the server's configuration, or ClusterDdl.start in Java"));
+    return context.engine().ddl().requireNode();
   }
 
   static boolean runs(Statement statement) {
@@ -87,11 +80,21 @@ final class ClusterStatements {
     return statement instanceof OnCluster on ? queue(on) : waitAgain((SystemCommand) statement);
   }
 
-  private Optional<Rows> queue(OnCluster on) {
+  private void requireAllowed() {
     if (settings.containsKey(ALLOWED) && !Settings.flag(settings, ALLOWED)) {
       throw new EngineException(
           ErrorCode.QUERY_IS_PROHIBITED, "ON CLUSTER is forbidden by allow_distributed_ddl = 0");
     }
+  }
+
+  /** A BACKUP or RESTORE as the hosts of a cluster must see it. */
+  Backup forHosts(Backup backup, String cluster) {
+    requireAllowed();
+    return (Backup) qualified(backup, context.engine().distribution().cluster(cluster));
+  }
+
+  private Optional<Rows> queue(OnCluster on) {
+    requireAllowed();
     new Safeguards(context).checkText(on.statement());
     DdlNode node = node();
     Cluster cluster = context.engine().distribution().cluster(on.cluster());

@@ -10,7 +10,7 @@ import io.coppice.engine.Event;
 import io.coppice.engine.Storage;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Script;
-import io.coppice.language.statement.BackupTable;
+import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.CheckTable;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.DescribeTable;
@@ -107,6 +107,12 @@ public final class Session {
   /** Another session, which begins with the database and the settings that this one has now. */
   public Session copy() {
     return copyAs(client);
+  }
+
+  /** Takes part in a BACKUP or RESTORE ON CLUSTER, with this session's access to files. */
+  void join(Backup announced) {
+    requireAllowed(announced);
+    engine.backups().join(announced, client.isPresent());
   }
 
   /** A {@link #copy} in another database, which need not exist. */
@@ -358,6 +364,9 @@ public final class Session {
     if (statement instanceof Explain explain) {
       return Optional.of(new Explanations(context).explain(explain));
     }
+    if (BackupStatements.of(statement).isPresent()) {
+      return Optional.of(BackupStatements.run(context, statement));
+    }
     if (ClusterStatements.runs(statement)) {
       return new ClusterStatements(context).run(statement);
     }
@@ -370,9 +379,6 @@ public final class Session {
     }
     if (statement instanceof DescribeTable describe) {
       return Optional.of(descriptions.describe(describe));
-    }
-    if (statement instanceof BackupTable backup) {
-      return Optional.of(Backups.run(context, backup));
     }
     if (statement instanceof Kill kill) {
       return Optional.of(new Kills(context).kill(kill));

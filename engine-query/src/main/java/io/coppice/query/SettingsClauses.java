@@ -2,6 +2,7 @@ package io.coppice.query;
 
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.CheckTable;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.DeleteRows;
@@ -19,6 +20,7 @@ import io.coppice.language.statement.UpdateRows;
 import io.coppice.parts.table.SettingsRegistry;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 
 /** Finds the SETTINGS clauses of statements. Stateless. */
 final class SettingsClauses {
@@ -33,6 +35,10 @@ final class SettingsClauses {
       }
       both.putAll(insert.settings()); // which win over those of its query
       return both;
+    }
+    Optional<Backup> backup = BackupStatements.of(statement);
+    if (backup.isPresent()) {
+      return BackupStatements.sessionSettings(backup.get());
     }
     if (statement instanceof OnCluster on) {
       return of(on.statement());

@@ -55,7 +55,7 @@ class SystemTablesTest {
               table
                       .name()
                       .matches(
-                          "distribution_queue|distributed_ddl_queue|asynchronous_inserts|merges|mutations|errors|detached_parts|data_skipping_indices"
+                          "backups|distribution_queue|distributed_ddl_queue|asynchronous_inserts|merges|mutations|errors|detached_parts|data_skipping_indices"
                               + "|clusters|processes|query_log|macros|replica.*|zookeeper_log|warnings")
                   ? "0"
                   : "1");
@@ -108,7 +108,7 @@ class SystemTablesTest {
     assertThatThrownBy(() -> text("SELECT * FROM system.nothing"))
         .isInstanceOf(EngineException.class)
         .hasMessageContaining(
-            "system.nothing does not exist; there are asynchronous_inserts, build_options");
+            "system.nothing does not exist; there are asynchronous_inserts, backups");
   }
 
   @Test

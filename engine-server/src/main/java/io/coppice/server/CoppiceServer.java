@@ -1,5 +1,6 @@
 package io.coppice.server;
 
+import io.coppice.backup.BackupConfig;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.DdlConfig;
@@ -59,6 +60,7 @@ public final class CoppiceServer implements AutoCloseable {
   public CoppiceServer(ServerConfig config, UnaryOperator<EngineConfig> adjusted) {
     HttpSettings settings = http(config);
     Optional<DdlConfig> ddl = DdlSection.read(config);
+    BackupConfig backups = BackupsSection.read(config);
     long grace = settings.grace().toSeconds();
     stopLimit =
         Duration.ofSeconds(
@@ -92,6 +94,7 @@ public final class CoppiceServer implements AutoCloseable {
       }
       engine = Engine.open(adjusted.apply(local));
       shutdown.before("closing the tables, which needs the disk and ZooKeeper", engine::close);
+      engine.backups().configure(backups);
       ServerState state =
           new ServerState(
               new ProcessList(

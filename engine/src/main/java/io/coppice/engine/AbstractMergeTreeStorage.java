@@ -16,7 +16,6 @@ import io.coppice.language.statement.OptimizeTable;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.UpdateRows;
-import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.VirtualColumns;
 import io.coppice.parts.set.Part;
@@ -82,8 +81,8 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
 
   abstract void dropAllParts(Map<String, Literal> settings) throws IOException;
 
-  /** Adds parts that lie durably in directories of the table, unless a last check throws. */
-  abstract void adopt(Map<PartName, String> parts, Runnable check) throws IOException;
+  /** The record of what an unfinished RESTORE has added. */
+  abstract RestoredParts restored(String key);
 
   abstract Optional<String> merge(OptimizeOptions options, Map<String, Literal> settings)
       throws IOException;
@@ -192,6 +191,7 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
     try {
       if (table.partSet().active().isEmpty()) {
         table.mutations().forgetAll(); // no part is left that could need one
+        RestoreReceipts.forgetAll(table);
       }
     } finally {
       table.commits().writeLock().unlock();

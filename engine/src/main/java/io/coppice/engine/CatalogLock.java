@@ -55,6 +55,19 @@ final class CatalogLock {
         });
   }
 
+  /** Runs a step that changes nothing, while no change runs. */
+  <T> T reading(Step<T> step) throws IOException {
+    lock.lock();
+    try {
+      if (closed) {
+        throw new IllegalStateException("the engine is closed");
+      }
+      return step.run();
+    } finally {
+      lock.unlock();
+    }
+  }
+
   <T> T changed(String what, Step<T> step) {
     lock.lock();
     try {

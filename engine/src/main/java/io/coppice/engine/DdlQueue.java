@@ -97,6 +97,16 @@ public final class DdlQueue {
     return Optional.ofNullable(running.get()).map(Running::node);
   }
 
+  /** This engine in the queue. Throws NO_ELEMENTS_IN_CONFIG unless the worker runs. */
+  public DdlNode requireNode() {
+    return node()
+        .orElseThrow(
+            () ->
+                new EngineException(
+                    ErrorCode.NO_ELEMENTS_IN_CONFIG,
+                    "ON CLUSTER needs distributed_ddl in the server's configuration, or ClusterDdl.start in Java"));
+  }
+
   /** Stops the worker. The next start resumes its entries. */
   public void stop() {
     Running was = running.getAndSet(null);

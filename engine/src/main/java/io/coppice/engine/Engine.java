@@ -51,6 +51,7 @@ public final class Engine implements AutoCloseable {
   private final EngineResources resources;
   private final TableRegistry registry;
   private final DdlQueue ddl;
+  private final Backups backups;
 
   /** Opens a directory with the defaults, making it if it is not there. */
   public static Engine open(Path directory) {
@@ -84,6 +85,7 @@ public final class Engine implements AutoCloseable {
     boolean opened = false;
     try {
       registry = new TableRegistry(resources);
+      backups = new Backups(new EngineBackupHost(this, resources, registry));
       opened = true;
     } finally {
       if (!opened) {
@@ -139,6 +141,12 @@ public final class Engine implements AutoCloseable {
   /** Its part in ON CLUSTER statements. Internal. */
   public DdlQueue ddl() {
     return ddl;
+  }
+
+  /** BACKUP and RESTORE. */
+  public Backups backups() {
+    requireOpen();
+    return backups;
   }
 
   /** Its clusters and Distributed tables. */
@@ -239,10 +247,11 @@ public final class Engine implements AutoCloseable {
 
   /** The table of a name, {@code table} in the default database or {@code database.table}. */
   public Table table(String name) {
-    return table(named(name));
+    return table(tableName(name));
   }
 
-  private static TableName named(String name) {
+  /** The name that a text stands for: {@code table} or {@code database.table}. */
+  public static TableName tableName(String name) {
     // Unlike a statement, a name alone needs no quotes around letters of other alphabets.
     boolean words =
         name.matches("[\\p{L}_][\\p{L}\\p{M}\\p{N}_]*(\\.[\\p{L}_][\\p{L}\\p{M}\\p{N}_]*)?");
@@ -400,7 +409,7 @@ public final class Engine implements AutoCloseable {
 
   /** Drops a table by its name. */
   public void dropTable(String name) {
-    dropTable(named(name), false);
+    dropTable(tableName(name), false);
   }
 
   /**
@@ -484,28 +493,23 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Writes a backup of a table, which ClickHouse restores too; it is durable when this returns.
+   * Writes a backup of a table, which ClickHouse restores too; it is durable when this returns. A
+   * replica is taken as it is, without waiting for the rows of others. {@link #backups} does more.
    *
    * @param as the table's name in the backup
    * @param to an empty directory; it is created if it does not exist
    * @return the backup's id
    * @throws EngineException BACKUP_ALREADY_EXISTS; BACKUP_DAMAGED when a file is not as its
-   *     checksum says; INCONSISTENT_METADATA_FOR_BACKUP while a mutation is not done
+   *     checksum says
    */
   public UUID backupTable(TableName name, TableName as, Disk to) {
-    AbstractMergeTreeStorage table = registry.mergeTree(name);
-    UUID id = config.uuids().get();
-    onDisk(
-        "back up table " + table.name().text(),
-        () ->
-            table.state().using(() -> new TableBackups(this).backup(table, inDefault(as), to, id)));
-    return id;
+    return backups().runOnDisk(false, name, as, to, "coppice_wait_for_rows", 0);
   }
 
   /**
    * Restores a table of a backup, made here or by ClickHouse, once all its files are verified. It
-   * is created if it is not there, unless it is replicated. A plain table gets all parts or none, a
-   * replicated one each by itself; they are durable when this returns.
+   * is created if it does not exist. A plain table gets all parts or none, a replicated one each by
+   * itself; they are durable when this returns. {@link #backups} does more.
    *
    * @param as the table's name here
    * @param besideRows whether a table that has rows may get more
@@ -513,11 +517,7 @@ public final class Engine implements AutoCloseable {
    *     CANNOT_RESTORE_TABLE when the table has rows, or other columns or keys
    */
   public void restoreTable(Disk from, TableName name, TableName as, boolean besideRows) {
-    String what = "restore table " + inDefault(as).text();
-    refuseIfReadOnly(what);
-    onDisk(
-        what,
-        () -> new TableBackups(this).restore(from, inDefault(name), inDefault(as), besideRows));
+    backups().runOnDisk(true, name, as, from, "allow_non_empty_tables", besideRows ? 1 : 0);
   }
 
   /**
@@ -611,6 +611,7 @@ public final class Engine implements AutoCloseable {
   @Override
   public void close() {
     ddl.stop();
+    backups.close();
     resources.asyncInserts().close();
     resources.distribution().beginClose();
     Optional<List<ManagedStorage>> retired = registry.close();

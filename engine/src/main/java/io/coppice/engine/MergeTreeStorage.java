@@ -9,7 +9,6 @@ import io.coppice.engine.store.Mutations.Mutation;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
-import io.coppice.parts.name.PartName;
 import io.coppice.parts.write.PartBuilder;
 import java.io.IOException;
 import java.time.Instant;
@@ -217,8 +216,8 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
   }
 
   @Override
-  void adopt(Map<PartName, String> parts, Runnable check) throws IOException {
-    partitionCommands.adopt(table, parts, check);
+  RestoredParts restored(String key) {
+    return new RestoreReceipts(table, partitionCommands, key);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.coppice.engine;
 
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.SecondNames;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.engine.catalog.Layout;
 import io.coppice.language.statement.Alter;
 import io.coppice.merge.mutate.MutationOptions;
@@ -43,8 +44,14 @@ final class PartCopier {
    * mutations applied. Unchanged files are hard-linked.
    */
   void copy(Part part, Disk root, String to) throws IOException {
+    copy(part, pending(part), table.definition(), root, to);
+  }
+
+  /** As {@link #copy(Part, Disk, String)}, with the changes that lead to a definition. */
+  void copy(
+      Part part, List<Alter.Command> changes, TableDefinition definition, Disk root, String to)
+      throws IOException {
     String from = Layout.store(table.uuid()) + "/" + part.name();
-    List<Alter.Command> changes = pending(part);
     if (changes.isEmpty()) {
       SecondNames.ofDirectory(root, from, to);
       return;
@@ -57,10 +64,7 @@ final class PartCopier {
           place
               + "/"
               + follow(
-                  root.within(place),
-                  part.name(),
-                  changes,
-                  table.hooks().forWriting(table.definition())),
+                  root.within(place), part.name(), changes, table.hooks().forWriting(definition)),
           to);
     } finally {
       root.deleteRecursively(place);
@@ -87,7 +91,9 @@ final class PartCopier {
             new Surroundings(
                 table.resources().config().time(), new SplittableRandom(), ZoneOffset.UTC),
             table.allocator())) {
-      while (task.advance()) {}
+      while (task.advance()) {
+        Cancellation.current().check();
+      }
       return task.take();
     }
   }

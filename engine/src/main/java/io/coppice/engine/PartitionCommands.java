@@ -81,12 +81,12 @@ final class PartitionCommands {
     }
 
     /** The same under the next number. */
-    void attach(TableState table, String directory, PartName old) throws IOException {
+    PartName attach(TableState table, String directory, PartName old) throws IOException {
       long block = table.nextBlock();
-      place(
-          table,
-          directory,
-          new PartName(old.partition(), block, block, attachedLevel(table, old), 0, old.days()));
+      PartName name =
+          new PartName(old.partition(), block, block, attachedLevel(table, old), 0, old.days());
+      place(table, directory, name);
+      return name;
     }
 
     /** A part of {@code detached/} comes back, as the table's definition is now. */
@@ -446,18 +446,29 @@ final class PartitionCommands {
         });
   }
 
-  /** Gives a table parts that lie durably in directories of its own, unless a last check throws. */
-  void adopt(TableState table, Map<PartName, String> parts, Runnable check) throws IOException {
-    table.exclusively(
-        () ->
-            change(
-                List.of(table),
-                change -> {
-                  check.run();
-                  for (Map.Entry<PartName, String> part : parts.entrySet()) {
-                    change.attach(table, part.getValue(), part.getKey());
-                  }
-                }));
+  /** Prepares what is to be renamed together with adopted parts. */
+  interface Receipt {
+    /**
+     * @param names the new name of each part
+     * @return renames of files, as paths below the engine's root
+     */
+    Map<String, String> prepare(Map<PartName, PartName> names) throws IOException;
+  }
+
+  /**
+   * Gives a table parts that lie durably in directories of its own, all or none. The caller has the
+   * table exclusively.
+   */
+  void adopt(TableState table, Map<PartName, String> parts, Receipt receipt) throws IOException {
+    change(
+        List.of(table),
+        change -> {
+          Map<PartName, PartName> names = new LinkedHashMap<>();
+          for (Map.Entry<PartName, String> part : parts.entrySet()) {
+            names.put(part.getKey(), change.attach(table, part.getValue(), part.getKey()));
+          }
+          change.renames.putAll(receipt.prepare(names));
+        });
   }
 
   private void dropDetached(TableState table, PartitionId partition, Map<String, Literal> settings)

@@ -32,7 +32,6 @@ import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 
@@ -149,18 +148,15 @@ final class ReplicatedPartitions {
     List<String> directories() throws IOException;
   }
 
-  /** Commits parts that lie in directories of the table, one after the other. */
-  void adopt(Map<PartName, String> parts) throws IOException {
-    for (Map.Entry<PartName, String> part : parts.entrySet()) {
-      PartName like =
-          new PartName(
-              part.getKey().partition(),
-              0,
-              0,
-              PartitionCommands.attachedLevel(table, part.getKey()));
-      new InsertCommit(protocol.tenures(), ReplicatedInsert.DEFAULT)
-          .run(List.of(taken(part.getValue(), like, false)));
-    }
+  /** Commits a part that lies in a directory of the table, unless its id exists. */
+  void adopt(PartName old, String directory, String id) throws IOException {
+    PartName like =
+        new PartName(old.partition(), 0, 0, PartitionCommands.attachedLevel(table, old));
+    NewPart part = taken(directory, like, false);
+    new InsertCommit(protocol.tenures(), ReplicatedInsert.DEFAULT)
+        .run(
+            List.of(
+                new NewPart(directory, like, part.compact(), part.header(), List.of(id), false)));
   }
 
   private void attachEach(List<String> directories) throws IOException {

@@ -470,9 +470,8 @@ final class ReplicatedStorage extends AbstractMergeTreeStorage implements Replic
   }
 
   @Override
-  void adopt(Map<PartName, String> parts, Runnable check) throws IOException {
-    check.run();
-    partitions.adopt(parts);
+  RestoredParts restored(String key) {
+    return new RestoreIds(table, protocol, partitions, key);
   }
 
   @Override

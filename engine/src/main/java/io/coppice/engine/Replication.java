@@ -48,7 +48,12 @@ public final class Replication {
   private final Replica.Services services;
 
   /** Where the znodes of a table are. */
-  public record Place(String ensembleName, Ensemble ensemble, TablePaths paths) {}
+  public record Place(String ensembleName, Ensemble ensemble, TablePaths paths) {
+    /** The same text on every replica. */
+    String id() {
+      return ensembleName + ":" + paths.root();
+    }
+  }
 
   Replication(ReplicationConfig config, EngineConfig engine) {
     this.config = config;

@@ -1,201 +1,258 @@
 package io.coppice.engine;
 
-import io.coppice.backup.BackupFile;
-import io.coppice.backup.BackupReader;
-import io.coppice.backup.BackupWriter;
+import io.coppice.backup.run.BackupSource;
+import io.coppice.backup.run.Definitions;
+import io.coppice.backup.run.Selection;
 import io.coppice.base.disk.Disk;
-import io.coppice.base.disk.DiskPath;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.language.expression.Literal;
-import io.coppice.language.parse.Parser;
-import io.coppice.language.statement.CreateTable;
+import io.coppice.coordination.Znode;
+import io.coppice.engine.catalog.Catalog;
+import io.coppice.engine.catalog.DatabaseEntry;
+import io.coppice.engine.catalog.Layout;
+import io.coppice.engine.store.PartitionIds;
+import io.coppice.language.statement.Backup;
+import io.coppice.language.statement.CreateDatabase;
+import io.coppice.language.statement.Definition;
 import io.coppice.language.statement.TableName;
-import io.coppice.language.text.ByteText;
-import io.coppice.parts.name.FileNames;
 import io.coppice.parts.name.PartName;
-import io.coppice.parts.set.Part;
-import io.coppice.parts.set.PartSnapshot;
-import io.coppice.replicated.plan.Awaited;
-import io.coppice.replicated.table.SyncMode;
 import java.io.IOException;
-import java.time.Instant;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.UUID;
+import java.util.function.Predicate;
 
-/**
- * One table into a backup and out of one: {@code metadata/DATABASE/TABLE.sql} and {@code
- * data/DATABASE/TABLE/PART/}. Thread-safe.
- */
-record TableBackups(Engine engine) {
-
-  private static String path(TableName name) {
-    return FileNames.escape(name.database().orElseThrow()) + "/" + FileNames.escape(name.table());
+/** Takes the snapshots of a BACKUP. Thread-safe. */
+record TableBackups(TableRegistry registry, EngineResources resources) implements BackupSource {
+  private Selection select(List<Backup.Element> elements) {
+    return Selection.of(elements, new CatalogListing(registry.lock().get(), registry));
   }
 
-  /** Writes the parts that a table has at one moment; it takes inserts and merges meanwhile. */
-  void backup(AbstractMergeTreeStorage storage, TableName as, Disk to, UUID id) throws IOException {
-    TableState table = storage.state();
-    storage.writePatches();
-    List<MutationInfo> before = storage.mutations();
-    CreateTable create = table.create();
-    try (BackupWriter writer = new BackupWriter(to, id);
-        PartSnapshot snapshot = table.completeSnapshot()) {
-      // Asked at once: a mutation is forgotten when the active parts are through it.
-      List<Part> behind =
-          snapshot.parts().stream()
-              .filter(part -> part.name().patch() || !table.changes(part).isEmpty())
-              .toList();
-      boolean mutating =
-          before.stream().anyMatch(mutation -> !mutation.toDo().isEmpty())
-              || !ids(before).containsAll(ids(storage.mutations()));
-      if (mutating
-          || !create.equals(table.create())
-          || behind.stream().anyMatch(part -> !written(part, snapshot))) {
+  private List<ManagedStorage> selected(List<Backup.Element> elements) throws IOException {
+    return registry
+        .lock()
+        .reading(
+            () ->
+                select(elements).tables().stream()
+                    .flatMap(item -> registry.find(item.name()).stream())
+                    .toList());
+  }
+
+  @Override
+  public void sendSpools(List<Backup.Element> elements) throws IOException {
+    for (ManagedStorage storage : selected(elements)) {
+      if (storage instanceof DistributedTable table) {
+        table.flush(Map.of());
+      }
+    }
+  }
+
+  @Override
+  public Snapshot snapshot(
+      List<Backup.Element> elements, boolean withData, Optional<Duration> replicaWait)
+      throws IOException {
+    List<AbstractMergeTreeStorage> tables =
+        selected(elements).stream()
+            .flatMap(storage -> storage.table().stream())
+            .map(Table::storage)
+            .toList();
+    Map<ReplicatedStorage, Integer> synced = new LinkedHashMap<>();
+    for (AbstractMergeTreeStorage table : withData ? tables : List.<AbstractMergeTreeStorage>of()) {
+      try {
+        if (replicaWait.isPresent() && table instanceof ReplicatedStorage replica) {
+          synced.put(replica, partitionVersion(replica));
+          ReplicaWaits.sync(replica.protocol(), replicaWait.get());
+        }
+        table.writePatches();
+      } catch (EngineException e) {
+        if (table.state().isOpen()) {
+          throw e.within(
+              "can't wait for the rows of %s; coppice_wait_for_rows = 0 takes a replica as it is"
+                  .formatted(table.name().text()));
+        }
+      }
+    }
+    Taken taken = new Taken(elements, replicaWait.map(any -> synced));
+    try {
+      return registry.lock().reading(() -> taken.take(withData));
+    } catch (IOException | RuntimeException e) {
+      taken.close();
+      throw e;
+    }
+  }
+
+  /** Grows when a partition is dropped, replaced or moved, which takes replicas a while. */
+  private static int partitionVersion(ReplicatedStorage table) {
+    String path = table.protocol().tenures().replica().paths().of("alter_partition_version");
+    return ReplicaWaits.ask(
+        table.protocol(),
+        session -> {
+          session.sync();
+          return session.get(path).map(Znode::version).orElse(0);
+        });
+  }
+
+  /** All tables are taken under the catalog's lock, so no rename or move comes between them. */
+  private final class Taken implements Snapshot {
+    private final List<Backup.Element> elements;
+
+    /** The partition version of each replica before it was synced; empty if none is to be. */
+    private final Optional<Map<ReplicatedStorage, Integer>> synced;
+
+    private final Map<String, CreateDatabase> databases = new HashMap<>();
+    private final Map<TableName, TableSnapshot> tables = new LinkedHashMap<>();
+    private final Map<TableName, TableCopy> definitions = new HashMap<>();
+    private final Map<TableName, String> places = new HashMap<>();
+    private Optional<String> unsynced = Optional.empty();
+    private Selection selection;
+
+    Taken(List<Backup.Element> elements, Optional<Map<ReplicatedStorage, Integer>> synced) {
+      this.elements = elements;
+      this.synced = synced;
+    }
+
+    Taken take(boolean withData) throws IOException {
+      Catalog catalog = registry.lock().get();
+      selection = select(elements);
+      for (String name : selection.databases()) {
+        DatabaseEntry entry = catalog.requireDatabase(name);
+        databases.put(
+            name,
+            new CreateDatabase(
+                false,
+                false,
+                name,
+                Optional.of(entry.uuid().toString()),
+                Optional.of(new Definition("Atomic", List.of())),
+                entry.comment()));
+      }
+      for (Selection.Item item : selection.tables()) {
+        Optional<String> text = catalog.unservedText(item.name());
+        Optional<ManagedStorage> storage =
+            text.isPresent() ? Optional.empty() : Optional.of(registry.storage(item.name()));
+        if (storage.flatMap(Storage::table).isPresent()) {
+          takeParts(item, TableRegistry.mergeTree(storage.get()), withData);
+        } else if (item.partitions().isEmpty()) {
+          if (text.isPresent()) {
+            requireNoData(item.name(), text.get(), withData);
+          }
+          definitions.put(
+              item.name(),
+              new TableCopy(
+                  storage.map(one -> one.create().withUuid(one.uuid())),
+                  text.orElse(""),
+                  "",
+                  Map.of(),
+                  List.of()));
+        } else {
+          throw TableSnapshot.noPartitions(item.name());
+        }
+      }
+      return this;
+    }
+
+    private void takeParts(
+        Selection.Item item, AbstractMergeTreeStorage storage, boolean withData) {
+      Predicate<PartName> chosen =
+          item.partitions().isEmpty()
+              ? part -> true
+              : PartitionIds.anyOf(storage.definition(), item.partitions(), resources.allocator());
+      tables.put(item.name(), new TableSnapshot(storage, withData, chosen));
+      if (storage instanceof ReplicatedStorage replica) {
+        places.put(
+            item.name(), resources.replication().orElseThrow().place(storage.state().entry()).id());
+        if (synced.filter(all -> !all.containsKey(replica)).isPresent()) {
+          unsynced = Optional.of("table " + item.name().text() + " has just appeared");
+        }
+      }
+      if (tables.get(item.name()).patched()
+          && (storage.state().readOnly() || storage.replicated().isPresent())) {
         throw EngineException.of(
             ErrorCode.INCONSISTENT_METADATA_FOR_BACKUP,
-            "can't back up table %s while an ALTER or UPDATE is pending; wait for system.mutations, or OPTIMIZE it",
-            table.name().text());
+            "can't back up table %s while an UPDATE is pending; OPTIMIZE it",
+            item.name().text());
       }
-      writer.add(
-          "metadata/" + path(as) + ".sql",
-          ByteText.bytes(create.named(false, as, Optional.of(table.uuid().toString())).text()));
-      for (Part part : snapshot.parts()) {
-        if (!part.name().patch() && part.loaded().orElseThrow().rowCount() > 0) {
-          writer.addPart(
-              "data/" + path(as) + "/" + part.name(), table.directory().within(part.name().text()));
-        }
-      }
-      writer.finish(Instant.ofEpochMilli(engine.config().time().wallMillis()));
     }
-  }
 
-  private static List<String> ids(List<MutationInfo> mutations) {
-    return mutations.stream().map(MutationInfo::id).toList();
-  }
-
-  /** Whether nothing is lost without it: it is empty, or a patch that all parts have in them. */
-  private static boolean written(Part part, PartSnapshot all) {
-    return part.loaded().orElseThrow().rowCount() == 0
-        || part.name().patch()
-            && all.parts().stream()
-                .filter(
-                    other ->
-                        part.name()
-                            .patchedPartition()
-                            .equals(Optional.of(other.name().partition())))
-                .allMatch(other -> other.name().dataVersion() >= part.name().dataVersion());
-  }
-
-  /** Verifies all of a table's files, makes the table if need be, and gives it the parts. */
-  void restore(Disk from, TableName name, TableName as, boolean besideRows) throws IOException {
-    BackupReader backup = new BackupReader(from);
-    CreateTable create =
-        Parser.createTable(ByteText.of(backup.bytes("metadata/" + path(name) + ".sql")))
-            .named(false, as, Optional.empty());
-    String data = "data/" + path(name);
-    List<EngineException> faults = backup.faults(data);
-    if (!faults.isEmpty()) {
-      throw faults.get(0).within("nothing of table " + name.text() + " was restored");
-    }
-    for (BackupFile mutation : backup.files(data + "/mutations")) {
-      if (ByteText.of(backup.bytes(mutation.name()))
-          .matches("(?s).*(RENAME|DROP|MODIFY) COLUMN.*")) {
+    private void requireNoData(TableName name, String text, boolean withData) throws IOException {
+      Optional<String> directory = Definitions.uuid(text).map(Layout::store);
+      Disk disk = resources.disk();
+      if (Definitions.hasInnerTable(text)
+          || (withData
+              && directory.isPresent()
+              && disk.exists(directory.get())
+              && !disk.list(directory.get()).isEmpty())) {
         throw EngineException.of(
-            ErrorCode.NOT_IMPLEMENTED,
-            "can't restore %s: its parts had not yet applied the ALTER in %s; make the backup when that is done",
-            name.text(),
-            mutation.name());
+            ErrorCode.CANNOT_BACKUP_TABLE,
+            "%s has data in a form that is not supported; leave it out with EXCEPT TABLES",
+            name.text());
       }
     }
-    if (Replication.of(create) && engine.findTable(as).isEmpty()) {
-      throw EngineException.of(
-          ErrorCode.CANNOT_RESTORE_TABLE,
-          "table %s is not created by RESTORE, because it would join the replicas that the backup is of; create it first, with a path of its own if those are to stay as they are: %s",
-          as.text(),
-          create.text());
+
+    @Override
+    public Selection selection() {
+      return selection;
     }
-    Table table = engine.findTable(as).orElseGet(() -> engine.createTable(create));
-    table.storage().state().refuseIfReadOnly("restore");
-    table
-        .replica()
-        .ifPresent(
-            replica ->
-                replica.sync(
-                    SyncMode.LIGHTWEIGHT, Awaited.DEFAULT.limit())); // it may only seem empty
-    table.storage().state().using(() -> fill(table.storage(), create, backup, data, besideRows));
-  }
 
-  /** All that says what parts hold; a replicated table may get those of a plain one. */
-  private static List<Object> structure(CreateTable create) {
-    return List.of(
-        create.columns().stream().map(column -> List.of(column.name(), column.type())).toList(),
-        create.engine().map(kind -> kind.name().replaceFirst("^Replicated", "")),
-        create.engine().stream()
-            .flatMap(kind -> kind.arguments().stream())
-            .dropWhile(Literal.class::isInstance)
-            .toList(),
-        create.indexes(),
-        create.partitionBy(),
-        create.primaryKey(),
-        create.orderBy(),
-        create.settings().getOrDefault("index_granularity", Literal.IntegerLiteral.of(8192)));
-  }
-
-  private void fill(
-      AbstractMergeTreeStorage storage,
-      CreateTable create,
-      BackupReader backup,
-      String data,
-      boolean besideRows)
-      throws IOException {
-    TableState table = storage.state();
-    Runnable admit =
-        () -> {
-          if (!structure(table.create()).equals(structure(create))) {
-            throw EngineException.of(
-                ErrorCode.CANNOT_RESTORE_TABLE,
-                "can't restore into %s: the backup has %s; use AS and another name",
-                table.create().text(),
-                create.text());
-          }
-          if (!besideRows && storage.rowCount() > 0) {
-            throw EngineException.of(
-                ErrorCode.CANNOT_RESTORE_TABLE,
-                "table %s has %d rows; restore AS another table, or add to them by SETTINGS allow_non_empty_tables = 1",
-                table.name().text(),
-                storage.rowCount());
-          }
-        };
-    admit.run();
-    // In the order of their blocks, which says what replaces what.
-    Map<PartName, String> staged = new TreeMap<>();
-    try {
-      for (String directory :
-          backup.files(data).stream()
-              .map(file -> DiskPath.names(file.name()).get(3))
-              .distinct()
-              .filter(name -> !name.equals("mutations"))
-              .toList()) {
-        PartName part = PartitionCommands.partName(table, directory);
-        if (part.patch()) {
-          throw EngineException.of(
-              ErrorCode.NOT_IMPLEMENTED,
-              "can't restore patch part %s; APPLY PATCHES before the backup is made",
-              part);
+    @Override
+    public Optional<String> obstacle() throws IOException {
+      for (Map.Entry<TableName, TableSnapshot> table : tables.entrySet()) {
+        if (!table.getValue().current()) {
+          return Optional.of("table " + table.getKey().text() + " was renamed, altered or dropped");
         }
-        staged.put(part, table.temporary());
-        backup.copy(data + "/" + directory, table.directory(), staged.get(part));
+        if (table.getValue().patched()) {
+          return Optional.of("table " + table.getKey().text() + " has a new UPDATE");
+        }
       }
-      table.directory().syncDirectory("");
-      storage.adopt(staged, admit);
-    } finally {
-      for (String directory : staged.values()) {
-        table.directory().deleteRecursively(directory);
+      if (!registry.lock().reading(() -> select(elements)).equals(selection)) {
+        return Optional.of("a table was created, renamed or dropped");
       }
+      // Rows that move between two replicated tables could be in both snapshots, or in neither.
+      for (Map.Entry<ReplicatedStorage, Integer> replica : synced.orElse(Map.of()).entrySet()) {
+        if (tables.size() > 1
+            && replica.getKey().state().isOpen()
+            && partitionVersion(replica.getKey()) != replica.getValue()) {
+          return Optional.of("a partition of " + replica.getKey().name().text() + " was changed");
+        }
+      }
+      return unsynced;
+    }
+
+    @Override
+    public Map<String, Integer> schemaVersions() {
+      Map<String, Integer> versions = new TreeMap<>();
+      places.forEach(
+          (name, place) -> versions.put(place, tables.get(name).schemaVersion().orElseThrow()));
+      return versions;
+    }
+
+    @Override
+    public CreateDatabase database(String name) {
+      return databases.get(name);
+    }
+
+    @Override
+    public TableCopy table(TableName name) throws IOException {
+      return tables.containsKey(name)
+          ? tables.get(name).copy(places.getOrDefault(name, ""))
+          : definitions.get(name);
+    }
+
+    @Override
+    public void close() {
+      for (TableSnapshot table : tables.values()) {
+        try {
+          table.close();
+        } catch (IOException e) {
+          System.getLogger(TableBackups.class.getName())
+              .log(System.Logger.Level.WARNING, "temporary parts stay until the next start", e);
+        }
+      }
+      tables.clear();
     }
   }
 }

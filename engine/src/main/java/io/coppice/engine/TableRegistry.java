@@ -391,6 +391,11 @@ final class TableRegistry {
     return true;
   }
 
+  /** The definition that a new table would get. Throws what CREATE would, and changes nothing. */
+  TableEntry plan(CreateTable create, Map<String, Literal> allowing) {
+    return planned(create, create.name(), allowing);
+  }
+
   /** The complete definition of a new table, checked. */
   private TableEntry planned(CreateTable create, TableName name, Map<String, Literal> allowing) {
     CreateTable complete = factory(create).define(create, name, allowing, context);

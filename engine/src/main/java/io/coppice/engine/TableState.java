@@ -82,6 +82,10 @@ final class TableState {
   @GuardedBy("lock")
   private long dataVersion;
 
+  /** Counts the changes of the name and of the definition. */
+  @GuardedBy("lock")
+  private long entryVersion;
+
   @GuardedBy("lock")
   private int users;
 
@@ -214,6 +218,16 @@ final class TableState {
     lock.lock();
     try {
       return entry;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** A number that grows with each rename and ALTER, also if a later one undoes it. */
+  long entryVersion() {
+    lock.lock();
+    try {
+      return entryVersion;
     } finally {
       lock.unlock();
     }
@@ -429,6 +443,7 @@ final class TableState {
 
   @GuardedBy("lock")
   private void adopt(TableEntry other, TableDefinition changed) {
+    entryVersion += entry.equals(other) ? 0 : 1;
     entry = other;
     definition = changed;
     parts.oldPartsLifetime(

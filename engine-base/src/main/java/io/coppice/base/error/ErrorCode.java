@@ -1,5 +1,7 @@
 package io.coppice.base.error;
 
+import java.util.stream.Stream;
+
 /**
  * What went wrong, as ClickHouse numbers it, with the family it belongs to and whether the same
  * call may be repeated.
@@ -64,7 +66,18 @@ public enum ErrorCode {
   BACKUP_NOT_FOUND(599, Kind.USAGE, Retry.NEVER),
   BACKUP_VERSION_NOT_SUPPORTED(600, Kind.USAGE, Retry.NEVER),
   BACKUP_DAMAGED(601, Kind.CORRUPTION, Retry.NEVER),
+  NO_BASE_BACKUP(602, Kind.USAGE, Retry.NEVER),
+  WRONG_BASE_BACKUP(603, Kind.USAGE, Retry.NEVER),
+  BACKUP_ENTRY_ALREADY_EXISTS(604, Kind.USAGE, Retry.NEVER),
   BACKUP_ENTRY_NOT_FOUND(605, Kind.USAGE, Retry.NEVER),
+  BACKUP_IS_EMPTY(606, Kind.USAGE, Retry.NEVER),
+  CANNOT_RESTORE_DATABASE(607, Kind.USAGE, Retry.NEVER),
+  BACKUP_ENGINE_NOT_FOUND(627, Kind.USAGE, Retry.NEVER),
+  CANNOT_BACKUP_TABLE(647, Kind.USAGE, Retry.NEVER),
+  WRONG_BACKUP_SETTINGS(654, Kind.USAGE, Retry.NEVER),
+  FAILED_TO_SYNC_BACKUP_OR_RESTORE(655, Kind.WEATHER, Retry.LATER),
+  CONCURRENT_ACCESS_NOT_SUPPORTED(587, Kind.WEATHER, Retry.LATER),
+  S3_ERROR(499, Kind.WEATHER, Retry.LATER),
   CANNOT_RESTORE_TABLE(608, Kind.USAGE, Retry.NEVER),
   INCONSISTENT_METADATA_FOR_BACKUP(663, Kind.USAGE, Retry.LATER),
   QUERY_WITH_SAME_ID_IS_ALREADY_RUNNING(216, Kind.USAGE, Retry.LATER),
@@ -262,5 +275,13 @@ public enum ErrorCode {
 
   public Retry retry() {
     return retry;
+  }
+
+  /** The code with ClickHouse's number; UNKNOWN_EXCEPTION if Coppice has none. */
+  public static ErrorCode ofNumber(int number) {
+    return Stream.of(values())
+        .filter(code -> code.number == number)
+        .findFirst()
+        .orElse(UNKNOWN_EXCEPTION);
   }
 }

@@ -84,7 +84,8 @@ public record DdlEntry(
       out.append("initial_query_id: ").append(Escapes.escape(queryId)).append('\n');
     }
     if (version >= 6) {
-      out.append("is_backup_restore: 0\n");
+      boolean backup = query.startsWith("BACKUP ") || query.startsWith("RESTORE ");
+      out.append("is_backup_restore: ").append(backup ? "1\n" : "0\n");
     }
     if (version >= 7) {
       out.append("parent: -\n");

@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.AttachTable;
+import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.DeleteRows;
 import io.coppice.language.statement.Detach;
@@ -54,7 +55,9 @@ public final class DdlStatements {
 
   /** The statement with a database in every name of a table. */
   public static Statement qualified(Statement statement, String database) {
-    return renamed(statement, name -> name.in(database));
+    return statement instanceof Backup backup
+        ? backup.in(database)
+        : renamed(statement, name -> name.in(database));
   }
 
   /** The tables that a statement names, its subject first. Those of subqueries are not included. */

@@ -10,7 +10,7 @@ public record HostId(String name, int port) {
   }
 
   /** The host of an id; a malformed id is kept as a name with port 0. */
-  static HostId parse(String id) {
+  public static HostId parse(String id) {
     int colon = id.lastIndexOf(':');
     if (colon < 0 || !id.substring(colon + 1).matches("[0-9]{1,5}")) {
       return new HostId(id, 0);

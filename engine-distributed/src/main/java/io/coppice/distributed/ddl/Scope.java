@@ -1,5 +1,6 @@
 package io.coppice.distributed.ddl;
 
+import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Detach;
@@ -18,7 +19,10 @@ import java.util.stream.Stream;
  * the queue, and others run side by side.
  */
 record Scope(Set<String> shared, Set<String> exclusive) {
-  /** The scope of KILL, which must pass the entry that it is to stop. */
+  /**
+   * The scope of KILL, which must pass the entry that it is to stop; and of BACKUP and RESTORE,
+   * whose entries only start them.
+   */
   static final Scope NOTHING = new Scope(Set.of(), Set.of());
 
   private static final String ALL = "all";
@@ -28,7 +32,7 @@ record Scope(Set<String> shared, Set<String> exclusive) {
 
   /** The scope of a statement whose names are qualified. */
   static Scope of(Statement statement) {
-    if (statement instanceof Kill) {
+    if (statement instanceof Kill || statement instanceof Backup) {
       return NOTHING;
     }
     Set<String> shared = new HashSet<>(Set.of(ALL));

@@ -142,6 +142,7 @@ public final class SystemTables {
     ServerState.addTo(sources);
     DistributedTables.addTo(sources);
     sources.put("distributed_ddl_queue", DdlQueueTable::rows);
+    sources.put("backups", BackupsTable::rows);
     StatisticsTables.addTo(sources);
     Map<String, SystemTable> tables = new LinkedHashMap<>();
     columns.forEach(

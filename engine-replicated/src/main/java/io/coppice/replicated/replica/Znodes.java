@@ -9,9 +9,8 @@ import io.coppice.coordination.MultiResult.Refused;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.SessionLostException;
+import io.coppice.coordination.Subtrees;
 import io.coppice.coordination.Znode;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NavigableMap;
@@ -109,19 +108,6 @@ public final class Znodes {
 
   /** What deletes nodes and all below them, children first. 1 RTT for each level. */
   public static List<Op> deletion(Coordinator session, List<String> roots) {
-    List<Op> ops = new ArrayList<>();
-    for (List<String> level = roots; !level.isEmpty(); ) {
-      Iterator<Optional<Znode>> nodes =
-          session.read(level.stream().map(Read::children).toList()).iterator();
-      List<String> below = new ArrayList<>();
-      for (String path : level) {
-        Optional<Znode> node = nodes.next();
-        node.ifPresent(there -> ops.add(Op.delete(path)));
-        names(node).forEach(name -> below.add(path + "/" + name));
-      }
-      level = below;
-    }
-    Collections.reverse(ops);
-    return ops;
+    return Subtrees.deletion(session, roots);
   }
 }

@@ -348,11 +348,6 @@ class StatementStoriesTest extends TwoReplicas {
     assertThat(
             refused(
                 ErrorCode.CANNOT_RESTORE_TABLE,
-                () -> b.engine().restoreTable(backup, table, TableName.of("old"), false)))
-        .contains("would join");
-    assertThat(
-            refused(
-                ErrorCode.CANNOT_RESTORE_TABLE,
                 () -> b.engine().restoreTable(backup, table, table, false)))
         .contains("has 2 rows");
     b.sql("TRUNCATE TABLE t");

@@ -168,24 +168,25 @@ public final class Catalog {
       }
       String table = FileNames.unescape(stem(entry.name()));
       TableName name = TableName.of(database.name(), table);
-      String text = read(path);
-      Optional<String> other = OtherKinds.of(text);
-      if (other.isPresent()) {
-        Optional<TableName> source = OtherKinds.fedBy(text, database.name());
-        unservedTables.put(
-            name,
-            new Unserved(
-                name.text(),
-                other.get(),
-                source,
-                source.isPresent() ? OtherKinds.query(text) : ""));
-        continue;
-      }
-      try {
-        tables.get(database.name()).put(table, tableOf(name, path, text));
-      } catch (EngineException e) {
-        unservedTables.put(name, new Unserved(name.text(), e.getMessage()));
-      }
+      load(name, path, read(path));
+    }
+  }
+
+  private void load(TableName name, String path, String text) throws IOException {
+    String database = name.database().orElseThrow();
+    Optional<String> other = OtherKinds.of(text);
+    if (other.isPresent()) {
+      Optional<TableName> source = OtherKinds.fedBy(text, database);
+      unservedTables.put(
+          name,
+          new Unserved(
+              name.text(), other.get(), source, source.isPresent() ? OtherKinds.query(text) : ""));
+      return;
+    }
+    try {
+      tables.get(database).put(name.table(), tableOf(name, path, text));
+    } catch (EngineException e) {
+      unservedTables.put(name, new Unserved(name.text(), e.getMessage()));
     }
   }
 
@@ -331,6 +332,29 @@ public final class Catalog {
     List<Journal.Change> all = new ArrayList<>(changes);
     Receipts.take().ifPresent(path -> all.add(Journal.Change.write(path, Receipts.TEXT)));
     Journal.apply(disk, all);
+  }
+
+  /**
+   * The stored statement of a view or table that is not supported, if there is one of this name.
+   */
+  public Optional<String> unservedText(TableName name) throws IOException {
+    return unservedTables.containsKey(name) ? Optional.of(read(file(name))) : Optional.empty();
+  }
+
+  /** The names of the views and tables that are not supported. */
+  public List<TableName> unservedTableNames() {
+    return List.copyOf(unservedTables.keySet());
+  }
+
+  /** The names of the databases that are not supported. */
+  public List<String> unservedDatabaseNames() {
+    return List.copyOf(unservedDatabases.keySet());
+  }
+
+  /** Stores the ATTACH statement of something that is not supported, under a name that is free. */
+  public void keepUnserved(TableName name, String text) throws IOException {
+    apply(List.of(Journal.Change.write(file(name), text)));
+    load(name, file(name), text);
   }
 
   /** Forgets a database until {@link #attachDatabase} or the next start; no file changes. */

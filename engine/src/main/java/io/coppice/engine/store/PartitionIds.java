@@ -44,6 +44,14 @@ public final class PartitionIds {
     return part -> part.partition().equals(id);
   }
 
+  /** Whether a part is in one of some partitions. */
+  public static Predicate<PartName> anyOf(
+      TableDefinition table, List<PartitionId> partitions, BufferAllocator allocator) {
+    List<Predicate<PartName>> each =
+        partitions.stream().map(partition -> meant(table, partition, allocator)).toList();
+    return part -> each.stream().anyMatch(one -> one.test(part));
+  }
+
   /** The id of a partition that is not ALL. */
   public static String id(TableDefinition table, PartitionId partition, BufferAllocator allocator) {
     if (partition instanceof PartitionId.Id id) {

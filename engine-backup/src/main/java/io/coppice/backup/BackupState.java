@@ -1,0 +1,55 @@
+package io.coppice.backup;
+
+import io.coppice.base.error.EngineException;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * A BACKUP or RESTORE at one moment: a row of {@code system.backups}.
+ *
+ * @param name the location, without keys
+ * @param base the base backup's location; empty text if none was given
+ * @param doneFiles the files that this engine has copied so far
+ * @param doneBytes their bytes
+ * @param plannedBytes what {@code doneBytes} will reach, once that is known
+ */
+public record BackupState(
+    String id,
+    String name,
+    String base,
+    String queryId,
+    Status status,
+    Optional<EngineException> error,
+    Instant started,
+    Optional<Instant> ended,
+    Totals totals,
+    long doneFiles,
+    long doneBytes,
+    long plannedBytes) {
+  /** ClickHouse's states. */
+  public enum Status {
+    CREATING_BACKUP,
+    BACKUP_CREATED,
+    BACKUP_FAILED,
+    RESTORING,
+    RESTORED,
+    RESTORE_FAILED,
+    BACKUP_CANCELLED,
+    RESTORE_CANCELLED
+  }
+
+  /**
+   * The size of a backup.
+   *
+   * @param files those that the manifest lists
+   * @param bytes their sum
+   * @param storedFiles those that are neither empty, nor duplicates, nor in the base
+   * @param storedBytes their sum; after a BACKUP, with the manifest
+   * @param compressedBytes the same, or the size of the archive that was written
+   */
+  public record Totals(
+      long files, long bytes, long storedFiles, long storedBytes, long compressedBytes) {
+    /** Nothing is known yet. */
+    public static final Totals NONE = new Totals(0, 0, 0, 0, 0);
+  }
+}

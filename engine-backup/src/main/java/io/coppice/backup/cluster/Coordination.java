@@ -1,0 +1,35 @@
+package io.coppice.backup.cluster;
+
+import io.coppice.base.duty.Scheduler;
+import io.coppice.base.time.TimeSource;
+import io.coppice.coordination.Ensemble;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+
+/**
+ * What an ON CLUSTER operation needs of its host.
+ *
+ * @param scheduler runs the watcher in its lane COORDINATION
+ * @param root the path of all operations in ZooKeeper
+ * @param hostTimeout how long a host may be without a session before it counts as dead
+ */
+public record Coordination(
+    Ensemble ensemble, Scheduler scheduler, TimeSource time, String root, Duration hostTimeout) {
+  /** How long a host tries to reach ZooKeeper in the middle of an operation. */
+  static final Duration OUTAGE_LIMIT = Duration.ofMinutes(10);
+
+  private static final Duration LONGEST_BACK_OFF = Duration.ofSeconds(5);
+
+  /**
+   * The wait after some failures in a row. It doubles from 0.1 s, and stays within a third of the
+   * timeout, so that a host that only waits is never taken for dead.
+   */
+  public Duration backOff(int failures) {
+    return Collections.min(
+        List.of(
+            Duration.ofMillis(100L << Math.min(failures - 1, 6)),
+            LONGEST_BACK_OFF,
+            hostTimeout.dividedBy(3)));
+  }
+}

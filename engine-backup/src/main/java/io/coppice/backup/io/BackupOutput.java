@@ -1,0 +1,184 @@
+package io.coppice.backup.io;
+
+import io.coppice.backup.store.FileStore;
+import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import java.io.BufferedOutputStream;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.NoSuchFileException;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * A backup that is being written. Its creator claims it with a lock file that holds the backup's
+ * UUID. The manifest comes last, so a backup that has one is whole.
+ *
+ * <p>Its owner closes it. Closing deletes a backup that this writer has claimed and not committed.
+ */
+public abstract class BackupOutput implements Closeable {
+  /** The name of the manifest. */
+  public static final String MANIFEST = ".backup";
+
+  static final String LOCK = ".lock";
+
+  final FileStore store;
+  private final String lock;
+  private final byte[] owner;
+  private boolean claimed;
+
+  /** Writes the same bytes each time. */
+  public interface Writer {
+    void writeTo(OutputStream out) throws IOException;
+  }
+
+  BackupOutput(FileStore store, String lock, UUID uuid) {
+    this.store = store;
+    this.lock = lock;
+    this.owner = uuid.toString().getBytes(StandardCharsets.US_ASCII);
+  }
+
+  /** A backup in the root of a disk. */
+  public static BackupOutput on(Disk disk, UUID uuid) {
+    return new DirectoryOutput(new DirectoryStore(disk, "", true), uuid);
+  }
+
+  /** How messages name it. */
+  public abstract String describe();
+
+  /** Begins a file. Up to {@link #parallelism} threads may write at a time. */
+  public abstract FileStore.Output create(String name, long sizeBytes) throws IOException;
+
+  /** How many files are best written at a time. */
+  public abstract int parallelism();
+
+  /** The files as other hosts see them; empty for an archive, which has one writer. */
+  public abstract Optional<FileStore> shared();
+
+  /** Announces about how many bytes will be written. */
+  public void expect(long sizeBytes) {}
+
+  /** Whether the location holds nothing but the lock. */
+  abstract boolean isFree() throws IOException;
+
+  abstract void writeManifest(Writer manifest, long sizeBytes) throws IOException;
+
+  abstract void discard() throws IOException;
+
+  /** The bytes at the destination, given the sum of the files. Known after the commit. */
+  public long storedBytes(long fileBytes) {
+    return fileBytes;
+  }
+
+  /**
+   * Takes the location.
+   *
+   * @throws EngineException BACKUP_ALREADY_EXISTS
+   */
+  public final void claim() throws IOException {
+    requireFree();
+    try (FileStore.Output out = store.create(lock, owner.length)) {
+      out.write(ByteBuffer.wrap(owner));
+      out.finish();
+    } catch (FileAlreadyExistsException e) {
+      throw new EngineException(
+          ErrorCode.BACKUP_ALREADY_EXISTS,
+          "another backup is being written to %s. If it has died, delete what it left, with %s"
+              .formatted(describe(), store.describe(lock)),
+          e);
+    }
+    try {
+      requireFree(); // another backup may have begun and finished meanwhile
+      claimed = true;
+    } finally {
+      if (!claimed) {
+        store.delete(lock);
+      }
+    }
+  }
+
+  private void requireFree() throws IOException {
+    if (!isFree()) {
+      throw EngineException.of(
+          ErrorCode.BACKUP_ALREADY_EXISTS,
+          "can't write a backup to %s, which exists and is not empty; choose another location",
+          describe());
+    }
+  }
+
+  /** Whether the lock is there and belongs to this backup. */
+  public final boolean isLocked() throws IOException {
+    try (InputStream in = Channels.newInputStream(store.open(lock))) {
+      return Arrays.equals(in.readNBytes(owner.length + 1), owner);
+    } catch (NoSuchFileException e) {
+      return false;
+    }
+  }
+
+  /** Throws FAILED_TO_SYNC_BACKUP_OR_RESTORE unless it {@link #isLocked}. */
+  public final void requireLocked() throws IOException {
+    if (!isLocked()) {
+      throw EngineException.of(
+          ErrorCode.FAILED_TO_SYNC_BACKUP_OR_RESTORE,
+          "%s was deleted or taken by another backup while this one was being written",
+          store.describe(lock));
+    }
+  }
+
+  /** Makes the names of the files that were written durable. */
+  public final void flush() throws IOException {
+    store.syncNames();
+  }
+
+  /**
+   * Writes the manifest and removes the lock.
+   *
+   * @return the size of the manifest
+   */
+  public final long commit(Writer manifest) throws IOException {
+    CountingStream size = new CountingStream(bytes -> {});
+    manifest.writeTo(size);
+    flush();
+    requireLocked();
+    writeManifest(manifest, size.count());
+    flush();
+    claimed = false;
+    try {
+      store.delete(lock);
+      flush();
+    } catch (IOException | EngineException e) {
+      System.getLogger(BackupOutput.class.getName())
+          .log(System.Logger.Level.WARNING, "a finished backup keeps " + store.describe(lock), e);
+    }
+    return size.count();
+  }
+
+  /** Writes a whole file and closes it. */
+  public static void write(FileStore.Output file, Writer content) throws IOException {
+    try (file) {
+      OutputStream out = new BufferedOutputStream(new CountingStream(file::write), 1 << 16);
+      content.writeTo(out);
+      out.flush();
+      file.finish();
+    }
+  }
+
+  @Override
+  public final void close() throws IOException {
+    try (store) {
+      if (claimed && isLocked()) {
+        claimed = false;
+        discard();
+        store.delete(lock);
+      }
+    }
+  }
+}

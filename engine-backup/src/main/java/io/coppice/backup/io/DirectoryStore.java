@@ -1,0 +1,175 @@
+package io.coppice.backup.io;
+
+import io.coppice.backup.store.FileStore;
+import io.coppice.base.disk.AtomicFile;
+import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.DiskPath;
+import io.coppice.base.disk.LocalDisk;
+import io.coppice.base.disk.ReadableFile;
+import io.coppice.base.disk.WritableFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.ReadableByteChannel;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** A directory of a {@link Disk}. Thread-safe. */
+public final class DirectoryStore implements FileStore {
+  /** Syncs wait for the device, so more threads than processors help. */
+  private static final int LOCAL_THREADS =
+      Math.max(4, Math.min(16, Runtime.getRuntime().availableProcessors()));
+
+  private final Disk disk;
+  private final String root;
+  private final boolean durable;
+
+  /** The directories that got a name since the last sync. */
+  private final Set<String> changed = ConcurrentHashMap.newKeySet();
+
+  /**
+   * @param root a directory of the disk, which is created when a file is
+   * @param durable whether files and names are synced
+   */
+  public DirectoryStore(Disk disk, String root, boolean durable) {
+    this.disk = disk;
+    this.root = root;
+    this.durable = durable;
+  }
+
+  private String path(String name) {
+    return DiskPath.join(root, name);
+  }
+
+  @Override
+  public String describe(String name) {
+    return disk.describe(path(name));
+  }
+
+  @Override
+  public OptionalLong size(String name) throws IOException {
+    return disk.exists(path(name))
+        ? OptionalLong.of(disk.sizeBytes(path(name)))
+        : OptionalLong.empty();
+  }
+
+  /** Opens a file for random access. The caller closes the result. */
+  ReadableFile openFile(String name) throws IOException {
+    return disk.open(path(name));
+  }
+
+  @Override
+  public ReadableByteChannel open(String name) throws IOException {
+    return FileRange.owning(openFile(name));
+  }
+
+  /** Other disks are used by one thread, so that the order of operations is reproducible. */
+  @Override
+  public int parallelism() {
+    return disk instanceof LocalDisk ? LOCAL_THREADS : 1;
+  }
+
+  @Override
+  public Output create(String name, long sizeBytes) throws IOException {
+    return new Writing(path(name), path(name));
+  }
+
+  @Override
+  public Output createAtomically(String name, long sizeBytes) throws IOException {
+    delete(name + AtomicFile.TEMPORARY_SUFFIX);
+    return new Writing(path(name + AtomicFile.TEMPORARY_SUFFIX), path(name));
+  }
+
+  @Override
+  public void syncNames() throws IOException {
+    Set<String> all = new TreeSet<>();
+    for (String directory : changed) {
+      for (String up = directory; all.add(up); ) {
+        up = DiskPath.parent(up);
+      }
+    }
+    changed.clear();
+    for (String directory : durable ? all : Set.<String>of()) {
+      disk.syncDirectory(directory);
+    }
+  }
+
+  @Override
+  public void delete(String name) throws IOException {
+    if (disk.exists(path(name))) {
+      disk.delete(path(name));
+      changed.add(DiskPath.parent(path(name)));
+    }
+  }
+
+  private List<Disk.Entry> others(String name) throws IOException {
+    return disk.exists(root) ? disk.list(root, other -> !other.equals(name)) : List.of();
+  }
+
+  @Override
+  public boolean isEmptyExcept(String name) throws IOException {
+    return others(name).isEmpty();
+  }
+
+  @Override
+  public void deleteAllExcept(String name) throws IOException {
+    changed.clear();
+    for (Disk.Entry entry : others(name)) {
+      if (entry.directory()) {
+        disk.deleteRecursively(path(entry.name()));
+      } else {
+        delete(entry.name());
+      }
+    }
+  }
+
+  @Override
+  public void close() {}
+
+  private final class Writing implements Output {
+    private final String path;
+    private final String finalPath;
+    private final WritableFile file;
+    private boolean finished;
+
+    Writing(String path, String finalPath) throws IOException {
+      this.path = path;
+      this.finalPath = finalPath;
+      String directory = DiskPath.parent(path);
+      if (!changed.contains(directory)) {
+        disk.createDirectories(directory);
+        changed.add(directory);
+      }
+      file = disk.create(path);
+    }
+
+    @Override
+    public void write(ByteBuffer bytes) throws IOException {
+      file.write(bytes);
+    }
+
+    @Override
+    public void finish() throws IOException {
+      if (durable) {
+        file.sync();
+      }
+      file.close();
+      if (!path.equals(finalPath)) {
+        disk.rename(path, finalPath);
+        changed.add(DiskPath.parent(finalPath));
+      }
+      finished = true;
+    }
+
+    @Override
+    public void close() throws IOException {
+      if (!finished) {
+        finished = true;
+        file.close();
+        disk.delete(path);
+      }
+    }
+  }
+}

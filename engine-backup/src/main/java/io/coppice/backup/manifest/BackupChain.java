@@ -1,0 +1,396 @@
+package io.coppice.backup.manifest;
+
+import io.coppice.backup.io.Allowance;
+import io.coppice.backup.io.BackupOutput;
+import io.coppice.backup.io.ByteSink;
+import io.coppice.backup.io.Locations;
+import io.coppice.backup.store.FileSource;
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.disk.DiskPath;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.statement.Backup;
+import io.coppice.language.statement.BackupLocation;
+import io.coppice.language.statement.Statement;
+import io.coppice.parts.format.ChecksumsFile;
+import java.io.Closeable;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.ReadableByteChannel;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import java.util.zip.ZipException;
+
+/**
+ * A backup with the base backups that it needs. It finds every file by name and lists nothing. Of a
+ * base it keeps only the entries that are used. Thread-safe; its owner closes it.
+ */
+public final class BackupChain implements Closeable {
+  private static final int MOST_SMALL_BYTES = 64 << 20;
+
+  private final List<FileSource> sources = new ArrayList<>();
+  private final NavigableMap<String, List<FileInfo>> directories = new TreeMap<>();
+
+  /** For each base, nearest first, its entries by content. */
+  private final List<Map<Content, FileInfo>> bases = new ArrayList<>();
+
+  private Manifest manifest;
+
+  /** Bytes that are stored in one backup of the chain. */
+  private record Piece(FileSource source, String name, long sizeBytes) {}
+
+  private BackupChain() {}
+
+  /**
+   * Opens a backup and its bases.
+   *
+   * @param base where the nearest base is, if not where the manifest says
+   * @throws EngineException BACKUP_NOT_FOUND; WRONG_BASE_BACKUP; NO_BASE_BACKUP; what {@link
+   *     ManifestReader#read} throws
+   */
+  public static BackupChain open(
+      Locations locations, BackupLocation location, Optional<BackupLocation> base)
+      throws IOException {
+    BackupChain chain = new BackupChain();
+    try {
+      chain.load(locations, location, base);
+      return chain;
+    } catch (IOException | RuntimeException e) {
+      chain.close();
+      throw e;
+    }
+  }
+
+  /** Reads the header of a backup, and keeps none of its entries. */
+  public static Manifest header(Locations locations, BackupLocation location) throws IOException {
+    Allowance allowance = new Allowance();
+    try (FileSource source = require(locations, location, allowance)) {
+      return ManifestReader.read(source, content -> false, file -> {}, allowance);
+    }
+  }
+
+  private static FileSource require(
+      Locations locations, BackupLocation location, Allowance allowance) throws IOException {
+    return locations
+        .input(location, allowance)
+        .orElseThrow(
+            () ->
+                EngineException.of(
+                    ErrorCode.BACKUP_NOT_FOUND,
+                    "%s has no %s: it is not a backup, or the backup is unfinished",
+                    location,
+                    BackupOutput.MANIFEST));
+  }
+
+  private void load(Locations locations, BackupLocation location, Optional<BackupLocation> base)
+      throws IOException {
+    Allowance allowance = new Allowance();
+    sources.add(require(locations, location, allowance));
+    manifest =
+        ManifestReader.read(
+            sources.get(0),
+            content -> true,
+            file ->
+                directories.computeIfAbsent(file.directory(), key -> new ArrayList<>()).add(file),
+            allowance);
+    directories.values().forEach(BackupChain::sortAndDropRepeats);
+    Set<Content> needed = needs(directories.values().stream().flatMap(List::stream));
+    Set<UUID> seen = new HashSet<>(Set.of(manifest.uuid()));
+    Manifest increment = manifest;
+    BackupLocation at = location;
+    while (!needed.isEmpty()) {
+      Manifest.Base recorded = increment.base().orElseThrow(() -> noBase(location));
+      if (!seen.add(recorded.uuid())) {
+        throw EngineException.of(ErrorCode.WRONG_BASE_BACKUP, "%s is its own base", at);
+      }
+      at =
+          openBase(
+              locations,
+              at,
+              base.isPresent() && bases.isEmpty()
+                  ? List.of(locations.withKeysOf(at, base.get()))
+                  : locations.candidates(at, parse(recorded.location(), at)),
+              allowance);
+      Map<Content, FileInfo> entries = new HashMap<>();
+      increment =
+          ManifestReader.read(
+              sources.get(sources.size() - 1),
+              needed::contains,
+              file -> entries.putIfAbsent(file.content(), file),
+              allowance);
+      if (!increment.uuid().equals(recorded.uuid())) {
+        throw EngineException.of(
+            ErrorCode.WRONG_BASE_BACKUP,
+            "the base backup %s has UUID %s, expected %s",
+            at,
+            increment.uuid(),
+            recorded.uuid());
+      }
+      bases.add(entries);
+      needed = needs(entries.values().stream());
+    }
+  }
+
+  /** ClickHouse takes the first of several entries with one name. */
+  private static void sortAndDropRepeats(List<FileInfo> files) {
+    Set<String> names = new HashSet<>();
+    files.removeIf(file -> !names.add(file.file()));
+    files.sort(FileInfo.BY_NAME);
+  }
+
+  private static Set<Content> needs(Stream<FileInfo> files) {
+    return files.map(FileInfo::base).filter(one -> one.sizeBytes() > 0).collect(Collectors.toSet());
+  }
+
+  private static EngineException noBase(BackupLocation location) {
+    return EngineException.of(
+        ErrorCode.NO_BASE_BACKUP,
+        "a backup in the chain of %s uses a base and names none",
+        location);
+  }
+
+  private static BackupLocation parse(String text, BackupLocation increment) {
+    try {
+      Statement statement = Parser.statement("BACKUP ALL TO " + text);
+      return ((Backup) statement).location();
+    } catch (EngineException e) {
+      // The cause would quote the text, which may hold keys.
+      throw EngineException.of(
+          ErrorCode.WRONG_BASE_BACKUP,
+          "%s names its base in a form that is not supported (%s); give the setting base_backup",
+          increment,
+          e.code());
+    }
+  }
+
+  private BackupLocation openBase(
+      Locations locations,
+      BackupLocation increment,
+      List<BackupLocation> candidates,
+      Allowance allowance)
+      throws IOException {
+    List<String> tried = new ArrayList<>();
+    for (BackupLocation candidate : new LinkedHashSet<>(candidates)) {
+      try {
+        locations.check(candidate);
+      } catch (EngineException e) {
+        tried.add(candidate + " (" + e.getMessage() + ")");
+        continue;
+      }
+      Optional<FileSource> source = locations.input(candidate, allowance);
+      if (source.isPresent()) {
+        sources.add(source.get());
+        return candidate;
+      }
+      tried.add(candidate.toString());
+    }
+    throw EngineException.of(
+        ErrorCode.BACKUP_NOT_FOUND,
+        "the base backup of %s is not at %s; give the setting base_backup, or put it beside the increment",
+        increment,
+        String.join(" or ", tried));
+  }
+
+  /** The header of the backup itself. */
+  public Manifest manifest() {
+    return manifest;
+  }
+
+  /** How messages name the backup. */
+  public String describe() {
+    return sources.get(0).describe("");
+  }
+
+  /** How many files are best read at a time. */
+  public int parallelism() {
+    return sources.stream().mapToInt(FileSource::parallelism).min().orElseThrow();
+  }
+
+  /** The files directly in a directory. */
+  public List<FileInfo> filesIn(String directory) {
+    return Collections.unmodifiableList(directories.getOrDefault(directory, List.of()));
+  }
+
+  private SortedMap<String, List<FileInfo>> below(String directory) {
+    return directory.isEmpty()
+        ? directories.tailMap("", false)
+        : directories.subMap(directory + '/', directory + (char) ('/' + 1));
+  }
+
+  /** The files in and below a directory; all for the empty path. */
+  public List<FileInfo> filesBelow(String directory) {
+    List<FileInfo> files = new ArrayList<>(filesIn(directory));
+    below(directory).values().forEach(files::addAll);
+    return files;
+  }
+
+  /** The names of the directories directly in a directory, sorted. */
+  public List<String> subdirectories(String directory) {
+    int start = directory.isEmpty() ? 0 : directory.length() + 1;
+    return below(directory).keySet().stream()
+        .map(path -> path.substring(start).split("/", 2)[0])
+        .distinct()
+        .sorted()
+        .toList();
+  }
+
+  /** A file by its path. */
+  public Optional<FileInfo> find(String name) {
+    List<FileInfo> files = filesIn(DiskPath.parent(name));
+    int at =
+        Collections.binarySearch(
+            files,
+            FileInfo.of(DiskPath.parent(name), DiskPath.name(name), Content.EMPTY),
+            FileInfo.BY_NAME);
+    return at < 0 ? Optional.empty() : Optional.of(files.get(at));
+  }
+
+  private Deque<Piece> pieces(FileInfo file) {
+    Deque<Piece> pieces = new ArrayDeque<>();
+    FileInfo entry = file;
+    for (int depth = 0; ; depth++) {
+      if (entry.storedBytes() > 0) {
+        pieces.addFirst(new Piece(sources.get(depth), entry.storedName(), entry.storedBytes()));
+      }
+      Content base = entry.base();
+      if (base.sizeBytes() == 0) {
+        return pieces;
+      }
+      entry = bases.get(depth).get(base);
+      if (entry == null) {
+        throw EngineException.of(
+            ErrorCode.WRONG_BASE_BACKUP,
+            "%s needs a file of %s, which the base backup %s does not list",
+            file.name(),
+            base,
+            sources.get(depth + 1).describe(""));
+      }
+    }
+  }
+
+  /** Throws BACKUP_DAMAGED unless the stored bytes of a file exist with their size. */
+  public void probe(FileInfo file) throws IOException {
+    for (Piece piece : pieces(file)) {
+      OptionalLong found = piece.source().size(piece.name());
+      if (!found.equals(OptionalLong.of(piece.sizeBytes()))) {
+        throw damaged(
+            List.of(piece),
+            piece.sizeBytes() + " bytes",
+            found.isEmpty() ? "no such file" : found.getAsLong() + " bytes");
+      }
+    }
+  }
+
+  /**
+   * Reads a file into a sink.
+   *
+   * @throws EngineException BACKUP_DAMAGED unless it has the manifest's size and checksum
+   */
+  public void read(FileInfo file, Copier copier, ByteSink sink) throws IOException {
+    copier.reset();
+    Deque<Piece> pieces = pieces(file);
+    for (Piece piece : pieces) {
+      long found;
+      try (ReadableByteChannel in = open(piece)) {
+        found = copier.copy(in, piece.sizeBytes(), sink) + copier.surplus(in);
+      } catch (ZipException | EOFException e) {
+        throw damaged(List.of(piece), piece.sizeBytes() + " bytes", e.toString());
+      }
+      if (found != piece.sizeBytes()) {
+        throw damaged(
+            List.of(piece),
+            piece.sizeBytes() + " bytes",
+            piece.source().size(piece.name()).orElse(found) + " bytes");
+      }
+    }
+    if (!copier.content().equals(file.content())) {
+      throw damaged(pieces, file.content().toString(), copier.content().toString());
+    }
+  }
+
+  private static ReadableByteChannel open(Piece piece) throws IOException {
+    try {
+      return piece.source().open(piece.name());
+    } catch (NoSuchFileException e) {
+      throw damaged(List.of(piece), piece.sizeBytes() + " bytes", "no such file");
+    }
+  }
+
+  private static EngineException damaged(Collection<Piece> pieces, String expected, String found) {
+    return EngineException.of(
+        ErrorCode.BACKUP_DAMAGED,
+        "%s: expected %s, found %s; take it from another backup or replica",
+        pieces.stream()
+            .map(piece -> piece.source().describe(piece.name()))
+            .collect(Collectors.joining(" + ")),
+        expected,
+        found);
+  }
+
+  /** The verified bytes of a small file. */
+  public byte[] bytes(FileInfo file, Copier copier) throws IOException {
+    long sizeBytes = file.content().sizeBytes();
+    if (sizeBytes > Math.min(MOST_SMALL_BYTES, Heap.budgetBytes() / 8)) {
+      throw EngineException.of(
+          ErrorCode.BACKUP_DAMAGED,
+          "%s of %s has %d bytes, too many for such a file",
+          file.name(),
+          describe(),
+          sizeBytes);
+    }
+    ByteBuffer all = ByteBuffer.allocate((int) sizeBytes);
+    read(file, copier, all::put);
+    return all.array();
+  }
+
+  /**
+   * Compares the manifest with a part's own list of files. ClickHouse's manifests have no checksum.
+   *
+   * @param checksums the part's checksums.txt
+   * @throws EngineException BACKUP_DAMAGED
+   */
+  public void requireWholePart(FileInfo checksums, Copier copier) throws IOException {
+    String where = DiskPath.join(describe(), checksums.name());
+    for (Map.Entry<String, ChecksumsFile.Entry> listed :
+        ChecksumsFile.read(bytes(checksums, copier), where).files().entrySet()) {
+      String path = checksums.directory() + "/" + listed.getKey();
+      Content expected = Content.of(listed.getValue().sizeBytes(), listed.getValue().hash());
+      Optional<FileInfo> file = find(path);
+      if (file.isPresent() ? !file.get().content().equals(expected) : filesIn(path).isEmpty()) {
+        throw EngineException.of(
+            ErrorCode.BACKUP_DAMAGED,
+            "the manifest of %s has no %s of %s, which that part needs",
+            describe(),
+            path,
+            expected);
+      }
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    for (FileSource source : sources) {
+      source.close();
+    }
+  }
+}

@@ -1,0 +1,205 @@
+package io.coppice.backup.run;
+
+import io.coppice.backup.cluster.Participant;
+import io.coppice.backup.manifest.BackupChain;
+import io.coppice.backup.manifest.FileInfo;
+import io.coppice.base.disk.DiskPath;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.statement.CreateDatabase;
+import io.coppice.language.statement.Definition;
+import io.coppice.language.statement.TableName;
+import io.coppice.language.text.ByteText;
+import io.coppice.parts.name.FileNames;
+import io.coppice.parts.name.PartName;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** The databases, tables and parts that a backup has for one host. */
+final class BackupContents implements Selection.Listing {
+  private final BackupChain chain;
+  private final BackupPaths paths;
+  private final Transfer transfer;
+  private final String shard;
+
+  /**
+   * Chooses a shard and a replica of the backup.
+   *
+   * @param host this host in its cluster
+   * @param shards how many shards take part in the restore
+   * @throws EngineException BACKUP_ENTRY_NOT_FOUND; BAD_ARGUMENTS if rows would be lost or doubled
+   */
+  BackupContents(
+      BackupChain chain,
+      Transfer transfer,
+      BackupSettings settings,
+      Participant host,
+      long shards) {
+    this.chain = chain;
+    this.transfer = transfer;
+    List<String> inBackup = chain.subdirectories("shards");
+    int count = Math.max(1, inBackup.size());
+    if (count != shards
+        && settings.withData()
+        && settings.shardInBackup() == 0
+        && !settings.oneShard()) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "the backup has %d shards and the target has %d; restore ON CLUSTER, or a shard at a time with the settings shard_num_in_backup and shard_num",
+          count,
+          shards);
+    }
+    // Without data any shard will do, and so does the only one.
+    String shardRoot =
+        choose(
+            "",
+            "shard",
+            settings.shardInBackup(),
+            host.shard(),
+            count == 1 || !settings.withData());
+    this.shard = shardRoot;
+    this.paths =
+        new BackupPaths(
+            choose(shardRoot, "replica", settings.replicaInBackup(), host.replica(), true));
+  }
+
+  private String choose(String root, String kind, long stated, int own, boolean anyWillDo) {
+    String directory = DiskPath.join(root, kind + "s");
+    List<String> numbers = chain.subdirectories(directory);
+    String wanted = String.valueOf(stated > 0 ? stated : own);
+    if (numbers.contains(wanted)) {
+      return directory + "/" + wanted;
+    }
+    if (numbers.isEmpty() && stated <= 1) {
+      return root;
+    }
+    if (stated == 0 && anyWillDo) {
+      return directory + "/" + numbers.get(0);
+    }
+    throw EngineException.of(
+        ErrorCode.BACKUP_ENTRY_NOT_FOUND,
+        "backup %s has no %s %s; it has %s",
+        chain.describe(),
+        kind,
+        wanted,
+        numbers);
+  }
+
+  /** A name for a table's data that is the same on each replica and in each run. */
+  String key(TableName table) {
+    return Votes.hash(chain.manifest().uuid() + " " + shard + " " + table.text());
+  }
+
+  private Stream<String> definitionsIn(String directory) {
+    return chain.filesIn(directory).stream()
+        .map(FileInfo::file)
+        .filter(file -> file.endsWith(BackupPaths.SQL))
+        .map(file -> file.substring(0, file.length() - BackupPaths.SQL.length()));
+  }
+
+  @Override
+  public List<String> databases() {
+    return Stream.concat(
+            definitionsIn(paths.metadata()), chain.subdirectories(paths.metadata()).stream())
+        .map(FileNames::unescape)
+        .distinct()
+        .sorted()
+        .toList();
+  }
+
+  @Override
+  public List<String> tables(String database) {
+    if (!databases().contains(database)) {
+      throw notFound("database " + database, databases());
+    }
+    return definitionsIn(paths.metadata(database)).map(FileNames::unescape).toList();
+  }
+
+  @Override
+  public void require(TableName table) {
+    if (chain.find(paths.definition(table)).isEmpty()) {
+      throw notFound(
+          "table " + table.text(),
+          databases().stream()
+              .flatMap(db -> tables(db).stream().map(name -> TableName.of(db, name).text()))
+              .toList());
+    }
+  }
+
+  private EngineException notFound(String what, List<String> there) {
+    return EngineException.of(
+        ErrorCode.BACKUP_ENTRY_NOT_FOUND,
+        "backup %s has no %s; it has %s",
+        chain.describe(),
+        what,
+        there.stream().limit(20).toList());
+  }
+
+  private byte[] bytes(FileInfo file) throws IOException {
+    return transfer.with(copier -> chain.bytes(file, copier));
+  }
+
+  /** The comment of a database, whose engine must be Atomic if the backup names one. */
+  Optional<String> comment(String database) throws IOException {
+    Optional<FileInfo> file = chain.find(paths.definition(database));
+    if (file.isEmpty()) {
+      return Optional.empty();
+    }
+    if (Parser.statement(ByteText.of(bytes(file.get()))) instanceof CreateDatabase create
+        && create.engine().map(Definition::name).orElse("Atomic").matches("Atomic|Ordinary")) {
+      return create.comment();
+    }
+    throw EngineException.of(
+        ErrorCode.CANNOT_RESTORE_DATABASE,
+        "the engine of database %s is not supported; create the database first",
+        database);
+  }
+
+  String definition(TableName table) throws IOException {
+    return ByteText.of(bytes(chain.find(paths.definition(table)).orElseThrow()));
+  }
+
+  boolean hasData(TableName table) {
+    return !chain.filesBelow(paths.data(table)).isEmpty();
+  }
+
+  /** The directories of a table's parts, in the order of their blocks. */
+  SortedMap<PartName, String> parts(TableName table) {
+    SortedMap<PartName, String> parts = new TreeMap<>();
+    for (String name : chain.subdirectories(paths.data(table))) {
+      if (!name.equals(BackupPaths.MUTATIONS)) {
+        PartName part =
+            PartName.tryParse(name)
+                .or(() -> PartName.tryParseWithDays(name))
+                .orElseThrow(
+                    () ->
+                        EngineException.of(
+                            ErrorCode.BACKUP_DAMAGED, "'%s' is not a valid part name", name));
+        if (part.patch()) {
+          throw EngineException.of(
+              ErrorCode.NOT_IMPLEMENTED,
+              "can't restore patch part %s; APPLY PATCHES before the backup is made",
+              part);
+        }
+        parts.put(part, paths.data(table) + "/" + name);
+      }
+    }
+    return parts;
+  }
+
+  List<PendingMutation> mutations(TableName table) throws IOException {
+    List<PendingMutation> mutations = new ArrayList<>();
+    for (FileInfo file : chain.filesIn(paths.data(table) + "/" + BackupPaths.MUTATIONS)) {
+      mutations.add(PendingMutation.parse(file, bytes(file)));
+    }
+    mutations.sort(Comparator.comparingLong(PendingMutation::number));
+    return mutations;
+  }
+}

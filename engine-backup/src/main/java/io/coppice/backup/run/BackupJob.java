@@ -1,0 +1,213 @@
+package io.coppice.backup.run;
+
+import io.coppice.backup.cluster.StageSync;
+import io.coppice.backup.io.BackupOutput;
+import io.coppice.backup.io.Locations;
+import io.coppice.backup.manifest.BackupChain;
+import io.coppice.backup.manifest.Manifest;
+import io.coppice.backup.store.FileStore;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.statement.Backup;
+import io.coppice.language.statement.BackupLocation;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.UUID;
+
+/**
+ * The steps of a BACKUP. In a cluster the initiator claims the destination and writes the manifest,
+ * and the hosts go through these stages:
+ *
+ * <pre>
+ * preparing               the host has seen the initiator's lock, and has sent its spools
+ * gathering metadata (N)  see SnapshotAgreement
+ * checking metadata (N)
+ * building file infos     see FileListExchange; all then compute one BackupPlan
+ * writing backup          the files of the ranges that the host was elected for are durable
+ * </pre>
+ */
+record BackupJob(Operation operation, BackupSource source) implements Job {
+  private static final String PREPARING = "preparing";
+  private static final String WRITING = "writing backup";
+
+  private BackupOutput output() throws IOException {
+    BackupSettings settings = operation.settings();
+    return operation
+        .locations()
+        .output(
+            operation.statement().location(),
+            operation.uuid(),
+            settings.durable(),
+            settings.compressionLevel());
+  }
+
+  private Optional<BackupLocation> baseLocation() {
+    Backup statement = operation.statement();
+    return statement
+        .base()
+        .map(base -> operation.locations().withKeysOf(statement.location(), base));
+  }
+
+  private Optional<Manifest.Base> base() throws IOException {
+    if (baseLocation().isEmpty()) {
+      return Optional.empty();
+    }
+    Locations locations = operation.locations();
+    return Optional.of(
+        new Manifest.Base(
+            locations.portable(baseLocation().get()).text(),
+            BackupChain.header(locations, baseLocation().get()).uuid()));
+  }
+
+  /** The local files, and the UUID of the base that they were compared with. */
+  private record Listed(LocalFiles files, Optional<UUID> base) {}
+
+  private Listed list(BackupSource.Snapshot snapshot, String root, BackupOutput output)
+      throws IOException {
+    LocalFiles files =
+        new LocalFiles(snapshot, new BackupPaths(root), operation.transfer(), output.parallelism());
+    if (baseLocation().isEmpty()) {
+      return new Listed(files, Optional.empty());
+    }
+    try (BackupChain base =
+        BackupChain.open(operation.locations(), baseLocation().get(), Optional.empty())) {
+      files.subtract(base);
+      return new Listed(files, Optional.of(base.manifest().uuid()));
+    }
+  }
+
+  private BackupPlan plan(List<FileList> lists) {
+    BackupPlan plan = new BackupPlan(lists, operation.settings().deduplicate());
+    if (plan.entries().isEmpty()) {
+      throw new EngineException(ErrorCode.BACKUP_IS_EMPTY, "the statement selects nothing");
+    }
+    operation.totals(plan.entries());
+    operation.planned(operation.state().totals().storedBytes());
+    return plan;
+  }
+
+  @Override
+  public void runAlone() throws IOException {
+    try (BackupOutput output = output()) {
+      output.claim();
+      BackupPlan plan;
+      Optional<UUID> base;
+      try (BackupSource.Snapshot snapshot =
+          new SnapshotAgreement(operation, source, Optional.empty()).take()) {
+        Listed listed = list(snapshot, "", output);
+        base = listed.base();
+        plan = plan(List.of(listed.files().list()));
+        output.expect(operation.state().plannedBytes());
+        listed.files().write(plan.stored(), output);
+      }
+      commit(
+          output,
+          plan,
+          base.isEmpty()
+              ? Optional.empty()
+              : Optional.of(
+                  new Manifest.Base(
+                      operation.locations().portable(baseLocation().get()).text(), base.get())));
+    }
+  }
+
+  private void commit(BackupOutput output, BackupPlan plan, Optional<Manifest.Base> base)
+      throws IOException {
+    boolean usesBase = plan.entries().stream().anyMatch(file -> file.base().sizeBytes() > 0);
+    Manifest manifest =
+        new Manifest(
+            operation.uuid(),
+            Instant.ofEpochMilli(operation.time().wallMillis()),
+            operation.state().id(),
+            operation.settings().deduplicate(),
+            base.filter(any -> usesBase));
+    operation.cancellation().check();
+    long manifestBytes = output.commit(out -> manifest.write(out, plan.entries()));
+    long storedBytes = operation.state().totals().storedBytes() + manifestBytes;
+    operation.stored(storedBytes, output.storedBytes(storedBytes));
+  }
+
+  @Override
+  public void runAsInitiator(StageSync sync, Runnable launch) throws IOException {
+    Optional<Manifest.Base> base = base();
+    try (BackupOutput output = output()) {
+      output.claim();
+      try {
+        launch.run();
+        FileStore shared = output.shared().orElseThrow();
+        FileListExchange exchange = new FileListExchange(sync, shared);
+        BackupPlan plan = plan(exchange.readAll(operation.transfer()));
+        requireOneBase(sync, sync.votes(WRITING), base.map(Manifest.Base::uuid));
+        exchange.clear();
+        sync.decide();
+        requireWritten(plan, shared);
+        commit(output, plan, base);
+      } catch (IOException | RuntimeException e) {
+        operation.leave(sync, Optional.of(e)); // so that no host writes while the files are deleted
+        throw e;
+      }
+    }
+  }
+
+  private static void requireOneBase(StageSync sync, List<String> votes, Optional<UUID> base) {
+    for (int host = 0; host < votes.size(); host++) {
+      if (!votes.get(host).equals(base.map(UUID::toString).orElse(""))) {
+        throw EngineException.of(
+            ErrorCode.WRONG_BASE_BACKUP,
+            "%s has another backup at the base's location",
+            sync.describe(host));
+      }
+    }
+  }
+
+  private void requireWritten(BackupPlan plan, FileStore shared) throws IOException {
+    operation
+        .transfer()
+        .forEach(
+            plan.stored(),
+            shared.parallelism(),
+            (file, copier) -> {
+              if (!shared.size(file.name()).equals(OptionalLong.of(file.storedBytes()))) {
+                throw EngineException.of(
+                    ErrorCode.BACKUP_DAMAGED,
+                    "no host has written %s",
+                    shared.describe(file.name()));
+              }
+            });
+  }
+
+  @Override
+  public void runAsHost(StageSync sync) throws IOException {
+    try (BackupOutput output = output()) {
+      if (!output.isLocked()) {
+        throw EngineException.of(
+            ErrorCode.FAILED_TO_SYNC_BACKUP_OR_RESTORE,
+            "the destination is not shared: %s does not have the lock file that the initiator wrote; all hosts need one file system or bucket there",
+            output.describe());
+      }
+      if (operation.settings().waitForRows()) {
+        source.sendSpools(operation.statement().elements());
+      }
+      sync.barrier(PREPARING, "");
+      try (BackupSource.Snapshot snapshot =
+          new SnapshotAgreement(operation, source, Optional.of(sync)).take()) {
+        Listed listed = list(snapshot, sync.hosts().get(sync.index()).root(), output);
+        FileListExchange exchange = new FileListExchange(sync, output.shared().orElseThrow());
+        output.requireLocked();
+        exchange.publish(listed.files().list());
+        List<FileList> lists = exchange.readAll(operation.transfer());
+        for (BackupPlan.Range range : plan(lists).ranges(lists)) {
+          if (range.holders().get(sync.index()) && sync.elect(String.valueOf(range.index()))) {
+            output.requireLocked();
+            listed.files().write(range.files(), output);
+          }
+        }
+        output.flush();
+        sync.reach(WRITING, listed.base().map(UUID::toString).orElse(""));
+      }
+    }
+  }
+}

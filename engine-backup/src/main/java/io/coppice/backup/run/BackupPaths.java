@@ -1,0 +1,46 @@
+package io.coppice.backup.run;
+
+import io.coppice.base.disk.DiskPath;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.name.FileNames;
+
+/**
+ * The layout of one host's files in a backup.
+ *
+ * <pre>
+ * metadata/DATABASE.sql
+ * metadata/DATABASE/TABLE.sql
+ * data/DATABASE/TABLE/PART/FILE
+ * data/DATABASE/TABLE/mutations/NNNNNNNNNN.txt
+ * </pre>
+ *
+ * @param root empty, or {@code shards/N/replicas/M} in the backup of a cluster
+ */
+record BackupPaths(String root) {
+  static final String SQL = ".sql";
+  static final String MUTATIONS = "mutations";
+
+  String metadata() {
+    return DiskPath.join(root, "metadata");
+  }
+
+  String metadata(String database) {
+    return metadata() + "/" + FileNames.escape(database);
+  }
+
+  String definition(String database) {
+    return metadata(database) + SQL;
+  }
+
+  String definition(TableName table) {
+    return metadata(table.database().orElseThrow()) + "/" + FileNames.escape(table.table()) + SQL;
+  }
+
+  String data(TableName table) {
+    return DiskPath.join(root, "data")
+        + "/"
+        + FileNames.escape(table.database().orElseThrow())
+        + "/"
+        + FileNames.escape(table.table());
+  }
+}

@@ -1,0 +1,129 @@
+package io.coppice.backup.run;
+
+import io.coppice.backup.manifest.Content;
+import io.coppice.backup.manifest.FileInfo;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The manifest's entries, and which of them are stored. Every host computes the same plan from the
+ * same file lists. Immutable.
+ *
+ * <p>Replicas may have merged the same rows differently. So the parts of one replica stand for the
+ * table, and are listed under the directory of each replica. Any host that has a file's content can
+ * write it.
+ */
+final class BackupPlan {
+  private static final int RANGE_FILES = 2000;
+  private static final long RANGE_BYTES = 256L << 20;
+
+  private final List<FileInfo> entries = new ArrayList<>();
+  private final List<FileInfo> stored = new ArrayList<>();
+
+  /**
+   * What is stored of a file. Equal files with different parts in the base store different tails.
+   */
+  private record Tail(Content content, Content base) {}
+
+  /**
+   * Stored files that the same hosts have. One of these hosts is elected to write them.
+   *
+   * @param index that of its first file among the stored files
+   */
+  record Range(int index, BitSet holders, List<FileInfo> files) {}
+
+  BackupPlan(List<FileList> hosts, boolean deduplicate) {
+    List<FileList.Group> groups = hosts.stream().flatMap(host -> host.groups().stream()).toList();
+    Map<String, FileList.Group> chosen = new HashMap<>();
+    for (FileList.Group group : groups) {
+      chosen.merge(
+          group.replicaOf(),
+          group,
+          (one, other) -> other.files().size() < one.files().size() ? other : one);
+    }
+    for (FileList.Group group : groups) {
+      list(group.replicaOf().isEmpty() ? group : chosen.get(group.replicaOf()), group.directory());
+    }
+    entries.sort(FileInfo.BY_NAME);
+    Map<Tail, FileInfo> first = new HashMap<>();
+    Map<Tail, String> sharedNames = new HashMap<>();
+    for (int i = 0; i < entries.size(); i++) {
+      FileInfo file = entries.get(i);
+      if (i > 0 && FileInfo.BY_NAME.compare(entries.get(i - 1), file) == 0) {
+        throw EngineException.of(
+            ErrorCode.BACKUP_ENTRY_ALREADY_EXISTS, "%s would be in the backup twice", file.name());
+      }
+      if (file.storedBytes() > 0) {
+        Tail tail = new Tail(file.content(), file.base());
+        FileInfo same = deduplicate ? first.putIfAbsent(tail, file) : null;
+        if (same == null) {
+          stored.add(file);
+        } else {
+          entries.set(i, file.storedAs(sharedNames.computeIfAbsent(tail, key -> same.name())));
+        }
+      }
+    }
+  }
+
+  private void list(FileList.Group group, String directory) {
+    if (group.directory().equals(directory)) {
+      entries.addAll(group.files());
+      return;
+    }
+    Map<String, String> moved = new HashMap<>();
+    for (FileInfo file : group.files()) {
+      entries.add(
+          file.in(
+              moved.computeIfAbsent(
+                  file.directory(), old -> directory + old.substring(group.directory().length()))));
+    }
+  }
+
+  /** The manifest's entries, by name. */
+  List<FileInfo> entries() {
+    return entries;
+  }
+
+  /** The entries whose bytes are written, by name. */
+  List<FileInfo> stored() {
+    return stored;
+  }
+
+  /** The stored files in ranges. Each file is in one range, and each range has a holder. */
+  List<Range> ranges(List<FileList> hosts) {
+    Map<Content, BitSet> holders = new HashMap<>();
+    stored.forEach(file -> holders.put(file.content(), new BitSet(hosts.size())));
+    for (int host = 0; host < hosts.size(); host++) {
+      for (FileList.Group group : hosts.get(host).groups()) {
+        for (FileInfo file : group.files()) {
+          if (holders.containsKey(file.content())) {
+            holders.get(file.content()).set(host);
+          }
+        }
+      }
+    }
+    List<Range> ranges = new ArrayList<>();
+    Map<BitSet, Range> open = new HashMap<>();
+    Map<BitSet, Long> openBytes = new HashMap<>();
+    for (int i = 0; i < stored.size(); i++) {
+      FileInfo file = stored.get(i);
+      BitSet key = holders.get(file.content());
+      if (!open.containsKey(key)) {
+        open.put(key, new Range(i, key, new ArrayList<>()));
+        ranges.add(open.get(key));
+      }
+      open.get(key).files().add(file);
+      if (openBytes.merge(key, file.storedBytes(), Long::sum) >= RANGE_BYTES
+          || open.get(key).files().size() >= RANGE_FILES) {
+        open.remove(key);
+        openBytes.remove(key);
+      }
+    }
+    return ranges;
+  }
+}

@@ -1,0 +1,221 @@
+package io.coppice.backup.run;
+
+import io.coppice.backup.cluster.Participant;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Backup;
+import io.coppice.parts.table.SettingValue;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** The SETTINGS of a BACKUP or RESTORE, checked and typed. Immutable. */
+public final class BackupSettings {
+  /** The settings of a session that a statement honours. */
+  public static final Set<String> OF_SESSION =
+      Set.of("max_backup_bandwidth", "backup_restore_failure_after_host_disconnected_for_seconds");
+
+  /** Carries the operation's UUID to the hosts of a cluster. */
+  static final String OPERATION = "coppice_operation";
+
+  private static final Set<String> COMMON =
+      Set.of("id", "async", "structure_only", "shard_num", "replica_num", "coppice_fsync");
+  private static final Set<String> OF_BACKUP =
+      Set.of(
+          "deduplicate_files", "compression_method", "compression_level", "coppice_wait_for_rows");
+  private static final Set<String> OF_RESTORE =
+      Set.of(
+          "allow_non_empty_tables",
+          "create_table",
+          "create_database",
+          "shard_num_in_backup",
+          "replica_num_in_backup",
+          "coppice_keep_replica_path",
+          "coppice_skip_mutations");
+
+  /** They choose how ClickHouse copies or checks. Coppice always reads and checks each byte. */
+  private static final Set<String> HARMLESS =
+      Set.of(
+          "allow_s3_native_copy",
+          "allow_azure_native_copy",
+          "allow_checksums_from_remote_paths",
+          "allow_different_database_def",
+          "check_parts",
+          "check_projection_parts",
+          "read_from_filesystem_cache",
+          "use_same_s3_credentials_for_base_backup");
+
+  /** Accepted only when they are off or empty. */
+  private static final Set<String> REFUSED =
+      Set.of(
+          "allow_backup_broken_projections",
+          "allow_different_table_def",
+          "data_file_name_generator",
+          "data_file_name_prefix_length",
+          "password",
+          "restore_broken_parts_as_detached",
+          "s3_storage_class",
+          "storage_policy");
+
+  private static final Duration HOST_TIMEOUT = Duration.ofSeconds(5);
+
+  private final Map<String, Literal> values;
+
+  /** Whether RESTORE creates a table or database. */
+  enum Creation {
+    ALWAYS,
+    NEVER,
+    IF_MISSING
+  }
+
+  /**
+   * @throws EngineException UNKNOWN_SETTING; NOT_IMPLEMENTED; WRONG_BACKUP_SETTINGS
+   */
+  BackupSettings(Backup statement) {
+    values = statement.settings();
+    values.forEach(
+        (name, value) -> {
+          if (REFUSED.contains(name) && !value.text().matches("0|false|''")) {
+            throw EngineException.of(
+                ErrorCode.NOT_IMPLEMENTED, "the setting %s is not supported", name);
+          }
+          if (!OF_SESSION.contains(name) && !isOwn(name, statement.restore())) {
+            throw EngineException.of(
+                ErrorCode.UNKNOWN_SETTING,
+                "%s has no setting %s",
+                statement.restore() ? "RESTORE" : "BACKUP",
+                name);
+          }
+        });
+    if (!deduplicate() && statement.base().isPresent()) {
+      throw wrong("an incremental backup needs deduplicate_files = 1");
+    }
+    if (!text("compression_method").orElse("").matches("|deflate|store")) {
+      throw wrong("compression_method is for zip, and must be 'deflate' or 'store'");
+    }
+    if (id().filter(
+            id ->
+                id.codePoints()
+                    .anyMatch(c -> c < ' ' || Character.getType(c) == Character.SURROGATE))
+        .isPresent()) {
+      throw wrong("id must be UTF-8 without control characters");
+    }
+  }
+
+  /** Whether a setting belongs to the statement, and not to the session. */
+  public static boolean isOwn(String name, boolean restore) {
+    return Stream.of(COMMON, restore ? OF_RESTORE : OF_BACKUP, HARMLESS, REFUSED)
+        .anyMatch(names -> names.contains(name));
+  }
+
+  /** Whether a statement returns before its work is done. */
+  public static boolean isAsync(Backup statement) {
+    Literal value = statement.settings().get("async");
+    return statement.async() || (value != null && new SettingValue("async", value).flag());
+  }
+
+  private static EngineException wrong(String message) {
+    return new EngineException(ErrorCode.WRONG_BACKUP_SETTINGS, message);
+  }
+
+  private Optional<SettingValue> value(String name) {
+    return Optional.ofNullable(values.get(name)).map(literal -> new SettingValue(name, literal));
+  }
+
+  private Optional<String> text(String name) {
+    return Optional.ofNullable(values.get(name))
+        .map(value -> value instanceof Literal.StringLiteral text ? text.value() : value.text());
+  }
+
+  private boolean flag(String name, boolean otherwise) {
+    return value(name).map(SettingValue::flag).orElse(otherwise);
+  }
+
+  /** A number, which is 0 if it is not given. */
+  private long number(String name) {
+    long number = value(name).map(SettingValue::whole).orElse(0L);
+    return number < 0 ? Long.MAX_VALUE : number;
+  }
+
+  Optional<String> id() {
+    return text("id").filter(id -> !id.isEmpty());
+  }
+
+  boolean withData() {
+    return !flag("structure_only", false);
+  }
+
+  boolean durable() {
+    return flag("coppice_fsync", true);
+  }
+
+  boolean deduplicate() {
+    return flag("deduplicate_files", true);
+  }
+
+  boolean waitForRows() {
+    return withData() && flag("coppice_wait_for_rows", true);
+  }
+
+  int compressionLevel() {
+    return text("compression_method").equals(Optional.of("store"))
+        ? 0
+        : (int)
+            Math.max(
+                -1, Math.min(99, value("compression_level").map(SettingValue::signed).orElse(-1L)));
+  }
+
+  long bytesPerSecond() {
+    return number("max_backup_bandwidth");
+  }
+
+  Duration hostTimeout() {
+    long seconds = number("backup_restore_failure_after_host_disconnected_for_seconds");
+    return seconds == 0 ? HOST_TIMEOUT : Duration.ofSeconds(Math.min(seconds, Integer.MAX_VALUE));
+  }
+
+  /** Whether a host takes part, by {@code shard_num} and {@code replica_num}. */
+  boolean includes(Participant host) {
+    long shard = number("shard_num");
+    long replica = number("replica_num");
+    return (shard == 0 || shard == host.shard()) && (replica == 0 || replica == host.replica());
+  }
+
+  boolean oneShard() {
+    return number("shard_num") > 0;
+  }
+
+  long shardInBackup() {
+    return number("shard_num_in_backup");
+  }
+
+  long replicaInBackup() {
+    return number("replica_num_in_backup");
+  }
+
+  boolean allowNonEmpty() {
+    return flag("allow_non_empty_tables", false);
+  }
+
+  boolean keepReplicaPath() {
+    return flag("coppice_keep_replica_path", false);
+  }
+
+  boolean skipMutations() {
+    return flag("coppice_skip_mutations", false);
+  }
+
+  Creation creation(String name) {
+    String text = text(name).orElse("if not exists").toLowerCase(Locale.ROOT).replace('-', ' ');
+    return switch (text) {
+      case "1", "true", "create" -> Creation.ALWAYS;
+      case "0", "false", "must exist" -> Creation.NEVER;
+      case "if not exists", "create if not exists" -> Creation.IF_MISSING;
+      default -> throw wrong(name + " must be 'create', 'must exist' or 'if not exists'");
+    };
+  }
+}

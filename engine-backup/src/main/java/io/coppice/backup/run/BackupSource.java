@@ -1,0 +1,60 @@
+package io.coppice.backup.run;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.language.statement.Backup;
+import io.coppice.language.statement.CreateDatabase;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.name.PartName;
+import java.io.Closeable;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** What BACKUP needs of an engine. */
+public interface BackupSource {
+  /** Sends the spools of the selected Distributed tables to their shards. */
+  void sendSpools(List<Backup.Element> elements) throws IOException;
+
+  /**
+   * Takes the selected definitions and parts at one moment. The caller closes the result.
+   *
+   * @param replicaWait how long replicas may take to fetch what was committed before the call;
+   *     empty to take them as they are
+   */
+  Snapshot snapshot(List<Backup.Element> elements, boolean withData, Optional<Duration> replicaWait)
+      throws IOException;
+
+  /** Keeps its parts from being deleted. */
+  interface Snapshot extends Closeable {
+    Selection selection();
+
+    /** Why another attempt is needed, if one is. Once the tables have changed, it always is. */
+    Optional<String> obstacle() throws IOException;
+
+    /** The schema version of each replicated table, by its place in ZooKeeper. */
+    Map<String, Integer> schemaVersions();
+
+    CreateDatabase database(String name);
+
+    /** A selected table. Its parts may have to be rewritten first. */
+    TableCopy table(TableName name) throws IOException;
+  }
+
+  /**
+   * A table or view.
+   *
+   * @param create empty if the engine keeps the definition only as text
+   * @param text that text
+   * @param replicaOf its place in ZooKeeper, which all its replicas share; else empty text
+   * @param parts the directory of each; they match the definition
+   */
+  record TableCopy(
+      Optional<CreateTable> create,
+      String text,
+      String replicaOf,
+      Map<PartName, Disk> parts,
+      List<PendingMutation> mutations) {}
+}

@@ -1,0 +1,134 @@
+package io.coppice.backup.run;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.Definition;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.name.FileNames;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Renames the CREATE statements of tables and views. Stateless. */
+public final class Definitions {
+  private static final String WORD = "(?:`(?:[^`\\\\]|\\\\.)*+`|\\w++)";
+  private static final Pattern HEAD =
+      Pattern.compile(
+          "\\s*(?:CREATE|ATTACH)\\s+(?<kind>(?:MATERIALIZED |LIVE |WINDOW )?\\w+)\\s+"
+              + WORD
+              + "(?:\\."
+              + WORD
+              + ")?(?:\\s+UUID\\s+'(?<uuid>[0-9a-fA-F-]{36})')?(?<rest>.*)",
+          Pattern.DOTALL);
+  private static final Pattern ENGINE = Pattern.compile("\\sENGINE = (\\w+)");
+
+  /** A string, which is skipped, or a table as ClickHouse prints it in a view. */
+  private static final Pattern REFERENCE =
+      Pattern.compile(
+          "'(?:[^'\\\\]|\\\\.)*+'|\\b(FROM|JOIN|TO|IN)(\\s+\\(?)(" + WORD + "\\." + WORD + ")");
+
+  private Definitions() {}
+
+  private static Matcher head(String text) {
+    Matcher head = HEAD.matcher(text);
+    if (!head.matches()) {
+      throw new EngineException(ErrorCode.BACKUP_DAMAGED, "a definition is not a CREATE statement");
+    }
+    return head;
+  }
+
+  /** The UUID in a definition. */
+  public static Optional<UUID> uuid(String text) {
+    return Optional.ofNullable(head(text).group("uuid")).map(UUID::fromString);
+  }
+
+  /** Whether a definition is that of a MergeTree or Distributed table, which Coppice runs. */
+  static boolean isOfTable(String text) {
+    Matcher engine = ENGINE.matcher(text.replaceAll("'(?:[^'\\\\]|\\\\.)*+'", "''"));
+    return head(text).group("kind").equals("TABLE")
+        && engine.find()
+        && engine.group(1).matches("\\w*MergeTree|Distributed");
+  }
+
+  /** Whether it is a materialized view that keeps its rows in a table of its own. */
+  public static boolean hasInnerTable(String text) {
+    Matcher head = head(text);
+    return head.group("kind").equals("MATERIALIZED VIEW")
+        && !head.group("rest").matches("(?s)[^(]*\\bTO\\s+(?!INNER UUID).*");
+  }
+
+  /** A table under its new name. A Distributed table follows the table that it points to. */
+  static CreateTable renamed(CreateTable create, TableName source, Selection.Renaming renaming) {
+    CreateTable named = create.named(false, renaming.of(source), create.uuid());
+    Definition engine = create.engine().orElseThrow();
+    List<Expression> arguments = new ArrayList<>(engine.arguments());
+    if (engine.name().equals("Distributed")
+        && arguments.size() > 2
+        && arguments.get(1) instanceof Literal.StringLiteral database
+        && arguments.get(2) instanceof Literal.StringLiteral table) {
+      TableName remote = TableName.of(database.value(), table.value());
+      TableName moved = remote.equals(source) ? remote : renaming.of(remote);
+      arguments.set(1, new Literal.StringLiteral(moved.database().orElseThrow()));
+      arguments.set(2, new Literal.StringLiteral(moved.table()));
+      return named.with(new Definition(engine.name(), arguments));
+    }
+    return named;
+  }
+
+  /**
+   * A replicated table that is restored under another name gets another path, so that it does not
+   * join the original. The path depends only on the name, so all replicas choose the same.
+   */
+  static CreateTable withOwnPath(CreateTable create) {
+    Definition engine = create.engine().orElseThrow();
+    List<Expression> arguments = new ArrayList<>(engine.arguments());
+    if (engine.name().startsWith("Replicated")
+        && arguments.size() > 1
+        && arguments.get(0) instanceof Literal.StringLiteral path
+        && !path.value().matches("(?s).*\\{(uuid|table)}.*")) {
+      String suffix =
+          FileNames.escape(create.database().orElseThrow())
+              + "."
+              + FileNames.escape(create.table());
+      arguments.set(
+          0, new Literal.StringLiteral(path.value().replaceFirst("/+$", "") + "-" + suffix));
+      return create.with(new Definition(engine.name(), arguments));
+    }
+    return create;
+  }
+
+  /**
+   * A definition that Coppice keeps as text, with another beginning and renamed references.
+   *
+   * @param verb CREATE or ATTACH
+   */
+  static String rewritten(
+      String text, String verb, String name, Optional<UUID> uuid, Selection.Renaming renaming) {
+    Matcher head = head(text);
+    String rest =
+        REFERENCE
+            .matcher(head.group("rest"))
+            .replaceAll(
+                found ->
+                    Matcher.quoteReplacement(
+                        found.group(1) == null
+                            ? found.group()
+                            : found.group(1)
+                                + found.group(2)
+                                + renaming.of(Parser.tableName(found.group(3))).text()));
+    return verb
+        + " "
+        + head.group("kind")
+        + " "
+        + name
+        + uuid.map(id -> " UUID '" + id + "'").orElse("")
+        + rest;
+  }
+}

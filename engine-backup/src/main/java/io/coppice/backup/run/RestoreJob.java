@@ -1,0 +1,234 @@
+package io.coppice.backup.run;
+
+import io.coppice.backup.cluster.Participant;
+import io.coppice.backup.cluster.StageSync;
+import io.coppice.backup.io.DirectoryStore;
+import io.coppice.backup.io.Scratch;
+import io.coppice.backup.manifest.BackupChain;
+import io.coppice.backup.manifest.Copier;
+import io.coppice.backup.manifest.FileInfo;
+import io.coppice.backup.store.FileStore;
+import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.statement.Backup;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.format.ChecksumsFile;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * The steps of a RESTORE. All files are copied to the engine's disk and verified before anything is
+ * created, on any host. In a cluster the hosts go through these stages:
+ *
+ * <pre>
+ * finding tables in backup   the vote has the backup's UUID, and those of existing replicated tables
+ * checking tables            the tables can be created or filled
+ * checking files             the host has staged its parts; one elected replica stages a table's
+ * creating tables
+ * inserting data to tables
+ * finalizing tables          each replica has fetched the parts
+ * completed
+ * </pre>
+ */
+record RestoreJob(Operation operation, RestoreTarget target) implements Job {
+  private static final String FINDING = "finding tables in backup";
+  private static final String COMPLETED = "completed";
+  private static final String BACKUP = "the backup";
+
+  @Override
+  public void runAlone() throws IOException {
+    restore(Optional.empty());
+  }
+
+  @Override
+  public void runAsHost(StageSync sync) throws IOException {
+    restore(Optional.of(sync));
+    sync.reach(COMPLETED, "");
+  }
+
+  @Override
+  public void runAsInitiator(StageSync sync, Runnable launch) throws IOException {
+    try (BackupChain chain = open()) {
+      operation.totals(chain.filesBelow(""));
+    }
+    launch.run();
+    sync.await(COMPLETED);
+    sync.decide();
+  }
+
+  private BackupChain open() throws IOException {
+    Backup statement = operation.statement();
+    return BackupChain.open(operation.locations(), statement.location(), statement.base());
+  }
+
+  private void restore(Optional<StageSync> sync) throws IOException {
+    Consumer<String> barrier = stage -> sync.ifPresent(hosts -> hosts.barrier(stage, ""));
+    RestorePlan plan;
+    Map<TableName, List<RestoreTarget.StagedPart>> staged;
+    try (BackupChain chain = open()) {
+      operation.totals(chain.filesBelow(""));
+      plan = plan(chain, sync);
+      barrier.accept("checking tables");
+      staged = stage(chain, filledHere(plan, sync));
+    }
+    barrier.accept("checking files");
+    operation.cancellation().check();
+    plan.databases.forEach(target::createDatabase);
+    plan.tables.forEach(one -> target.createTable(one.table().create()));
+    barrier.accept("creating tables");
+    for (RestorePlan.TablePlan one : plan.tables) {
+      operation.cancellation().check();
+      if (staged.containsKey(one.source())) {
+        target.fill(one.table(), staged.get(one.source()), operation.locations().scratch());
+      }
+    }
+    plan.others.forEach(target::keepDefinition);
+    barrier.accept("inserting data to tables");
+    for (RestorePlan.TablePlan one : plan.tables) {
+      if (one.replicaOf().isPresent() && !one.parts().isEmpty()) {
+        target.awaitReplica(one.table().create().name());
+      }
+    }
+    barrier.accept("finalizing tables");
+    for (RestorePlan.TablePlan one : plan.tables) {
+      if (staged.containsKey(one.source())) {
+        target.finish(one.table());
+      }
+    }
+  }
+
+  private RestorePlan plan(BackupChain chain, Optional<StageSync> sync) throws IOException {
+    List<Participant> hosts = sync.map(StageSync::hosts).orElse(List.of(new Participant("", 1, 1)));
+    BackupContents contents =
+        new BackupContents(
+            chain,
+            operation.transfer(),
+            operation.settings(),
+            hosts.get(sync.map(StageSync::index).orElse(0)),
+            hosts.stream().map(Participant::shard).distinct().count());
+    RestorePlan plan = new RestorePlan(operation, target, contents);
+    List<Function<String, Optional<String>>> votes = new ArrayList<>();
+    if (sync.isPresent()) {
+      String uuid = chain.manifest().uuid().toString();
+      Map<String, String> own = plan.existingUuids();
+      own.put(BACKUP, uuid);
+      int shard = hosts.get(sync.get().index()).shard();
+      List<String> all = sync.get().barrier(FINDING, Votes.text(own));
+      for (int host = 0; host < all.size(); host++) {
+        Function<String, Optional<String>> vote = Votes.parse(all.get(host));
+        if (!vote.apply(BACKUP).equals(Optional.of(uuid))) {
+          throw EngineException.of(
+              ErrorCode.FAILED_TO_SYNC_BACKUP_OR_RESTORE,
+              "the destination is not shared: %s has another backup at %s",
+              sync.get().describe(host),
+              chain.describe());
+        }
+        if (hosts.get(host).shard() == shard) {
+          votes.add(vote);
+        }
+      }
+    }
+    plan.check(name -> votes.stream().flatMap(vote -> vote.apply(name).stream()).findFirst());
+    return plan;
+  }
+
+  /** The tables that this host adds parts to. The other replicas of a table fetch them. */
+  private static List<RestorePlan.TablePlan> filledHere(
+      RestorePlan plan, Optional<StageSync> sync) {
+    Set<String> places = new HashSet<>();
+    List<RestorePlan.TablePlan> filled = new ArrayList<>();
+    for (RestorePlan.TablePlan one : plan.tables) {
+      // Shards of the backup that were restored into one replicated table each bring their rows.
+      Optional<String> work =
+          one.replicaOf().map(path -> Votes.hash(path + " " + one.table().key()));
+      if (!one.parts().isEmpty()
+          && (work.isEmpty()
+              || (places.add(work.get()) && sync.map(all -> all.elect(work.get())).orElse(true)))) {
+        filled.add(one);
+      }
+    }
+    return filled;
+  }
+
+  /** A file of the backup, and the directory that its part is staged in. */
+  private record Copy(TableName table, FileInfo file, int partLength, String directory) {}
+
+  private Map<TableName, List<RestoreTarget.StagedPart>> stage(
+      BackupChain chain, List<RestorePlan.TablePlan> tables) throws IOException {
+    Scratch scratch = operation.locations().scratch();
+    Map<TableName, List<RestoreTarget.StagedPart>> staged = new HashMap<>();
+    List<Copy> copies = new ArrayList<>();
+    for (RestorePlan.TablePlan table : tables) {
+      List<RestoreTarget.StagedPart> parts = new ArrayList<>();
+      staged.put(table.source(), parts);
+      for (RestorePlan.Part part : table.parts()) {
+        requireMetadata(chain, part.directory());
+        String path = scratch.newPath();
+        parts.add(new RestoreTarget.StagedPart(part.name(), path, part.pending()));
+        for (FileInfo file : chain.filesBelow(part.directory())) {
+          copies.add(new Copy(table.source(), file, part.directory().length(), path));
+        }
+      }
+    }
+    requireSpace(copies, scratch.disk());
+    DirectoryStore store = new DirectoryStore(scratch.disk(), "", operation.settings().durable());
+    operation
+        .transfer()
+        .forEach(
+            copies,
+            Math.min(chain.parallelism(), store.parallelism()),
+            (copy, copier) -> copy(chain, copy, store, copier));
+    store.syncNames();
+    return staged;
+  }
+
+  private static void requireMetadata(BackupChain chain, String part) {
+    for (String file : List.of(ChecksumsFile.NAME, "columns.txt")) {
+      if (chain.find(part + "/" + file).isEmpty()) {
+        throw EngineException.of(
+            ErrorCode.BACKUP_DAMAGED,
+            "the manifest of %s has no %s/%s",
+            chain.describe(),
+            part,
+            file);
+      }
+    }
+  }
+
+  private void requireSpace(List<Copy> copies, Disk disk) throws IOException {
+    double bytes = copies.stream().mapToDouble(copy -> copy.file().content().sizeBytes()).sum();
+    if (!copies.isEmpty() && bytes > disk.freeBytes()) {
+      throw EngineException.of(
+          ErrorCode.NOT_ENOUGH_SPACE,
+          "the restore needs %d bytes, and %s has %d free",
+          (long) bytes,
+          disk.describe(""),
+          disk.freeBytes());
+    }
+    operation.planned((long) bytes);
+  }
+
+  private void copy(BackupChain chain, Copy copy, FileStore store, Copier copier)
+      throws IOException {
+    FileInfo file = copy.file();
+    String name = copy.directory() + file.name().substring(copy.partLength());
+    try (FileStore.Output out = store.create(name, file.content().sizeBytes())) {
+      chain.read(file, copier, operation.transfer().counting(out::write));
+      if (file.file().equals(ChecksumsFile.NAME)) {
+        chain.requireWholePart(file, copier);
+      }
+      out.finish();
+    } catch (EngineException e) {
+      throw e.within(RestorePlan.nothingRestored(copy.table()));
+    }
+  }
+}

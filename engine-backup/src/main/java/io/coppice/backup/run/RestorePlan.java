@@ -1,0 +1,202 @@
+package io.coppice.backup.run;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.CreateDatabase;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.TableName;
+import io.coppice.language.text.ByteText;
+import io.coppice.parts.name.PartName;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Function;
+
+/**
+ * What one host is to create and fill. Making the plan checks all that can be, and changes nothing.
+ */
+final class RestorePlan {
+  private final Operation operation;
+  private final RestoreTarget target;
+  private final BackupContents backup;
+  private final BackupSettings settings;
+  private final Selection selection;
+
+  final List<CreateDatabase> databases = new ArrayList<>();
+  final List<TablePlan> tables = new ArrayList<>();
+
+  /** The ATTACH statements of views. */
+  final Map<TableName, String> others = new LinkedHashMap<>();
+
+  /**
+   * A table and its parts.
+   *
+   * @param replicaOf its place in ZooKeeper
+   */
+  record TablePlan(
+      TableName source, RestoreTarget.Wanted table, Optional<String> replicaOf, List<Part> parts) {}
+
+  /**
+   * A part of the backup.
+   *
+   * @param pending the commands of the mutations that it has not applied
+   */
+  record Part(PartName name, String directory, List<Alter.Command> pending) {}
+
+  RestorePlan(Operation operation, RestoreTarget target, BackupContents backup) {
+    this.operation = operation;
+    this.target = target;
+    this.backup = backup;
+    this.settings = operation.settings();
+    this.selection = Selection.of(operation.statement().elements(), backup);
+  }
+
+  /** The UUIDs of the selected tables that exist and are replicated, by name. */
+  Map<String, String> existingUuids() {
+    Map<String, String> uuids = new TreeMap<>();
+    for (Selection.Item item : selection.tables()) {
+      TableName name = selection.renaming().of(item.name());
+      target.replicatedUuid(name).ifPresent(uuid -> uuids.put(name.text(), uuid.toString()));
+    }
+    return uuids;
+  }
+
+  /**
+   * Checks the databases and tables.
+   *
+   * @param agreed the UUID that a table already has on another host
+   */
+  void check(Function<String, Optional<String>> agreed) throws IOException {
+    for (String source : selection.databases()) {
+      String name = selection.renaming().of(source);
+      if (creates("create_database", target.hasDatabase(name), "database " + name)) {
+        databases.add(
+            new CreateDatabase(
+                false,
+                true,
+                name,
+                Optional.of(newUuid("database " + name).toString()),
+                Optional.empty(),
+                backup.comment(source)));
+      }
+    }
+    for (Selection.Item item : selection.tables()) {
+      try {
+        check(item, agreed);
+      } catch (EngineException e) {
+        throw e.within(nothingRestored(item.name()));
+      }
+    }
+  }
+
+  static String nothingRestored(TableName table) {
+    return "nothing of table " + table.text() + " was restored";
+  }
+
+  /** All hosts derive the same UUID, so that replicas whose path has {@code {uuid}} meet. */
+  private UUID newUuid(String what) {
+    return UUID.nameUUIDFromBytes(ByteText.bytes(operation.uuid() + " " + what));
+  }
+
+  private boolean creates(String setting, boolean exists, String what) {
+    if (settings.creation(setting)
+        == (exists ? BackupSettings.Creation.ALWAYS : BackupSettings.Creation.NEVER)) {
+      throw EngineException.of(
+          setting.equals("create_table")
+              ? ErrorCode.CANNOT_RESTORE_TABLE
+              : ErrorCode.CANNOT_RESTORE_DATABASE,
+          "%s %s, which the setting %s forbids",
+          what,
+          exists ? "already exists" : "does not exist",
+          setting);
+    }
+    return !exists;
+  }
+
+  private void check(Selection.Item item, Function<String, Optional<String>> agreed)
+      throws IOException {
+    TableName source = item.name();
+    TableName name = selection.renaming().of(source);
+    String database = name.database().orElseThrow();
+    if (!target.hasDatabase(database)
+        && databases.stream().noneMatch(create -> create.database().equals(database))) {
+      throw EngineException.of(
+          ErrorCode.UNKNOWN_DATABASE,
+          "database %s does not exist; create it, or restore the database",
+          database);
+    }
+    boolean missing = creates("create_table", target.has(name), "table " + name.text());
+    String text = backup.definition(source);
+    UUID uuid =
+        agreed.apply(name.text()).map(UUID::fromString).orElseGet(() -> newUuid(name.text()));
+    if (!Definitions.isOfTable(text)) {
+      if (Definitions.hasInnerTable(text) || (settings.withData() && backup.hasData(source))) {
+        throw new EngineException(
+            ErrorCode.NOT_IMPLEMENTED,
+            "its engine is not supported; leave it out with EXCEPT TABLES");
+      }
+      if (missing) {
+        others.put(
+            name,
+            Definitions.rewritten(text, "ATTACH", "_", Optional.of(uuid), selection.renaming()));
+      }
+      return;
+    }
+    CreateTable create =
+        Definitions.renamed(Parser.createTable(text), source, selection.renaming())
+            .from(Optional.empty())
+            .withUuid(uuid);
+    if (!name.equals(source) && !settings.keepReplicaPath()) {
+      create = Definitions.withOwnPath(create);
+    }
+    List<Part> parts = settings.withData() ? parts(item, create) : List.of();
+    RestoreTarget.Wanted table =
+        new RestoreTarget.Wanted(
+            create, backup.key(source), !parts.isEmpty() && !settings.allowNonEmpty());
+    tables.add(new TablePlan(source, table, target.check(table), parts));
+  }
+
+  private List<Part> parts(Selection.Item item, CreateTable create) throws IOException {
+    SortedMap<PartName, String> directories = backup.parts(item.name());
+    if (!item.partitions().isEmpty()) {
+      directories.keySet().removeIf(target.inPartitions(create, item.partitions()).negate());
+    }
+    Map<PartName, List<Alter.Command>> pending = new HashMap<>();
+    for (PendingMutation mutation :
+        settings.skipMutations() ? List.<PendingMutation>of() : backup.mutations(item.name())) {
+      List<PartName> behind = directories.keySet().stream().filter(mutation::concerns).toList();
+      if (!behind.isEmpty()) {
+        List<Alter.Command> commands = commands(mutation);
+        behind.forEach(
+            part -> pending.computeIfAbsent(part, key -> new ArrayList<>()).addAll(commands));
+      }
+    }
+    return directories.entrySet().stream()
+        .map(
+            one ->
+                new Part(
+                    one.getKey(), one.getValue(), pending.getOrDefault(one.getKey(), List.of())))
+        .toList();
+  }
+
+  private List<Alter.Command> commands(PendingMutation mutation) {
+    try {
+      List<Alter.Command> commands = mutation.parsed();
+      target.checkMutation(commands);
+      return commands;
+    } catch (EngineException e) {
+      throw e.within(
+          "can't apply the pending mutation %s; coppice_skip_mutations = 1 restores the rows without it"
+              .formatted(mutation.commands()));
+    }
+  }
+}

@@ -1,0 +1,47 @@
+package io.coppice.backup.store;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/**
+ * A directory, or a prefix in an object store. A file is written once and never replaced.
+ * Thread-safe; its owner closes it.
+ */
+public interface FileStore extends FileSource {
+  /** A file that is being written. Closing it before {@link #finish} discards it. */
+  interface Output extends Closeable {
+    /** Appends the remaining bytes of a buffer. */
+    void write(ByteBuffer bytes) throws IOException;
+
+    /**
+     * Makes the content durable.
+     *
+     * @throws java.nio.file.FileAlreadyExistsException if another writer has created the file
+     */
+    void finish() throws IOException;
+  }
+
+  /**
+   * Begins a file.
+   *
+   * @param sizeBytes its expected size, which need not be exact
+   * @throws java.nio.file.FileAlreadyExistsException here or at the end, if it exists
+   */
+  Output create(String name, long sizeBytes) throws IOException;
+
+  /** As {@link #create}, for a file that appears whole or not at all, also after a crash. */
+  Output createAtomically(String name, long sizeBytes) throws IOException;
+
+  /** Makes the names of the files that were created so far durable. */
+  void syncNames() throws IOException;
+
+  /** Deletes a file if it exists. */
+  void delete(String name) throws IOException;
+
+  /** Whether there is nothing but, at most, one file. */
+  boolean isEmptyExcept(String name) throws IOException;
+
+  /** Deletes everything but one file. */
+  void deleteAllExcept(String name) throws IOException;
+}

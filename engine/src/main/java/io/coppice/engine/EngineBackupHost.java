@@ -1,0 +1,168 @@
+package io.coppice.engine;
+
+import io.coppice.backup.cluster.Participant;
+import io.coppice.backup.io.Scratch;
+import io.coppice.backup.run.BackupHost;
+import io.coppice.backup.run.BackupSource;
+import io.coppice.backup.run.Operations;
+import io.coppice.backup.run.Request;
+import io.coppice.backup.run.RestoreTarget;
+import io.coppice.base.disk.Disk;
+import io.coppice.base.duty.Scheduler;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.time.TimeSource;
+import io.coppice.coordination.Ensemble;
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.distributed.ddl.DdlEntry;
+import io.coppice.distributed.ddl.DdlNode;
+import io.coppice.distributed.ddl.HostId;
+import io.coppice.distributed.ddl.HostResult;
+import io.coppice.engine.runtime.ThreadScheduler;
+import io.coppice.language.statement.Backup;
+import io.coppice.language.statement.OnCluster;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Gives BACKUP and RESTORE an engine's threads, disk, clusters and DDL queue. Thread-safe. */
+final class EngineBackupHost implements BackupHost {
+  /** ClickHouse also empties this directory of names that start with "tmp". */
+  private static final String TEMPORARY = "tmp";
+
+  private static final String PREFIX = "tmp_backup_";
+  private static final int COPY_THREADS = 16;
+  private static final int WATCHER_THREADS = 2;
+  private static final int ENTRY_VERSION = 6;
+  private static final Duration START_LIMIT = Duration.ofSeconds(180);
+
+  private final Engine engine;
+  private final EngineResources resources;
+  private final TableRegistry registry;
+  private final ThreadScheduler threads;
+  private final AtomicLong scratches = new AtomicLong();
+
+  /** Deletes the temporary files of operations that a crash has ended. */
+  EngineBackupHost(Engine engine, EngineResources resources, TableRegistry registry)
+      throws IOException {
+    this.engine = engine;
+    this.resources = resources;
+    this.registry = registry;
+    this.threads =
+        new ThreadScheduler(
+            time(),
+            Map.of(
+                Scheduler.Lane.COORDINATION,
+                new ThreadScheduler.Threads("coppice-backup-watch", WATCHER_THREADS),
+                Scheduler.Lane.FETCH,
+                new ThreadScheduler.Threads("coppice-backup-copy", COPY_THREADS),
+                Scheduler.Lane.MERGE,
+                new ThreadScheduler.Threads("coppice-backup", Operations.MOST_RUNNING)));
+    Disk disk = resources.disk();
+    if (!resources.config().readOnly() && disk.exists(TEMPORARY)) {
+      for (Disk.Entry left : disk.list(TEMPORARY, name -> name.startsWith(PREFIX))) {
+        disk.deleteRecursively(TEMPORARY + "/" + left.name());
+      }
+    }
+  }
+
+  @Override
+  public Scheduler scheduler() {
+    return resources.config().distribution().scheduler().orElse(threads);
+  }
+
+  @Override
+  public TimeSource time() {
+    return resources.config().time();
+  }
+
+  @Override
+  public UUID newUuid() {
+    return resources.config().uuids().get();
+  }
+
+  @Override
+  public Scratch newScratch() {
+    return resources.config().readOnly()
+        ? Scratch.temporary(UUID.randomUUID())
+        : new Scratch(resources.disk(), TEMPORARY + "/" + PREFIX + scratches.incrementAndGet());
+  }
+
+  @Override
+  public BackupSource source() {
+    return new TableBackups(registry, resources);
+  }
+
+  @Override
+  public RestoreTarget target() {
+    if (resources.config().readOnly()) {
+      throw new EngineException(
+          ErrorCode.READONLY, "can't restore: the engine was opened read-only");
+    }
+    return new TableRestores(engine, registry);
+  }
+
+  @Override
+  public Ensemble ensemble() {
+    return resources
+        .requireReplication("run ON CLUSTER statements")
+        .ensembles()
+        .get(ReplicationConfig.DEFAULT);
+  }
+
+  @Override
+  public String hostId() {
+    return engine.ddl().requireNode().self().id();
+  }
+
+  @Override
+  public List<Participant> hosts(String name) {
+    List<Cluster.Shard> shards = engine.distribution().cluster(name).shards();
+    Iterator<HostId> ids = DdlNode.hosts(shards).iterator();
+    List<Participant> hosts = new ArrayList<>();
+    for (int shard = 1; shard <= shards.size(); shard++) {
+      for (int replica = 1; replica <= shards.get(shard - 1).replicas().size(); replica++) {
+        hosts.add(new Participant(ids.next().id(), shard, replica));
+      }
+    }
+    return hosts;
+  }
+
+  @Override
+  public Map<String, String> launch(Request request, Backup statement, List<Participant> hosts) {
+    DdlNode node = engine.ddl().requireNode();
+    List<HostId> ids = hosts.stream().map(host -> HostId.parse(host.id())).toList();
+    String entry =
+        node.submit(
+            new DdlEntry(
+                ENTRY_VERSION,
+                new OnCluster(request.cluster().orElseThrow(), statement).text(),
+                ids,
+                node.self(),
+                Map.of(),
+                request.queryId(),
+                request.user()),
+            note -> {});
+    Map<String, String> absent = new LinkedHashMap<>();
+    for (HostResult result : node.await(entry, ids, START_LIMIT, true, note -> {})) {
+      if (result.status().isEmpty()) {
+        absent.put(result.host().id(), result.state());
+      } else if (result.status().get().code() != 0) {
+        throw new EngineException(
+            ErrorCode.ofNumber(result.status().get().code()),
+            "host " + result.host() + ": " + result.status().get().message());
+      }
+    }
+    return absent;
+  }
+
+  void close() {
+    threads.close();
+  }
+}

@@ -1,0 +1,55 @@
+package io.coppice.engine;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.SessionLostException;
+import io.coppice.replicated.insert.ReplicatedInsert;
+import io.coppice.replicated.replica.Tenures;
+import io.coppice.replicated.replica.Znodes;
+import io.coppice.replicated.table.ReplicatedTable;
+import io.coppice.replicated.table.SyncMode;
+import java.time.Duration;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** What BACKUP and RESTORE ask of a replica, across short losses of its session. Stateless. */
+final class ReplicaWaits {
+  /** How long a RESTORE waits for a replica to fetch parts. It can be cancelled. */
+  static final Duration FETCH_LIMIT = Duration.ofHours(24);
+
+  private ReplicaWaits() {}
+
+  /** Waits until a replica has the rows that were committed before the call. */
+  static void sync(ReplicatedTable replica, Duration limit) {
+    repeating(
+        replica,
+        () -> {
+          replica.sync(SyncMode.LIGHTWEIGHT, limit);
+          return replica;
+        });
+  }
+
+  /** Runs a step again if it fails because the replica has just lost its session. */
+  static <T> T repeating(ReplicatedTable replica, Supplier<T> step) {
+    Tenures tenures = replica.tenures();
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return step.get();
+      } catch (EngineException e) {
+        if (!(e instanceof SessionLostException || e.code() == ErrorCode.TABLE_IS_READ_ONLY)
+            || attempt == Znodes.MOST_ATTEMPTS
+            || !tenures.await(
+                tenures.replica().progress(), ReplicatedInsert.DEFAULT.patience(), any -> true)) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  /** Runs a step with the replica's session. The step must be idempotent. */
+  static <T> T ask(ReplicatedTable replica, Function<Coordinator, T> step) {
+    return repeating(
+        replica, () -> replica.tenures().during(tenure -> step.apply(tenure.session())));
+  }
+}

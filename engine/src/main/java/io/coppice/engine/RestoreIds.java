@@ -1,0 +1,98 @@
+package io.coppice.engine;
+
+import io.coppice.backup.io.Scratch;
+import io.coppice.base.disk.DiskPath;
+import io.coppice.base.duty.Cancellation;
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.Znode;
+import io.coppice.parts.name.PartName;
+import io.coppice.replicated.replica.TablePaths;
+import io.coppice.replicated.replica.Znodes;
+import io.coppice.replicated.table.ReplicatedTable;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/**
+ * The record of a replicated table, which gets one part at a time. The transaction that commits a
+ * part creates the znode {@code coppice_restores_v1/KEY/PART}, which holds its new name.
+ */
+record RestoreIds(
+    TableState table, ReplicatedTable protocol, ReplicatedPartitions partitions, String key)
+    implements RestoredParts {
+  private static final String ALL = "coppice_restores_v1";
+
+  private static String directory(TablePaths paths, String key) {
+    return paths.of(ALL + "/" + key);
+  }
+
+  /** Whether a restore has begun to fill the table at a path, and has not finished. */
+  static boolean exist(Coordinator session, TablePaths paths, String key) {
+    return !session.children(directory(paths, key)).isEmpty();
+  }
+
+  private String directory() {
+    return directory(protocol.tenures().replica().paths(), key);
+  }
+
+  /** Whether the table has each recorded part, by its name in the backup. */
+  private Map<String, Boolean> recorded() {
+    Map<String, Znode> ids =
+        ReplicaWaits.ask(
+            protocol,
+            session -> {
+              session.sync();
+              return Znodes.data(session, directory());
+            });
+    // After the ids were read, so that this replica has their parts.
+    ReplicaWaits.sync(protocol, ReplicaWaits.FETCH_LIMIT);
+    Predicate<String> present = RestoredParts.present(table);
+    Map<String, Boolean> recorded = new TreeMap<>();
+    ids.forEach((part, node) -> recorded.put(part, present.test(node.text())));
+    return recorded;
+  }
+
+  @Override
+  public boolean any() {
+    return recorded().containsValue(true);
+  }
+
+  @Override
+  public void add(Map<PartName, String> parts, Scratch scratch, Admission admission)
+      throws IOException {
+    Map<String, Boolean> recorded = recorded();
+    admission.check(recorded.containsValue(true));
+    List<Op> ops = new ArrayList<>();
+    ops.add(Op.create(DiskPath.parent(directory()), ""));
+    ops.add(Op.create(directory(), ""));
+    recorded.forEach(
+        (part, present) -> {
+          if (!present) {
+            ops.add(Op.delete(directory() + "/" + part));
+          }
+        });
+    change(ops);
+    for (Map.Entry<PartName, String> part : parts.entrySet()) {
+      Cancellation.current().check();
+      partitions.adopt(part.getKey(), part.getValue(), ALL + "/" + key + "/" + part.getKey());
+    }
+  }
+
+  private void change(List<Op> ops) {
+    ReplicaWaits.ask(
+        protocol,
+        session -> {
+          Znodes.each(session, ops);
+          return ops;
+        });
+  }
+
+  @Override
+  public void forget() {
+    change(ReplicaWaits.ask(protocol, session -> Znodes.deletion(session, List.of(directory()))));
+  }
+}

@@ -1,0 +1,309 @@
+package io.coppice.engine;
+
+import io.coppice.backup.io.Scratch;
+import io.coppice.backup.run.RestoreTarget;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.SessionLostException;
+import io.coppice.engine.catalog.Catalog;
+import io.coppice.engine.catalog.Layout;
+import io.coppice.engine.catalog.TableEntry;
+import io.coppice.engine.store.PartitionIds;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.CreateDatabase;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.PartitionId;
+import io.coppice.language.statement.TableName;
+import io.coppice.merge.mutate.MutationTask;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartSnapshot;
+import io.coppice.parts.table.TableDefinition;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/** Creates and fills the tables of a RESTORE. Thread-safe. */
+record TableRestores(Engine engine, TableRegistry registry) implements RestoreTarget {
+  private static final int CREATE_ATTEMPTS = 5;
+
+  /** What is in a backup has been created once, whatever it took to allow that. */
+  private static final Map<String, Literal> ALLOWING =
+      Stream.of("codecs", "fixed_string_types", "indices", "low_cardinality_types")
+          .collect(
+              Collectors.toUnmodifiableMap(
+                  name -> "allow_suspicious_" + name, name -> Literal.IntegerLiteral.of(1)));
+
+  @Override
+  public boolean hasDatabase(String name) {
+    return engine.databases().contains(name);
+  }
+
+  private Optional<ManagedStorage> find(TableName name) {
+    return hasDatabase(name.database().orElseThrow()) ? registry.find(name) : Optional.empty();
+  }
+
+  private Optional<ReplicatedStorage> replicated(TableName name) {
+    return find(name).flatMap(Storage::table).flatMap(table -> table.storage().replicated());
+  }
+
+  @Override
+  public boolean has(TableName name) {
+    try {
+      return registry
+          .lock()
+          .reading(
+              () -> {
+                Catalog catalog = registry.lock().get();
+                return catalog.table(name).isPresent()
+                    || catalog.unservedTableNames().contains(name);
+              });
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Override
+  public Optional<UUID> replicatedUuid(TableName name) {
+    return replicated(name).map(Storage::uuid);
+  }
+
+  @Override
+  public Predicate<PartName> inPartitions(CreateTable create, List<PartitionId> partitions) {
+    if (registry.isDistributed(create)) {
+      throw TableSnapshot.noPartitions(create.name());
+    }
+    return PartitionIds.anyOf(
+        TableDefinition.ofStored(create, Replication.profile(create, engine.config().profile())),
+        partitions,
+        engine.allocator());
+  }
+
+  @Override
+  public Optional<String> check(Wanted wanted) throws IOException {
+    CreateTable create = wanted.create();
+    if (has(create.name())) {
+      ManagedStorage storage = registry.storage(create.name());
+      requireAlike(storage.create(), create);
+      if (storage.table().isPresent()) {
+        AbstractMergeTreeStorage table = TableRegistry.mergeTree(storage);
+        table.state().refuseIfReadOnly("restore");
+        if (wanted.mustBeEmpty() && !table.restored(wanted.key()).any()) {
+          requireEmpty(table);
+        }
+      }
+      return replicated(create.name()).map(one -> place(one.state().entry()).id());
+    }
+    TableEntry planned = registry.plan(create, ALLOWING);
+    if (!Replication.of(create)) {
+      return Optional.empty();
+    }
+    Replication.Place place = place(planned);
+    if (wanted.mustBeEmpty()) {
+      requireNoRows(place, wanted.key());
+    }
+    return Optional.of(place.id());
+  }
+
+  private Replication.Place place(TableEntry table) {
+    return engine.requireReplication("restore table " + table.name().text()).place(table);
+  }
+
+  /** A new replica would get the rows of the others, beside those of the backup. */
+  private static void requireNoRows(Replication.Place place, String key) {
+    Coordinator session = place.ensemble().session();
+    session.sync();
+    List<String> holders =
+        session.children(place.paths().replicas()).stream()
+            .filter(name -> !session.children(place.paths().replica(name).parts()).isEmpty())
+            .toList();
+    if (!holders.isEmpty() && !RestoreIds.exist(session, place.paths(), key)) {
+      throw EngineException.of(
+          ErrorCode.CANNOT_RESTORE_TABLE,
+          "the table would join the replicas %s at %s, which have rows. Restore AS another name; or join them with structure_only = 1; or, if they are gone, use SYSTEM DROP REPLICA",
+          holders,
+          place.paths().root());
+    }
+  }
+
+  /** All that says what parts hold; a replicated table may get those of a plain one. */
+  private static List<Object> structure(CreateTable create) {
+    return List.of(
+        create.columns().stream().map(column -> List.of(column.name(), column.type())).toList(),
+        create.engine().map(kind -> kind.name().replaceFirst("^Replicated", "")),
+        create.engine().stream()
+            .flatMap(kind -> kind.arguments().stream())
+            .dropWhile(Literal.class::isInstance)
+            .toList(),
+        create.indexes(),
+        create.partitionBy(),
+        create.primaryKey(),
+        create.orderBy(),
+        create.settings().getOrDefault("index_granularity", Literal.IntegerLiteral.of(8192)));
+  }
+
+  private static void requireAlike(CreateTable existing, CreateTable inBackup) {
+    if (!structure(existing).equals(structure(inBackup))) {
+      throw EngineException.of(
+          ErrorCode.CANNOT_RESTORE_TABLE,
+          "can't restore into %s: the backup has %s; use AS and another name",
+          existing.text(),
+          inBackup.named(false, inBackup.name(), Optional.empty()).text());
+    }
+  }
+
+  private static void requireEmpty(AbstractMergeTreeStorage storage) throws IOException {
+    TableState table = storage.state();
+    try (PartSnapshot snapshot = table.completeSnapshot()) {
+      long rows = storage.rowCount();
+      if (rows == 0) {
+        return;
+      }
+      LongStream.Builder written = LongStream.builder();
+      for (Part part : snapshot.parts()) {
+        table.directory().modifiedMillis(part.name() + "/columns.txt").ifPresent(written);
+      }
+      throw EngineException.of(
+          ErrorCode.CANNOT_RESTORE_TABLE,
+          "table %s has %d rows%s; restore AS another table, or add to them by SETTINGS allow_non_empty_tables = 1",
+          table.name().text(),
+          rows,
+          written.build().min().stream()
+              .mapToObj(
+                  millis -> ", in parts written since " + Instant.ofEpochSecond(millis / 1000))
+              .collect(Collectors.joining()));
+    }
+  }
+
+  @Override
+  public void checkMutation(List<Alter.Command> commands) {
+    for (Alter.Command command : commands) {
+      if (!MutationTask.serves(command)) {
+        throw EngineException.of(ErrorCode.NOT_IMPLEMENTED, "%s is not supported", command.text());
+      }
+    }
+  }
+
+  @Override
+  public void createDatabase(CreateDatabase create) {
+    engine.createDatabase(create);
+  }
+
+  @Override
+  public void createTable(CreateTable create) {
+    for (int attempt = 1; find(create.name()).isEmpty(); attempt++) {
+      try {
+        engine.createStorage(create, ALLOWING);
+      } catch (SessionLostException e) {
+        if (attempt == CREATE_ATTEMPTS) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  @Override
+  public void keepDefinition(TableName name, String text) {
+    registry
+        .lock()
+        .change(
+            "restore " + name.text(),
+            () -> {
+              registry.lock().get().requireDatabase(name.database().orElseThrow());
+              if (!has(name)) {
+                registry.lock().get().keepUnserved(name, text);
+              }
+            });
+  }
+
+  @Override
+  public void fill(Wanted wanted, List<StagedPart> parts, Scratch scratch) throws IOException {
+    AbstractMergeTreeStorage storage = registry.mergeTree(wanted.create().name());
+    TableState table = storage.state();
+    table.refuseIfReadOnly("restore");
+    table.using(
+        () -> {
+          Map<PartName, String> ready = new LinkedHashMap<>();
+          try {
+            for (StagedPart part : parts) {
+              String directory = table.temporary();
+              ready.put(part.name(), directory);
+              String path = mutated(table, part, scratch);
+              scratch.disk().rename(path, Layout.store(table.uuid()) + "/" + directory);
+            }
+            table.directory().syncDirectory("");
+            storage
+                .restored(wanted.key())
+                .add(
+                    ready,
+                    scratch,
+                    resuming -> {
+                      requireAlike(table.create(), wanted.create());
+                      if (wanted.mustBeEmpty() && !resuming) {
+                        requireEmpty(storage);
+                      }
+                    });
+          } finally {
+            for (String directory : ready.values()) {
+              table.directory().deleteRecursively(directory);
+            }
+          }
+        });
+    storage.lookForWork();
+  }
+
+  /** The path of a staged part after its pending mutations. */
+  private static String mutated(TableState table, StagedPart part, Scratch scratch)
+      throws IOException {
+    TableDefinition definition = table.definition();
+    List<Alter.Command> commands =
+        part.pending().stream()
+            .filter(one -> table.concerns(one, part.name(), definition))
+            .toList();
+    if (commands.isEmpty()) {
+      return part.path();
+    }
+    String place = scratch.newPath();
+    scratch.disk().createDirectories(place);
+    scratch.disk().rename(part.path(), place + "/" + part.name());
+    try {
+      return place
+          + "/"
+          + new PartCopier(table)
+              .follow(
+                  scratch.disk().within(place),
+                  part.name(),
+                  commands,
+                  table.hooks().forWriting(definition));
+    } catch (EngineException e) {
+      throw e.within(
+          "can't apply the pending mutations to part %s of %s; coppice_skip_mutations = 1 restores the rows without them"
+              .formatted(part.name(), table.name().text()));
+    }
+  }
+
+  @Override
+  public void awaitReplica(TableName name) {
+    replicated(name)
+        .ifPresent(table -> ReplicaWaits.sync(table.protocol(), ReplicaWaits.FETCH_LIMIT));
+  }
+
+  @Override
+  public void finish(Wanted wanted) throws IOException {
+    Optional<Table> table = find(wanted.create().name()).flatMap(Storage::table);
+    if (table.isPresent()) {
+      table.get().storage().restored(wanted.key()).forget();
+    }
+  }
+}

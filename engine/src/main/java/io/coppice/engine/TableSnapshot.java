@@ -1,0 +1,167 @@
+package io.coppice.engine;
+
+import io.coppice.backup.run.BackupSource;
+import io.coppice.backup.run.PendingMutation;
+import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.catalog.Layout;
+import io.coppice.engine.catalog.TableEntry;
+import io.coppice.engine.store.Mutations;
+import io.coppice.engine.store.Patches;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartSnapshot;
+import io.coppice.replicated.log.MutationEntry;
+import io.coppice.replicated.replica.SchemaHistory;
+import io.coppice.replicated.table.MutationStatus;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/** The definition, parts and pending mutations of a MergeTree table at one moment. */
+final class TableSnapshot implements Closeable {
+  private final AbstractMergeTreeStorage storage;
+  private final TableState table;
+  private final TableState.Present present;
+  private final long entryVersion;
+  private final PartSnapshot held;
+  private final List<Part> parts;
+  private final SortedMap<Long, PendingMutation> mutations = new TreeMap<>();
+  private final List<String> copies = new ArrayList<>();
+
+  /**
+   * Takes the snapshot. The caller holds the {@link CatalogLock}.
+   *
+   * @param chosen tells the parts that are wanted
+   */
+  TableSnapshot(AbstractMergeTreeStorage storage, boolean withData, Predicate<PartName> chosen) {
+    this.storage = storage;
+    this.table = storage.state();
+    this.present = table.present();
+    this.entryVersion = table.entryVersion();
+    noteMutations(); // before and after, because a mutation is forgotten when all parts have it
+    held = withData ? table.completeSnapshot() : table.partSet().snapshot();
+    table.begin();
+    noteMutations();
+    parts =
+        held.parts().stream()
+            .filter(part -> withData && !part.name().patch() && chosen.test(part.name()))
+            .filter(part -> part.loaded().orElseThrow().rowCount() > 0)
+            .toList();
+  }
+
+  static EngineException noPartitions(TableName name) {
+    return EngineException.of(ErrorCode.BAD_ARGUMENTS, "table %s has no partitions", name.text());
+  }
+
+  private void noteMutations() {
+    for (Mutations.Mutation mutation : table.mutations().all()) {
+      note(mutation.number(), Map.of("", mutation.number()), mutation.text(), mutation.commands());
+    }
+    for (MutationStatus status :
+        storage.replicated().map(one -> one.protocol().mutations()).orElse(List.of())) {
+      MutationEntry entry = status.entry();
+      note(
+          Long.parseLong(status.id()),
+          entry.blockNumbers(),
+          entry.commands(),
+          entry.parsedCommands());
+    }
+  }
+
+  /** The commands that the definition has already followed are applied to copies instead. */
+  private void note(
+      long number, Map<String, Long> blocks, String text, Optional<List<Alter.Command>> commands) {
+    String rest =
+        commands
+            .map(
+                all ->
+                    all.stream()
+                        .filter(command -> !SchemaHistory.keeps(command))
+                        .map(command -> "(" + command.text() + ")")
+                        .collect(Collectors.joining(", ")))
+            .orElse(text);
+    if (!rest.isEmpty()) {
+      mutations.put(number, new PendingMutation(number, new TreeMap<>(blocks), rest));
+    }
+  }
+
+  /** The schema version, if the table is a replica with ZooKeeper. */
+  Optional<Integer> schemaVersion() {
+    return storage.replicated().flatMap(any -> present.history()).map(SchemaHistory::version);
+  }
+
+  /** Whether it has not been renamed, altered or dropped since. */
+  boolean current() {
+    return table.isOpen() && table.entryVersion() == entryVersion;
+  }
+
+  /** Whether a lightweight UPDATE has not been written into all the parts. */
+  boolean patched() {
+    return held.parts().stream().anyMatch(part -> part.name().patch())
+        && parts.stream()
+            .anyMatch(part -> !Patches.of(part.name(), held.parts(), Long.MAX_VALUE).isEmpty());
+  }
+
+  /** The parts as the definition has them. Those that an ALTER has not reached are rewritten. */
+  BackupSource.TableCopy copy(String replicaOf) throws IOException {
+    Map<PartName, Disk> files = new LinkedHashMap<>();
+    for (Part part : parts) {
+      List<Alter.Command> changes =
+          present.changes(part).stream().filter(SchemaHistory::keeps).toList();
+      String directory = changes.isEmpty() ? part.name().text() : rewrite(part, changes);
+      files.put(part.name(), table.directory().within(directory));
+    }
+    TableEntry entry = present.entry();
+    return new BackupSource.TableCopy(
+        Optional.of(
+            entry.create().named(false, entry.name(), Optional.of(entry.uuid().toString()))),
+        "",
+        replicaOf,
+        files,
+        mutations.values().stream()
+            .filter(mutation -> files.keySet().stream().anyMatch(mutation::concerns))
+            .toList());
+  }
+
+  private String rewrite(Part part, List<Alter.Command> changes) throws IOException {
+    if (table.readOnly()) {
+      throw EngineException.of(
+          ErrorCode.INCONSISTENT_METADATA_FOR_BACKUP,
+          "can't back up the read-only table %s while an ALTER is pending; wait for system.mutations",
+          table.name().text());
+    }
+    String directory = table.temporary();
+    copies.add(directory);
+    new PartCopier(table)
+        .copy(
+            part,
+            changes,
+            present.definition(),
+            table.resources().disk(),
+            Layout.store(table.uuid()) + "/" + directory);
+    return directory;
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (held) {
+      for (String directory : copies) {
+        table.directory().deleteRecursively(directory);
+      }
+    } finally {
+      table.end();
+    }
+  }
+}

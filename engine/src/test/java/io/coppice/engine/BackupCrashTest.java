@@ -1,0 +1,154 @@
+package io.coppice.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.backup.BackupConfig;
+import io.coppice.backup.BackupReader;
+import io.coppice.backup.store.Destinations;
+import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.sim.FaultyDisk;
+import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.fixtures.Sweep;
+import io.coppice.language.statement.Backup;
+import io.coppice.language.statement.BackupLocation;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** BACKUP and RESTORE of several tables, with a power cut or an error at each disk operation. */
+@Tag("sweep")
+class BackupCrashTest {
+  private static final long SEED = Long.getLong("coppice.seed", 20261226L);
+  private static final int STRIDE = Sweep.size(7, 1);
+  private static final List<String> TABLES = List.of("t", "u");
+
+  @BeforeAll
+  static void printSeed() {
+    System.out.println("seed: -Dcoppice.seed=" + SEED);
+  }
+
+  private static Engine open(Disk data, Disk backups) {
+    Engine engine = Engine.open(EngineConfig.on(data).withBackgroundThreads(0).withThreads(1));
+    use(engine, backups);
+    return engine;
+  }
+
+  private static void use(Engine engine, Disk backups) {
+    engine
+        .backups()
+        .configure(BackupConfig.DEFAULT.withDestinations(Destinations.NONE.withDisk("b", backups)));
+  }
+
+  private static Engine filled(Disk backups) throws IOException {
+    Engine engine = open(new SimDisk(0), backups);
+    for (String name : TABLES) {
+      Table table =
+          engine.createTable(
+              "CREATE TABLE %s (a Int64) ENGINE = MergeTree PARTITION BY a %% 2 ORDER BY a"
+                  .formatted(name));
+      EngineTest.insert(table, engine.allocator(), 1, 2, name.charAt(0));
+    }
+    return engine;
+  }
+
+  private static void requireRestored(Engine engine, int point) {
+    assertThat(engine.tables().stream().map(Table::rowCount))
+        .as("point %d", point)
+        .containsExactly(3L, 3L);
+  }
+
+  private static boolean isBackup(BackupLocation location, Disk disk, int point)
+      throws IOException {
+    try (BackupReader reader =
+        new BackupReader(location, Optional.empty(), Destinations.NONE.withDisk("b", disk))) {
+      assertThat(reader.faults("")).as("point %d", point).isEmpty();
+      assertThat(reader.files("metadata/default")).hasSize(TABLES.size());
+      return true;
+    } catch (EngineException e) {
+      assertThat(e.code()).as("point %d: %s", point, e).isEqualTo(ErrorCode.BACKUP_NOT_FOUND);
+      return false;
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"deep/monday", "monday.tar"})
+  void aBackupIsWholeOrHasNoManifest(String path) throws IOException {
+    BackupLocation location = BackupLocation.disk("b", path);
+    try (Engine engine = filled(new SimDisk(0))) {
+      for (boolean power : List.of(true, false)) {
+        boolean reached = true;
+        for (int point = 0; reached; point += path.endsWith(".tar") ? 1 : STRIDE) {
+          SimDisk disk = new SimDisk(SEED + point);
+          FaultyDisk faulty = new FaultyDisk(disk);
+          use(engine, power ? disk.crashAt(point) : faulty.failAt(point));
+          boolean acknowledged;
+          try {
+            acknowledged =
+                engine.backups().run(Backup.to(location, Backup.all())).error().isEmpty();
+          } catch (EngineException e) {
+            acknowledged = false;
+          }
+          reached = power ? disk.crashed() : faulty.operationCount() > point;
+          boolean before = !power && isBackup(location, disk, point);
+          disk.crash();
+          boolean after = isBackup(location, disk.reboot(), point);
+          assertThat(after || !acknowledged).as("point %d is durable", point).isTrue();
+          assertThat(power || before == acknowledged)
+              .as("point %d leaves no manifest", point)
+              .isTrue();
+          assertThat(reached || acknowledged).isTrue();
+        }
+      }
+    }
+  }
+
+  @Test
+  void aRestoreThatIsRunAgainAfterAPowerCutGivesEachRowOnce() throws IOException {
+    SimDisk backups = new SimDisk(0);
+    BackupLocation location = BackupLocation.disk("b", "monday");
+    try (Engine engine = filled(backups)) {
+      engine.backups().run(Backup.to(location, Backup.all()));
+    }
+    Backup restore = Backup.restoreFrom(location, Backup.all());
+    int resumed = 0;
+    for (int point = 0; ; point += STRIDE) {
+      SimDisk disk = new SimDisk(SEED + point);
+      try (Engine engine = open(disk, backups)) {
+        disk.crashAt(disk.operations() + point);
+        engine.backups().run(restore);
+      } catch (EngineException e) {
+        assertThat(disk.crashed()).as("%s", e).isTrue();
+      }
+      boolean cut = disk.crashed();
+      disk.crash();
+      SimDisk after = disk.reboot();
+      try (Engine engine = open(after, backups)) {
+        List<Long> rows = engine.tables().stream().map(Table::rowCount).toList();
+        assertThat(rows).as("point %d", point).isSubsetOf(0L, 3L);
+        assertThat(after.exists("tmp") ? after.list("tmp") : List.of()).isEmpty();
+        if (!cut) {
+          requireRestored(engine, point);
+          assertThat(resumed).as("restores that found one table filled").isPositive();
+          return;
+        }
+        resumed += rows.equals(List.of(3L, 0L)) ? 1 : 0;
+        try {
+          engine.backups().run(restore);
+        } catch (EngineException e) {
+          // Only a restore that had been complete is refused.
+          assertThat(e.code())
+              .as("point %d: %s", point, e)
+              .isEqualTo(ErrorCode.CANNOT_RESTORE_TABLE);
+        }
+        requireRestored(engine, point);
+      }
+    }
+  }
+}
