@@ -73,6 +73,11 @@
       </dependency>
       <dependency>
         <groupId>io.coppice</groupId>
+        <artifactId>engine-s3</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.coppice</groupId>
         <artifactId>engine-parts</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -1,0 +1,78 @@
+package io.coppice.s3;
+
+import io.coppice.base.time.TimeSource;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+
+/** s3proxy as a process on loopback, with made-up keys and one bucket in a directory. */
+final class S3Server implements AutoCloseable {
+  static final String KEY = "made-up-key";
+  static final String SECRET = "made-up-secret";
+
+  final int port;
+  final Path bucket;
+  private final Process process;
+
+  S3Server(Path directory) throws IOException {
+    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      port = free.getLocalPort();
+    }
+    bucket = Files.createDirectories(directory.resolve("s3/bucket"));
+    Path log = directory.resolve("s3proxy.log");
+    Path properties =
+        Files.writeString(
+            directory.resolve("s3proxy.conf"),
+            """
+            s3proxy.endpoint=http://127.0.0.1:%d
+            s3proxy.authorization=aws-v2-or-v4
+            s3proxy.identity=%s
+            s3proxy.credential=%s
+            jclouds.provider=filesystem-nio2
+            jclouds.filesystem.basedir=%s
+            """
+                .formatted(port, KEY, SECRET, bucket.getParent()));
+    ProcessBuilder builder =
+        new ProcessBuilder(
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-XX:TieredStopAtLevel=1",
+            "-jar",
+            "target/s3proxy.jar",
+            "--properties",
+            properties.toString());
+    builder.environment().put("AWS_EC2_METADATA_DISABLED", "true");
+    process = builder.redirectErrorStream(true).redirectOutput(log.toFile()).start();
+    while (!listens()) {
+      if (!process.isAlive()) {
+        throw new IOException("s3proxy has ended: " + Files.readString(log));
+      }
+      TimeSource.system().pause(Duration.ofMillis(50));
+    }
+  }
+
+  private boolean listens() {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      return socket.isConnected();
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  String url(String path) {
+    return "http://127.0.0.1:" + port + "/bucket/" + path;
+  }
+
+  /** A location in a statement, with the keys. */
+  String location(String path) {
+    return "S3('%s', '%s', '%s')".formatted(url(path), KEY, SECRET);
+  }
+
+  @Override
+  public void close() {
+    process.destroyForcibly().onExit().join();
+  }
+}
