@@ -1,43 +1,182 @@
 package io.coppice.cli;
 
+import io.coppice.backup.BackupFile;
 import io.coppice.backup.BackupReader;
-import io.coppice.base.disk.LocalDisk;
+import io.coppice.backup.store.Destinations;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.statement.BackupLocation;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.name.FileNames;
+import io.coppice.query.system.Secrets;
+import io.coppice.server.BackupsSection;
+import io.coppice.server.ServerConfig;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
+/** {@code coppice backup}: the commands that only read backups. */
 @Command(
     name = "backup",
-    description =
-        "Checks backups of Coppice and ClickHouse. BACKUP TABLE and RESTORE TABLE are statements.",
+    description = "Creates, restores, lists and checks backups of Coppice and ClickHouse.",
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "COMMAND")
 final class BackupCommand {
+  static final String LOCATION = "A directory, an archive, or an S3 URL.";
+  static final String BASE = "Where the base backup is, if not where the increment says.";
+  private static final String CONFIG =
+      "A server's configuration, for its S3 keys and allowed_path.";
+
+  /** The directory of a table's definition or data, in the backup of a server or of a cluster. */
+  private static final Pattern TABLE =
+      Pattern.compile(
+          "(?<host>shards/\\d+/replicas/\\d+/)?(?:metadata|data)/(?<database>[^/]+)/(?<table>[^/.]+)(?:\\.sql|/(?<part>[^/]+)/.*)");
+
   private final Shell shell;
 
   BackupCommand(Shell shell) {
     this.shell = shell;
   }
 
+  static BackupLocation location(String text) {
+    return text.matches("https?://.*") ? BackupLocation.s3(text) : BackupLocation.file(text);
+  }
+
+  private static BackupReader open(String location, String base, Path config) throws IOException {
+    return new BackupReader(
+        location(location),
+        Optional.ofNullable(base).map(BackupCommand::location),
+        config == null
+            ? Destinations.NONE
+            : BackupsSection.read(ServerConfig.read(config)).destinations());
+  }
+
   @Command(
       name = "verify",
       description = "Compares the size and the checksum of every file with the manifest.",
       mixinStandardHelpOptions = true)
-  int verify(@Parameters(paramLabel = "DIRECTORY") Path directory) throws IOException {
-    BackupReader backup = new BackupReader(new LocalDisk(directory));
-    List<EngineException> faults = backup.faults("");
-    for (EngineException fault : faults) {
-      shell.line(fault.getMessage());
+  int verify(
+      @Parameters(paramLabel = "LOCATION", description = LOCATION) String location,
+      @Option(names = "--base", paramLabel = "LOCATION", description = BASE) String base,
+      @Option(names = "--config", paramLabel = "FILE", description = CONFIG) Path config)
+      throws IOException {
+    try (BackupReader backup = open(location, base, config)) {
+      List<BackupFile> files = backup.files("");
+      AtomicLong done = new AtomicLong();
+      List<EngineException> faults;
+      try (Progress bar = new Progress(shell, "verifying", "bytes", bytes(files))) {
+        faults = backup.faults("", bytes -> bar.at(done.addAndGet(bytes)));
+      }
+      faults.forEach(fault -> shell.line(fault.getMessage()));
+      shell.line(
+          "%s: %s, %s"
+              .formatted(
+                  location,
+                  Amounts.count(files.size(), "file"),
+                  Amounts.count(faults.size(), "fault")));
+      return faults.isEmpty() ? 0 : Main.WRONG;
     }
-    shell.line(
-        "%s: %s, %s"
-            .formatted(
-                directory,
-                Amounts.count(backup.files("").size(), "file"),
-                Amounts.count(faults.size(), "fault")));
-    return faults.isEmpty() ? 0 : 1;
+  }
+
+  @Command(
+      name = "list",
+      description = "Shows the tables of a backup, or the backups in a directory.",
+      mixinStandardHelpOptions = true)
+  int list(
+      @Parameters(paramLabel = "LOCATION", description = LOCATION) String location,
+      @Option(names = "--base", paramLabel = "LOCATION", description = BASE) String base,
+      @Option(names = "--config", paramLabel = "FILE", description = CONFIG) Path config)
+      throws IOException {
+    try (BackupReader backup = open(location, base, config)) {
+      shell.line(summary(location, backup));
+      listTables(backup);
+      return 0;
+    } catch (EngineException e) {
+      Path directory = Path.of(location);
+      if (e.code() != ErrorCode.BACKUP_NOT_FOUND
+          || !Files.isDirectory(directory)
+          || Files.exists(directory.resolve(".backup"))
+          || Files.exists(directory.resolve(".lock"))) {
+        throw e;
+      }
+      return listBackups(directory.toAbsolutePath(), config);
+    }
+  }
+
+  private int listBackups(Path directory, Path config) throws IOException {
+    int status = 0;
+    try (Stream<Path> children = Files.list(directory)) {
+      for (Path child : children.sorted().toList()) {
+        String name = child.getFileName().toString();
+        if (Files.isDirectory(child) || name.matches(".*\\.(zipx?|tar|tgz|tzst|tar\\.\\w+)")) {
+          try (BackupReader backup = open(child.toString(), null, config)) {
+            shell.line(summary(name, backup));
+          } catch (EngineException e) {
+            shell.line(name + ": " + e.getMessage());
+            status = Main.WRONG;
+          }
+        }
+      }
+    }
+    return status;
+  }
+
+  private static long bytes(List<BackupFile> files) {
+    return files.stream().mapToLong(BackupFile::sizeBytes).sum();
+  }
+
+  private static String summary(String name, BackupReader backup) {
+    List<BackupFile> files = backup.files("");
+    return "%s: %s, %s, %s%s"
+        .formatted(
+            name,
+            backup.made(),
+            Amounts.count(files.size(), "file"),
+            Amounts.bytes(bytes(files)),
+            backup.base().map(base -> ", an increment of " + Secrets.mask(base)).orElse(""));
+  }
+
+  private void listTables(BackupReader backup) {
+    Map<String, Set<String>> parts = new TreeMap<>();
+    Map<String, Long> bytes = new HashMap<>();
+    for (BackupFile file : backup.files("")) {
+      Matcher path = TABLE.matcher(file.name());
+      if (path.matches()) {
+        String table =
+            Objects.requireNonNullElse(path.group("host"), "")
+                + TableName.of(
+                        FileNames.unescape(path.group("database")),
+                        FileNames.unescape(path.group("table")))
+                    .text();
+        parts.computeIfAbsent(table, key -> new HashSet<>());
+        if (path.group("part") != null && !path.group("part").equals("mutations")) {
+          parts.get(table).add(path.group("part"));
+          bytes.merge(table, file.sizeBytes(), Long::sum);
+        }
+      }
+    }
+    parts.forEach(
+        (table, names) ->
+            shell.line(
+                "  %s: %s, %s"
+                    .formatted(
+                        table,
+                        Amounts.count(names.size(), "part"),
+                        Amounts.bytes(bytes.getOrDefault(table, 0L)))));
   }
 }

@@ -59,7 +59,12 @@ final class Commands {
             new Named("cluster", () -> new CommandLine(new ClusterCommand(shell))),
             new Named("keeper", () -> KeeperCommand.line(shell)),
             new Named("load", () -> new CommandLine(new LoadCommand(shell))),
-            new Named("backup", () -> new CommandLine(new BackupCommand(shell))),
+            new Named(
+                "backup",
+                () ->
+                    new CommandLine(new BackupCommand(shell))
+                        .addSubcommand(new BackupRunCommand.Create(shell))
+                        .addSubcommand(new BackupRunCommand.Restore(shell))),
             new Named(
                 "spool",
                 () ->

@@ -39,6 +39,7 @@ final class LocalCluster implements AutoCloseable {
             .with("zookeeper/hosts", HOST + ":" + keeper.port())
             .with("interserver_http_port", 0)
             .with("distributed_ddl/host_name", HOST)
+            .with("backups/allowed_path", directory.resolve("backups"))
             .with("macros/cluster", NAME);
     for (int i = 0; i < tcpPorts.size(); i++) {
       String shard = "remote_servers/" + NAME + "/shard/" + i / replicas;
@@ -72,7 +73,7 @@ final class LocalCluster implements AutoCloseable {
   }
 
   /** The cluster's definition needs the native ports before the servers open them. */
-  private static List<Integer> ports(int first, int count) throws IOException {
+  static List<Integer> ports(int first, int count) throws IOException {
     if (first != 0) {
       return IntStream.range(first, first + count).boxed().toList();
     }

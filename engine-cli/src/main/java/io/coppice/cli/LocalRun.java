@@ -10,6 +10,7 @@ import io.coppice.parts.text.DecodedText;
 import io.coppice.parts.text.FileCompression;
 import io.coppice.query.InputTable;
 import io.coppice.query.Session;
+import io.coppice.server.BackupsSection;
 import io.coppice.server.RemoteServers;
 import io.coppice.server.ReplicaLinks;
 import io.coppice.server.ServerConfig;
@@ -21,6 +22,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Carries out {@code coppice local}, once. Confined to one thread. */
 final class LocalRun {
@@ -62,6 +64,7 @@ final class LocalRun {
       }
       try (Engine engine =
           Engine.open(links == null ? config : config.withReplication(links.replication()))) {
+        engine.backups().configure(BackupsSection.read(servers));
         Session session = new Session(engine);
         session.onNote(shell::note);
         Statements statements =
@@ -108,7 +111,7 @@ final class LocalRun {
     return status;
   }
 
-  private static boolean has(ServerConfig config, String key) {
+  static boolean has(ServerConfig config, String key) {
     return config.values().keySet().stream().anyMatch(full -> full.startsWith(key + "/"));
   }
 
@@ -117,10 +120,11 @@ final class LocalRun {
       return ServerConfig.NONE;
     }
     ServerConfig config = options.replica.read();
-    if (!has(config, "zookeeper") && !has(config, "remote_servers")) {
+    if (Stream.of("zookeeper", "remote_servers", "backups", "s3")
+        .noneMatch(key -> has(config, key))) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "local takes --config only for replicated and Distributed tables, and %s has no zookeeper and no remote_servers; add one or leave the option out",
+          "local takes --config only for replicated and Distributed tables and for backups, and %s has no zookeeper, remote_servers, backups or s3; add one or leave the option out",
           options.replica.config);
     }
     return config;

@@ -2,6 +2,7 @@ package io.coppice.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.coppice.backup.BackupState;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Ensemble;
@@ -14,12 +15,17 @@ import io.coppice.engine.ReplicationConfig;
 import io.coppice.fixtures.ArrowBatches;
 import io.coppice.fixtures.Flights;
 import io.coppice.keeper.Keeper;
+import io.coppice.language.statement.Backup;
+import io.coppice.language.statement.BackupLocation;
+import io.coppice.language.statement.TableName;
 import io.coppice.query.ClusterDdl;
 import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** The end of the demo: two engines hold one table through a keeper in this process. */
 final class ReplicasDemo {
@@ -71,8 +77,28 @@ final class ReplicasDemo {
               "the replicas have different parts, expected the same");
         }
         say("Checksums agree");
+        backUp(r1, temporary.directory().resolve("backup"));
       }
     }
+  }
+
+  private void backUp(Engine engine, Path directory) {
+    BackupLocation location = BackupLocation.file(directory.toString());
+    TableName flights = TableName.of("flights");
+    BackupState.Totals totals =
+        engine.backups().runOnCluster("pair", Backup.to(location, Backup.table(flights))).totals();
+    say(
+        "BACKUP TABLE flights ON CLUSTER pair lists %s and stores %s: deduplication saved %d %%"
+            .formatted(
+                Amounts.bytes(totals.bytes()),
+                Amounts.bytes(totals.storedBytes()),
+                100 - 100 * totals.storedBytes() / totals.bytes()));
+    Backup.Element renamed =
+        new Backup.OfTable(flights, Optional.of(TableName.of("restored")), List.of());
+    engine.backups().runOnCluster("pair", Backup.restoreFrom(location, renamed));
+    say(
+        "RESTORE TABLE flights AS restored ON CLUSTER pair has brought back "
+            + Amounts.count(engine.table("restored").rowCount(), "row"));
   }
 
   private static Engine open(Temporary temporary, Ensemble ensemble, String name) {
