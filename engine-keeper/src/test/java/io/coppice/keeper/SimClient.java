@@ -220,11 +220,11 @@ final class SimClient {
 
   /** A TCP connection: in order, and with a delay. */
   private final class Wire implements Link {
-    final SimMember.Process server;
+    final SimMember.Incarnation server;
     final Connection connection;
     private final Deque<byte[]> unread = new ArrayDeque<>();
 
-    Wire(SimMember.Process server) {
+    Wire(SimMember.Incarnation server) {
       this.server = server;
       connection = server.clients.accept(this, "127.0.0.1");
     }

@@ -38,7 +38,7 @@ final class SimMember {
   long backgroundStalledUntilMillis;
 
   /** Null while it is down. */
-  Process process;
+  Incarnation process;
 
   private final Simulation world;
   private final List<Integer> initialVoters;
@@ -75,7 +75,7 @@ final class SimMember {
             Long.MAX_VALUE,
             1000,
             (committing, index, tree) -> tampering.after(committing, index, tree));
-    Process started = new Process();
+    Incarnation started = new Incarnation();
     process = started;
     Disk used = diskWrapper.apply(disk);
     try {
@@ -127,7 +127,7 @@ final class SimMember {
     return process != null && process.replica.leader() == id;
   }
 
-  final class Process implements Host, Replica.Listener {
+  final class Incarnation implements Host, Replica.Listener {
     final Clients clients =
         new Clients(
             this,

@@ -121,7 +121,7 @@ final class Simulation {
       after(
           1 + random.nextInt(faulty && random.nextInt(200) == 0 ? 4000 : 4),
           () -> {
-            SimMember.Process target = member(to).process;
+            SimMember.Incarnation target = member(to).process;
             if (target != null) {
               target.run(() -> target.replica.receive(from, message));
             }
@@ -278,7 +278,7 @@ final class Simulation {
           byte[] bytes = member.disk.readAll(key.path(), 1 << 24);
           byte[] other = files.putIfAbsent(key.path(), bytes);
           if (other != null
-              && healthy.stream().allMatch(each -> each.digest != ReplicaConfig.DigestMode.OFF)) {
+              && members.stream().allMatch(each -> each.digest != ReplicaConfig.DigestMode.OFF)) {
             checks.require(
                 Arrays.equals(bytes, other), "two members have different bytes in " + key.path());
             count("equal snapshots");

@@ -134,7 +134,8 @@ public final class Monitoring {
     figures.put("serving", mode().isPresent() ? 1 : 0);
     figures.put("is_leader", report.leader() == report.id() ? 1 : 0);
     figures.put(
-        "avg_latency", counts.latencyNanos() / Math.max(1, counts.answered()) / 1000 / 1000.0);
+        "avg_latency",
+        Math.round(counts.latencyNanos() / 1e3 / Math.max(1, counts.answered())) / 1e3);
     figures.put("max_latency", counts.mostLatencyNanos() / 1_000_000);
     figures.put("packets_received", counts.received());
     figures.put("packets_sent", counts.sent());

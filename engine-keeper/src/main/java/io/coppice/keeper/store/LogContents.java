@@ -73,14 +73,15 @@ public final class LogContents {
     byte[] bytes = disk.readAll(path, MOST_SEGMENT_BYTES);
     lastSegment = number;
     int at = 0;
-    for (Optional<PacketReader> frame;
-        (frame = Frames.decode(bytes, at, number, at)).isPresent(); ) {
+    Optional<PacketReader> frame = Frames.decode(bytes, 0, number, 0);
+    while (frame.isPresent()) {
       try {
         readRecords(frame.get(), at);
       } catch (MalformedPacketException e) {
         throw damaged(disk, path, at, e.getMessage());
       }
       at += Frames.sizeBytes(bytes, at, number, at);
+      frame = Frames.decode(bytes, at, number, at);
     }
     validBytes = at;
     for (int i = at; i < bytes.length; i++) {

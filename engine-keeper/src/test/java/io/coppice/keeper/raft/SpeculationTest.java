@@ -45,7 +45,7 @@ class SpeculationTest {
 
   /** Sessions that open and close, ACLs of identities, and children that come and go. */
   private byte[] command(Tree tree) {
-    long id = 1 + random.nextInt(3);
+    long id = 1L + random.nextInt(3);
     Session session = tree.session(id);
     if (session == null) {
       return new Command.Connect(id, id, false, 1000, new byte[16]).encode();
