@@ -34,7 +34,7 @@ import picocli.CommandLine.Spec;
         "Makes a table of 3,000,000 real flights in SQL, loads it in many small batches, merges"
             + " them, asks five questions, updates and deletes rows, lets a month expire, and draws"
             + " the parts before and after. Then two replicas share a table through an embedded"
-            + " ZooKeeper, and two shards split one while the second is stopped for a while."
+            + " keeper, and two shards split one while the second is stopped for a while."
             + " Leaves the picture behind, nothing else.",
     mixinStandardHelpOptions = true)
 final class DemoCommand implements Callable<Integer> {

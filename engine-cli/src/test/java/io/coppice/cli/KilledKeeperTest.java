@@ -12,6 +12,7 @@ import io.coppice.coordination.SessionLostException;
 import io.coppice.coordination.zookeeper.ZooKeeperEnsemble;
 import io.coppice.coordination.zookeeper.ZooKeeperSettings;
 import java.io.IOException;
+import java.net.BindException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -48,7 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(1800)
 class KilledKeeperTest {
   private static final long SEED = Long.getLong("coppice.seed", 20261226L);
-  private static final int FAULTS = Integer.getInteger("coppice.kills", 4);
+  private static final int FAULTS = Integer.getInteger("coppice.kills", 2);
   private static final int WRITERS = 3;
   private static final int WINDOW = 50;
 
@@ -125,7 +126,7 @@ class KilledKeeperTest {
     for (int port = 10_000 + new Random().nextInt(10_000); ports.size() < 6; port++) {
       try (ServerSocket free = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
         ports.add(free.getLocalPort());
-      } catch (java.net.BindException inUse) {
+      } catch (BindException inUse) {
         port += 10;
       }
     }

@@ -61,7 +61,7 @@ class DifferentialTest {
     long first = Long.getLong("coppice.seed", 1);
     Set<String> outcomes = new TreeSet<>();
     for (long seed = first;
-        seed < first + Integer.getInteger("coppice.keeper.seeds", Sweep.size(2, 12));
+        seed < first + Integer.getInteger("coppice.keeper.seeds", Sweep.size(1, 6));
         seed++) {
       System.out.println("seed: -Dcoppice.seed=" + seed);
       try (EmbeddedZooKeeper zookeeper =

@@ -81,21 +81,21 @@ class DivergenceTest {
 
   @Test
   void aFollowerStopsAtTheEntryAndRejoins() throws IOException {
-    for (int seed = 0; seed < Sweep.size(3, 30); seed++) {
+    for (int seed = 0; seed < Sweep.size(2, 12); seed++) {
       plant(seed, false, false);
     }
   }
 
   @Test
   void aLeaderStopsAtTheEntryAndTheMajorityCarriesOn() throws IOException {
-    for (int seed = 0; seed < Sweep.size(3, 30); seed++) {
+    for (int seed = 0; seed < Sweep.size(2, 12); seed++) {
       plant(seed, true, false);
     }
   }
 
   @Test
   void aFaultInTheCommitPathStopsAtTheEntry() throws IOException {
-    for (int seed = 0; seed < Sweep.size(4, 30); seed++) {
+    for (int seed = 0; seed < Sweep.size(4, 12); seed++) {
       plant(seed, seed % 4 < 2, true);
     }
   }

@@ -3,6 +3,7 @@ package io.coppice.keeper;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.net.BindException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -35,7 +36,7 @@ final class Ensembles implements AutoCloseable {
     for (int port = 20_000 + new Random().nextInt(10_000); ports.size() < 8; port++) {
       try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
         ports.add(socket.getLocalPort());
-      } catch (java.net.BindException inUse) {
+      } catch (BindException inUse) {
         port += 10;
       }
     }

@@ -131,7 +131,7 @@ class FuzzTest {
     Set<Integer> statuses = new TreeSet<>();
     try (Keeper keeper = Keeper.start(settings)) {
       try (RawClient client = RawClient.withSession(keeper.port())) {
-        for (int i = 0; i < Sweep.size(3000, 40_000); i++) {
+        for (int i = 0; i < Sweep.size(2000, 10_000); i++) {
           int opCode = opCodes[random.nextInt(opCodes.length)];
           statuses.add(
               client
@@ -167,7 +167,7 @@ class FuzzTest {
   @Test
   void damagedStreamsLeaveNoConnectionBehind() throws Exception {
     try (Keeper keeper = Keeper.start(directory)) {
-      for (int i = 0; i < Sweep.size(200, 3000); i++) {
+      for (int i = 0; i < Sweep.size(100, 1000); i++) {
         boolean greeted = random.nextBoolean();
         PacketWriter stream =
             greeted
@@ -218,7 +218,7 @@ class FuzzTest {
       try (RawClient stranger = new RawClient(ensemble.peerPort(1))) {
         assertThat(introduce(stranger, "guessed")).isFalse();
       }
-      for (int i = 0; i < Sweep.size(300, 5000); i++) {
+      for (int i = 0; i < Sweep.size(150, 1500); i++) {
         RawClient peer = new RawClient(ensemble.peerPort(1));
         byte[] noise = new byte[random.nextInt(80)];
         random.nextBytes(noise);

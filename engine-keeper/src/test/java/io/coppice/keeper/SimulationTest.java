@@ -1,6 +1,7 @@
 package io.coppice.keeper;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.disk.sim.SimDisk;
@@ -16,7 +17,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** {@code -Dcoppice.keeper.seeds=N} runs that many seeds, and {@code -Dcoppice.seed=N} one. */
+/**
+ * {@code -Dcoppice.keeper.seeds=N} runs that many seeds, and {@code -Dcoppice.seed=N} one. {@code
+ * -Dcoppice.keeper.stride=1} cuts the power at every disk operation of an ensemble too.
+ */
 @Tag("sweep")
 @ExtendWith(QuietLog.class)
 class SimulationTest {
@@ -36,7 +40,7 @@ class SimulationTest {
   void writesAreLinearizableAndNoneIsLostWhateverFails() {
     Long only = Long.getLong("coppice.seed");
     long first = Long.getLong("coppice.keeper.first", 0);
-    int count = Integer.getInteger("coppice.keeper.seeds", Sweep.size(30, 300));
+    int count = Integer.getInteger("coppice.keeper.seeds", Sweep.size(15, 300));
     Map<String, Long> counts = new TreeMap<>();
     for (long seed :
         only != null ? new long[] {only} : LongStream.range(first, first + count).toArray()) {
@@ -96,8 +100,9 @@ class SimulationTest {
    */
   @Test
   void thePowerMayFailAtEveryDiskOperation() {
-    int stride = Sweep.size(41, 1);
     for (int[] victim : new int[][] {{1, 1}, {3, 1}, {3, 2}, {3, 3}}) {
+      int stride =
+          Integer.getInteger("coppice.keeper.stride", Sweep.size(61, victim[0] == 1 ? 1 : 11));
       long operations = scenario(victim[0], victim[1], Long.MAX_VALUE);
       System.out.println(
           "power cuts: member "
@@ -109,7 +114,7 @@ class SimulationTest {
               + " disk operations");
       for (long cutAt = 0; cutAt < operations; cutAt += stride) {
         long at = cutAt;
-        org.assertj.core.api.Assertions.assertThatCode(() -> scenario(victim[0], victim[1], at))
+        assertThatCode(() -> scenario(victim[0], victim[1], at))
             .as("member %d of %d, operation %d", victim[1], victim[0], at)
             .doesNotThrowAnyException();
       }

@@ -80,6 +80,9 @@ final class PeerPort {
   }
 
   void send(int member, byte[] message) {
+    if (outbound.containsKey(member) && outbound.get(member).isSilent()) {
+      outbound.remove(member).abort();
+    }
     if (!outbound.containsKey(member) && addresses.containsKey(member) && !resolver.isShutdown()) {
       Outbound dialing = new Outbound(member);
       outbound.put(member, dialing);
@@ -220,14 +223,16 @@ final class PeerPort {
               });
     }
 
+    boolean isSilent() {
+      return unanswered && host.nowMillis() - unansweredSinceMillis > SILENCE_MILLIS;
+    }
+
     void send(byte[] message) {
       if (!proven) {
         if (queuedBytes + message.length <= MOST_QUEUED_BYTES) {
           queued.add(message);
           queuedBytes += message.length;
         }
-      } else if (unanswered && host.nowMillis() - unansweredSinceMillis > SILENCE_MILLIS) {
-        abort();
       } else if (unwrittenBytes() < MOST_UNWRITTEN_BYTES) {
         unansweredSinceMillis = unanswered ? unansweredSinceMillis : host.nowMillis();
         unanswered = true;
