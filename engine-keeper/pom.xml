@@ -60,11 +60,6 @@
       <artifactId>zookeeper-jute</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.apache.curator</groupId>
-      <artifactId>curator-client</artifactId>
-      <scope>runtime</scope>
-    </dependency>
-    <dependency>
       <groupId>io.coppice</groupId>
       <artifactId>data-fixtures</artifactId>
       <scope>test</scope>
