@@ -448,10 +448,7 @@ final class PartitionCommands {
 
   /** Prepares what is to be renamed together with adopted parts. */
   interface Receipt {
-    /**
-     * @param names the new name of each part
-     * @return renames of files, as paths below the engine's root
-     */
+    /** Gets the new name of each part, and returns renames of paths below the engine's root. */
     Map<String, String> prepare(Map<PartName, PartName> names) throws IOException;
   }
 

@@ -15,9 +15,7 @@ import java.util.function.Predicate;
 interface RestoredParts {
   /** Throws if the table may not get the parts. */
   interface Admission {
-    /**
-     * @param resuming whether the table has parts of an earlier run
-     */
+    /** Is told whether the table has parts of an earlier run. */
     void check(boolean resuming) throws IOException;
   }
 

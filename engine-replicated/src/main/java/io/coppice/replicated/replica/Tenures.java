@@ -52,6 +52,7 @@ public interface Tenures {
    * @param key names the transaction among those of the statement
    * @return empty if the statement has {@link CommitMarks}, and an earlier run committed this work
    */
+  @SuppressWarnings("OptionalMapToOptional") // the outer Optional says whether to try again
   default <T> Optional<T> once(String what, String key, Work<Optional<T>> work) {
     Optional<CommitMarks> bound = CommitMarks.of(replica().ensemble());
     if (bound.isEmpty()) {
