@@ -6,6 +6,7 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Backup;
+import io.coppice.language.statement.TableName;
 import io.coppice.server.BackupsSection;
 import io.coppice.server.RemoteServers;
 import io.coppice.server.ReplicaLinks;
@@ -64,6 +65,12 @@ abstract class BackupRunCommand implements Callable<Integer> {
 
   @Option(names = "--table", paramLabel = "NAME", description = "Repeatable.")
   private List<String> tables = new ArrayList<>();
+
+  @Option(
+      names = "--except",
+      paramLabel = "DATABASE.TABLE",
+      description = "Leaves a table out; repeatable.")
+  private List<String> except = new ArrayList<>();
 
   @Option(names = "--as", paramLabel = "NAME", description = "Renames the one table or database.")
   private String as;
@@ -139,7 +146,8 @@ abstract class BackupRunCommand implements Callable<Integer> {
   private Backup statement() {
     Optional<String> other = Optional.ofNullable(as);
     List<Backup.Element> elements = new ArrayList<>();
-    databases.forEach(name -> elements.add(new Backup.OfDatabase(name, other, List.of())));
+    List<TableName> left = except.stream().map(Engine::tableName).toList();
+    databases.forEach(name -> elements.add(new Backup.OfDatabase(name, other, left)));
     for (String name : tables) {
       elements.add(
           new Backup.OfTable(Engine.tableName(name), other.map(Engine::tableName), List.of()));
@@ -154,7 +162,7 @@ abstract class BackupRunCommand implements Callable<Integer> {
                     : new Literal.StringLiteral(text)));
     return new Backup(
         restore,
-        elements.isEmpty() ? List.of(Backup.all()) : elements,
+        elements.isEmpty() ? List.of(new Backup.OfAll(List.of(), left)) : elements,
         BackupCommand.location(location),
         Optional.ofNullable(base).map(BackupCommand::location),
         values,

@@ -67,6 +67,19 @@ class BackupCommandsTest {
       URI url = server.addresses().get(0);
 
       ok("backup", "create", "monday", "--url", url, "--setting", "structure_only=1");
+      ok(
+          "backup",
+          "restore",
+          "monday",
+          "--url",
+          url,
+          "--database",
+          "default",
+          "--as",
+          "none",
+          "--except",
+          "default.t");
+      assertThat(server.engine().findTable(TableName.of("none", "t"))).isEmpty();
       ok("backup", "restore", "monday", "--url", url, "--database", "default", "--as", "old");
 
       assertThat(server.engine().findTable(TableName.of("old", "t"))).isPresent();

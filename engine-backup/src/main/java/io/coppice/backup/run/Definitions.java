@@ -27,7 +27,7 @@ public final class Definitions {
               + WORD
               + ")?(?:\\s+UUID\\s+'(?<uuid>[0-9a-fA-F-]{36})')?(?<rest>.*)",
           Pattern.DOTALL);
-  private static final Pattern ENGINE = Pattern.compile("\\sENGINE = (\\w+)");
+  private static final Pattern ENGINE = Pattern.compile("(?i)\\bENGINE\\s*=\\s*`?(\\w+)");
 
   /** A string, which is skipped, or a table as ClickHouse prints it in a view. */
   private static final Pattern REFERENCE =
