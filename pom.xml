@@ -183,11 +183,6 @@
       </dependency>
       <dependency>
         <groupId>software.amazon.awssdk</groupId>
-        <artifactId>identity-spi</artifactId>
-        <version>${aws.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>software.amazon.awssdk</groupId>
         <artifactId>profiles</artifactId>
         <version>${aws.version}</version>
       </dependency>
