@@ -436,9 +436,6 @@ public final class Replica {
 
   /** The request without the entries from the first mismatch on. */
   private AppendEntriesRequest vetted(int leader, AppendEntriesRequest request) {
-    if (request.getLogEntries().isEmpty()) {
-      return request;
-    }
     List<Entry> entries = request.getLogEntries().stream().map(RaftModels::entry).toList();
     DigestMismatchException mismatch =
         state

@@ -1,5 +1,7 @@
 package io.coppice.keeper.raft;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.keeper.state.Outcome;
 import io.coppice.keeper.state.Tree;
 import io.coppice.keeper.store.Entry;
@@ -161,7 +163,15 @@ final class Speculation {
    */
   Optional<DigestMismatchException> vet(long previousIndex, int previousTerm, List<Entry> entries) {
     prepared.clear();
-    if (termAt(previousIndex) != previousTerm) {
+    if (previousIndex == committedIndex && previousTerm != committedTerm) {
+      throw EngineException.of(
+          ErrorCode.CORRUPTED_DATA,
+          "this keeper has committed entry %d in term %d, but the leader has it from term %d, so they have different histories."
+              + " Were all members started from the same import, and was no directory emptied?",
+          committedIndex,
+          committedTerm,
+          previousTerm);
+    } else if (termAt(previousIndex) != previousTerm) {
       return Optional.empty();
     }
     Tree tree = null;

@@ -11,6 +11,7 @@ import io.coppice.keeper.state.Session;
 import io.coppice.keeper.state.Tree;
 import io.coppice.keeper.store.Changelog;
 import io.coppice.keeper.store.Entry;
+import io.coppice.keeper.store.Membership;
 import io.coppice.keeper.store.Snapshot;
 import io.coppice.keeper.wire.OpCode;
 import io.coppice.keeper.wire.PacketWriter;
@@ -115,6 +116,15 @@ class SpeculationTest {
       follower.commit(log.size(), outcome -> own.add(outcome.tree().digest()));
       assertThat(own).isEqualTo(digests);
     }
+  }
+
+  @Test
+  void aLeaderWithAnotherHistoryIsFatal() {
+    Speculation imported = machine();
+    imported.reset(new Snapshot(1, 1, Membership.INITIAL, Tree.initial(true)));
+    assertThat(imported.vet(1, 1, List.of())).isEmpty();
+    assertThatThrownBy(() -> imported.vet(1, 2, List.of()))
+        .hasMessageContaining("different histories");
   }
 
   @Test
