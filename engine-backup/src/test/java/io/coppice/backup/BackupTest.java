@@ -237,8 +237,12 @@ class BackupTest {
     Files.write(directory.resolve("other.tar.gz"), whole);
     try (TarArchiveOutputStream tar =
         new TarArchiveOutputStream(Files.newOutputStream(directory.resolve("long.tar")))) {
-      tar.setLongFileMode(TarArchiveOutputStream.LONGFILE_GNU);
-      tar.putArchiveEntry(new TarArchiveEntry("x".repeat(70_000)));
+      TarArchiveEntry name = new TarArchiveEntry("@LongLink", TarConstants.LF_GNUTYPE_LONGNAME);
+      name.setSize(1 << 20);
+      tar.putArchiveEntry(name);
+      tar.write("x".repeat(1 << 20).getBytes(StandardCharsets.UTF_8));
+      tar.closeArchiveEntry();
+      tar.putArchiveEntry(new TarArchiveEntry("x"));
       tar.closeArchiveEntry();
     }
     for (String name : List.of("cut.tzst", "other.zip", "other.tar", "other.tar.gz", "long.tar")) {

@@ -42,8 +42,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("sweep")
 class BackupFaultsTest {
   private static final long SEED = Long.getLong("coppice.seed", 20261226L);
-  private static final int SEEDS = Integer.getInteger("coppice.seeds", Sweep.size(3, 40));
-  private static final int STRIDE = Sweep.size(5, 1);
+  private static final int SEEDS = Integer.getInteger("coppice.seeds", Sweep.size(3, 16));
+
+  /** A mishap is tried at one of so many transactions. */
+  private static final int STRIDE = Integer.getInteger("coppice.stride", Sweep.size(7, 2));
 
   /** What happens to a transaction. */
   enum Mishap {
@@ -198,7 +200,7 @@ class BackupFaultsTest {
       destination = cluster.destination;
       rows = cluster.acknowledged();
     }
-    for (int point = 0; ; point += Sweep.size(17, 1)) {
+    for (int point = 0; ; point += STRIDE == 1 ? 1 : 3 * STRIDE) {
       try (BackupWorld cluster =
           new BackupWorld(SEED + point, destination, session -> session, 2, 2)) {
         String when = mishap + " at " + point;

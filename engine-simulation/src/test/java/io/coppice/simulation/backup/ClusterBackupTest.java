@@ -70,7 +70,7 @@ class ClusterBackupTest {
     first.sql(BackupWorld.BACKUP);
     cluster.insert(last, "r");
     last.sql(BackupWorld.BACKUP.replace("one", "two") + " SETTINGS base_backup = Disk('b', 'one')");
-    world.settle();
+    world.run(Duration.ofSeconds(5)); // the cleanup is in the background
     assertThat(cluster.znodes()).isEmpty();
 
     try (BackupWorld other = new BackupWorld(SEED, cluster.destination, session -> session, 1, 3)) {
@@ -81,6 +81,7 @@ class ClusterBackupTest {
               .containsExactlyInAnyOrderElementsOf(cluster.rows.get(other.place(machine, table)));
         }
       }
+      other.world.run(Duration.ofSeconds(5));
       other.world.check();
       assertThat(other.znodes()).isEmpty();
       assertThat(other.world.keeper().paths())
