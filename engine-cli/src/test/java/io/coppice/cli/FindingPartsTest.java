@@ -239,7 +239,7 @@ class FindingPartsTest {
     }
     Cli.Result zipped = Cli.run("part", "verify", gz);
     assertThat(zipped.status()).isEqualTo(1);
-    assertThat(zipped.err()).contains("cut.tar.gz: the archive is cut off");
+    assertThat(zipped.err()).contains("cut.tar.gz: the archive is truncated");
     Files.write(gz, Arrays.copyOf(Files.readAllBytes(gz), 100));
     Cli.Result broken = Cli.run("part", "verify", gz);
     assertThat(broken.status()).isEqualTo(1);

@@ -51,7 +51,7 @@ class ReplicaCommandsTest {
                   .err())
           .contains("expected at most 1");
       assertThat(Cli.run("load", hosts, "--table-path=/t", rows, place.resolve("none.csv")).err())
-          .contains("none.csv is no file", "nothing was loaded");
+          .contains("none.csv is not a readable file", "nothing was loaded");
       Path empty = Files.createFile(place.resolve("empty.csv"));
       assertThat(Cli.run("load", hosts, "--table-path=/t", empty).text())
           .contains("0 rows in 0 parts");

@@ -133,7 +133,7 @@ class TarDiskTest {
       assertThat(disk.exists("a/pipe")).isTrue();
       assertThatThrownBy(() -> disk.readAll("a/pipe", 10))
           .isInstanceOf(IOException.class)
-          .hasMessageContaining("a/pipe: is no regular file");
+          .hasMessageContaining("a/pipe: is not a regular file");
     }
   }
 }

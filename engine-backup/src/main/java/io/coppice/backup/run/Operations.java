@@ -277,8 +277,10 @@ public final class Operations {
       }
     }
     BackupState state = operation.state();
+    // An embedding program gets the error itself.
+    boolean warn = state.error().isPresent() && operation.request().restricted();
     LOG.log(
-        state.error().isPresent() ? System.Logger.Level.WARNING : System.Logger.Level.DEBUG,
+        warn ? System.Logger.Level.WARNING : System.Logger.Level.DEBUG,
         "{0} of {1}: {2} {3}",
         operation.name(),
         state.name(),
