@@ -39,7 +39,7 @@ class ModulesTest {
           .as("the property module.name of %s", module.name())
           .singleElement()
           .asString()
-          .matches("io\\.coppice\\.[a-z]+");
+          .matches("io\\.coppice\\.[a-z][a-z0-9]*");
     }
     assertThat(ProjectModule.all().stream().map(module -> values("module.name", module.pom())))
         .doesNotHaveDuplicates();
