@@ -193,7 +193,7 @@ class DocumentsTest {
       }
     }
     List<String> named = new ArrayList<>();
-    Matcher names = Pattern.compile("`(io\\.coppice\\.[a-z.]+)`").matcher(map);
+    Matcher names = Pattern.compile("`(io\\.coppice\\.[a-z0-9.]+)`").matcher(map);
     while (names.find()) {
       named.add(names.group(1));
     }
