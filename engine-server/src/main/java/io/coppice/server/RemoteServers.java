@@ -38,7 +38,8 @@ public final class RemoteServers {
                 new Clusters(
                     config.names("remote_servers").stream().map(servers::cluster).toList()))
             .withMacros(config.below("macros"));
-    return servers.anySecure && config.text("tls/key_store").isPresent()
+    boolean mayNeedTls = servers.anySecure || !config.below("remote_url_allow_hosts").isEmpty();
+    return mayNeedTls && config.text("tls/key_store").isPresent()
         ? distribution.withTls(config.tls())
         : distribution;
   }

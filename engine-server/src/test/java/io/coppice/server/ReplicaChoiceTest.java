@@ -1,0 +1,90 @@
+package io.coppice.server;
+
+import static io.coppice.server.NativeSql.refused;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Which replica a SELECT across shards reads, and how it gets there. */
+@Timeout(300)
+class ReplicaChoiceTest {
+  private static final String LOOPBACK =
+      "remote_url_allow_hosts: {host_regexp: '127\\.0\\.0\\.1:\\d+'}\n";
+
+  @TempDir Path directory;
+
+  private CoppiceServer replica(String name, EmbeddedZooKeeper zookeeper) throws IOException {
+    CoppiceServer server =
+        NativeSql.start(
+            directory.resolve(name),
+            LOOPBACK
+                + "interserver_http_host: 127.0.0.1\ninterserver_http_port: 0\n"
+                + "zookeeper: {hosts: '127.0.0.1:%d'}".formatted(zookeeper.port()));
+    client(server)
+        .sql(
+            "CREATE TABLE t (k UInt8) ENGINE = ReplicatedMergeTree('/t', '%s') ORDER BY k"
+                .formatted(name));
+    return server;
+  }
+
+  private static Client client(CoppiceServer server) {
+    return new Client(server.addresses().get(0));
+  }
+
+  @Test
+  void aStaleReplicaIsReadOnlyWhenNoOtherIsThereAndTheSettingAllowsIt() throws IOException {
+    try (EmbeddedZooKeeper zookeeper = EmbeddedZooKeeper.start(directory.resolve("zookeeper"));
+        CoppiceServer fresh = replica("fresh", zookeeper);
+        CoppiceServer stale = replica("stale", zookeeper)) {
+      client(stale).sql("SYSTEM STOP FETCHES t");
+      Client asking = client(fresh);
+      asking.sql("INSERT INTO t VALUES (1)");
+      Shard.eventually(
+          () ->
+              assertThat(client(stale).sql("SELECT absolute_delay > 0 FROM system.replicas"))
+                  .isEqualTo("1\n"));
+      String count = "SELECT count() FROM remote('127.0.0.1:%s', default.t)";
+      String both =
+          count.formatted("{%d|%d}".formatted(NativeSql.port(stale), NativeSql.port(fresh)));
+      String staleAlone = count.formatted(NativeSql.port(stale));
+      String inOrder = "load_balancing=in_order";
+      String limit = "max_replica_delay_for_distributed_queries=1";
+
+      assertThat(asking.sql(both, inOrder)).isEqualTo("0\n");
+      assertThat(asking.sql(both, inOrder, limit)).isEqualTo("1\n");
+      assertThat(asking.sql(staleAlone, limit)).isEqualTo("0\n");
+      refused(
+          ErrorCode.ALL_REPLICAS_ARE_STALE,
+          () ->
+              asking.sql(
+                  staleAlone, limit, "fallback_to_stale_replicas_for_distributed_queries=0"));
+    }
+  }
+
+  @Test
+  void remoteSecureNeedsTlsAndATrustedCertificate() throws Exception {
+    Path keys = directory.resolve("keys.p12");
+    Keys.make(keys);
+    String tls = "tls: {key_store: " + keys + ", password: secret}\n";
+    try (CoppiceServer shard =
+            NativeSql.start(directory.resolve("shard"), tls + "tcp_port_secure: 0");
+        CoppiceServer trusting = NativeSql.start(directory.resolve("trusting"), LOOPBACK + tls);
+        CoppiceServer stranger = NativeSql.start(directory.resolve("stranger"), LOOPBACK)) {
+      String sum = "SELECT sum(number) FROM remoteSecure('127.0.0.1:%d', numbers(10))";
+      String secure = sum.formatted(shard.nativeAddresses().get(1).getPort());
+      String once = "connections_with_failover_max_tries=1";
+
+      assertThat(client(trusting).sql(secure)).isEqualTo("45\n");
+      refused(ErrorCode.ALL_CONNECTION_TRIES_FAILED, () -> client(stranger).sql(secure, once));
+      refused(
+          ErrorCode.ALL_CONNECTION_TRIES_FAILED,
+          () -> client(trusting).sql(sum.formatted(NativeSql.port(shard)), once));
+    }
+  }
+}
