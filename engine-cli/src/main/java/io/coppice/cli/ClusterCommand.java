@@ -77,6 +77,11 @@ final class ClusterCommand implements Callable<Integer> {
 
   private void describe(LocalCluster cluster) {
     List<CoppiceServer> servers = cluster.servers();
+    shell.line(
+        "data and backups in %s%s"
+            .formatted(
+                cluster.directory(),
+                path == null ? ", which is deleted at the end; --path keeps them" : ""));
     shell.line("keeper at 127.0.0.1:" + cluster.keeperPort());
     for (int i = 0; i < servers.size(); i++) {
       shell.line(

@@ -21,6 +21,7 @@ final class LocalCluster implements AutoCloseable {
 
   private static final String HOST = "127.0.0.1";
 
+  private final Path directory;
   private final Keeper keeper;
   private final List<CoppiceServer> servers = new CopyOnWriteArrayList<>();
 
@@ -32,6 +33,7 @@ final class LocalCluster implements AutoCloseable {
    */
   LocalCluster(Path directory, int shards, int replicas, int httpPort, int tcpPort)
       throws IOException {
+    this.directory = directory;
     List<Integer> tcpPorts = ports(tcpPort, shards * replicas);
     keeper = Keeper.start(directory.resolve("keeper"));
     ServerConfig shared =
@@ -93,6 +95,10 @@ final class LocalCluster implements AutoCloseable {
   /** The servers, shard by shard. */
   List<CoppiceServer> servers() {
     return List.copyOf(servers);
+  }
+
+  Path directory() {
+    return directory;
   }
 
   int keeperPort() {

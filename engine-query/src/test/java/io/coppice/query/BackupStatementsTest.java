@@ -142,6 +142,25 @@ class BackupStatementsTest {
     refused(ErrorCode.BACKUP_ALREADY_EXISTS, "BACKUP DATABASE e TO File('%s')".formatted(name));
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "`a'b` (k UInt32, s String DEFAULT 'x')",
+        "`ENGINE = Log` (k UInt32, s String)",
+        "`a(\\`\"` (k UInt32, s String, `b'(` UInt8 COMMENT ') ENGINE = Log')",
+        "e (k UInt32, s String, engine UInt8, same UInt8 DEFAULT engine = k)"
+      })
+  void quotesAndKeywordsInADefinitionAreText(String table) throws IOException {
+    String name = table.substring(0, table.indexOf(" (k "));
+    sql("CREATE TABLE d." + table + " ENGINE = MergeTree ORDER BY k COMMENT 'c'");
+    insert("d." + name + " (k, s)", 0);
+    sql("BACKUP DATABASE d TO File('b')");
+
+    sql("RESTORE DATABASE d AS e FROM File('b')");
+
+    assertThat(sql(ROWS + "e." + name)).isEqualTo("10\t45\t10");
+  }
+
   @Test
   void partitionsExceptionsAndStructureAreSelected() throws IOException {
     sql("CREATE TABLE u ENGINE = MergeTree ORDER BY k AS SELECT * FROM d.t");

@@ -27,12 +27,15 @@ public final class Definitions {
               + WORD
               + ")?(?:\\s+UUID\\s+'(?<uuid>[0-9a-fA-F-]{36})')?(?<rest>.*)",
           Pattern.DOTALL);
-  private static final Pattern ENGINE = Pattern.compile("(?i)\\bENGINE\\s*=\\s*`?(\\w+)");
+  private static final Pattern ENGINE = Pattern.compile("(?i)\\bENGINE\\s*=\\s*(\\w+)");
 
-  /** A string, which is skipped, or a table as ClickHouse prints it in a view. */
+  /** A string or a quoted name. */
+  private static final String QUOTED =
+      "'(?:[^'\\\\]|\\\\.)*+'|`(?:[^`\\\\]|\\\\.)*+`|\"(?:[^\"\\\\]|\\\\.)*+\"";
+
+  /** Quoted text, which is skipped, or a table as ClickHouse prints it in a view. */
   private static final Pattern REFERENCE =
-      Pattern.compile(
-          "'(?:[^'\\\\]|\\\\.)*+'|\\b(FROM|JOIN|TO|IN)(\\s+\\(?)(" + WORD + "\\." + WORD + ")");
+      Pattern.compile(QUOTED + "|\\b(FROM|JOIN|TO|IN)(\\s+\\(?)(" + WORD + "\\." + WORD + ")");
 
   private Definitions() {}
 
@@ -44,6 +47,20 @@ public final class Definitions {
     return head;
   }
 
+  /** A statement without what is quoted or in parentheses, where users' words can be. */
+  private static String outline(String text) {
+    StringBuilder outline = new StringBuilder();
+    int depth = 0;
+    for (char c : text.replaceAll(QUOTED, "_").toCharArray()) {
+      depth -= c == ')' ? 1 : 0;
+      if (depth == 0) {
+        outline.append(c);
+      }
+      depth += c == '(' ? 1 : 0;
+    }
+    return outline.toString();
+  }
+
   /** The UUID in a definition. */
   public static Optional<UUID> uuid(String text) {
     return Optional.ofNullable(head(text).group("uuid")).map(UUID::fromString);
@@ -51,7 +68,7 @@ public final class Definitions {
 
   /** Whether a definition is that of a MergeTree or Distributed table, which Coppice runs. */
   static boolean isOfTable(String text) {
-    Matcher engine = ENGINE.matcher(text.replaceAll("'(?:[^'\\\\]|\\\\.)*+'", "''"));
+    Matcher engine = ENGINE.matcher(outline(text));
     return head(text).group("kind").equals("TABLE")
         && engine.find()
         && engine.group(1).matches("\\w*MergeTree|Distributed");
@@ -61,7 +78,7 @@ public final class Definitions {
   public static boolean hasInnerTable(String text) {
     Matcher head = head(text);
     return head.group("kind").equals("MATERIALIZED VIEW")
-        && !head.group("rest").matches("(?s)[^(]*\\bTO\\s+(?!INNER UUID).*");
+        && !outline(head.group("rest")).matches("(?s)[^(]*\\bTO\\s+(?!INNER UUID).*");
   }
 
   /** A table under its new name. A Distributed table follows the table that it points to. */
