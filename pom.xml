@@ -673,7 +673,7 @@
                 <arg>--should-stop=ifError=FLOW</arg>
                 <!-- Off: matters of taste (grouping, text blocks, switch forms), checks that suit neither byte code nor
                      records of arrays inside a package. All others are fixed, not silenced. -->
-                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -Xep:OperatorPrecedence:OFF -Xep:StringSplitter:OFF -Xep:ArrayRecordComponent:OFF -Xep:EnumOrdinal:OFF -Xep:StringConcatToTextBlock:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:IdentityHashMapUsage:OFF -Xep:NonApiType:OFF -Xep:ReachabilityFenceUsage:OFF -Xep:CanonicalDuration:OFF -Xep:ByteBufferBackingArray:OFF</arg>
+                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/(lint/)?generated-.* -Xep:OperatorPrecedence:OFF -Xep:StringSplitter:OFF -Xep:ArrayRecordComponent:OFF -Xep:EnumOrdinal:OFF -Xep:StringConcatToTextBlock:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:IdentityHashMapUsage:OFF -Xep:NonApiType:OFF -Xep:ReachabilityFenceUsage:OFF -Xep:CanonicalDuration:OFF -Xep:ByteBufferBackingArray:OFF</arg>
                 <!-- javac ends before the optimizing compiler and a concurrent collector would pay. -->
                 <arg>-J-XX:TieredStopAtLevel=1</arg>
                 <arg>-J-XX:+UseSerialGC</arg>
