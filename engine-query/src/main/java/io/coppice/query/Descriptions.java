@@ -208,6 +208,21 @@ final class Descriptions {
   }
 
   Rows describe(DescribeTable describe) throws IOException {
+    return describe(describe, DESCRIBED);
+  }
+
+  /**
+   * The answer for {@code remote()} of ClickHouse 18.16, which reads the comment by its old name.
+   */
+  Rows describeForClassic(DescribeTable describe) throws IOException {
+    return describe(
+        describe,
+        DESCRIBED.stream()
+            .map(name -> name.equals("comment") ? "comment_expression" : name)
+            .toList());
+  }
+
+  private Rows describe(DescribeTable describe, List<String> names) throws IOException {
     List<List<String>> rows = new ArrayList<>();
     if (describe.source() instanceof Select.Source.Table named
         && !named.name().in(context.database()).database().get().equals(SystemTables.DATABASE)) {
@@ -220,7 +235,7 @@ final class Descriptions {
         }
       }
     }
-    return FixedRows.texts(DESCRIBED, rows, context.allocator());
+    return FixedRows.texts(names, rows, context.allocator());
   }
 
   private static List<String> described(Column column) {

@@ -28,6 +28,7 @@ import io.coppice.language.text.ByteText;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.text.FormatSettings;
+import io.coppice.protocol.Revision;
 import io.coppice.query.exec.ReadProgress;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.settings.KnownSettings;
@@ -378,7 +379,10 @@ public final class Session {
       return Optional.of(Checks.check(context, check));
     }
     if (statement instanceof DescribeTable describe) {
-      return Optional.of(descriptions.describe(describe));
+      return Optional.of(
+          stage.filter(request -> request.revision() == Revision.OLDEST).isPresent()
+              ? descriptions.describeForClassic(describe)
+              : descriptions.describe(describe));
     }
     if (statement instanceof Kill kill) {
       return Optional.of(new Kills(context).kill(kill));

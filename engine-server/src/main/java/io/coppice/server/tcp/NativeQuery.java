@@ -5,6 +5,7 @@ import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.InsertResult;
+import io.coppice.language.statement.DescribeTable;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.SetSettings;
@@ -204,7 +205,8 @@ final class NativeQuery implements AutoCloseable {
       return client.session().execute(statement);
     }
     givesRows = statement instanceof Query;
-    if (packet.stage() != QueryPacket.Stage.COMPLETE) {
+    if (packet.stage() != QueryPacket.Stage.COMPLETE
+        || (secondary() && statement instanceof DescribeTable)) {
       own.stopAt(new StagedSelect.Request(packet.stage(), client.revision()));
     }
     return own.execute(statement);

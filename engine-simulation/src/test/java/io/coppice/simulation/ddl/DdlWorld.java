@@ -163,6 +163,18 @@ final class DdlWorld implements AutoCloseable {
     assertThat(done).as("the queue drains").isTrue();
   }
 
+  /** Runs the mutations that a crash has interrupted. Plain tables have no threads for it here. */
+  void finishMutations() {
+    for (SimReplica machine : machines()) {
+      machine.call(
+          Duration.ofMinutes(5),
+          engine -> {
+            engine.runBackgroundWork();
+            return engine;
+          });
+    }
+  }
+
   /** The statuses that are not success. */
   List<String> failures() {
     return world.keeper().paths().stream()

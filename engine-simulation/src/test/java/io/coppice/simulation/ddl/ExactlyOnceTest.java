@@ -105,6 +105,7 @@ class ExactlyOnceTest {
         }
         cluster.drain();
         cluster.world.settle();
+        cluster.finishMutations();
         assertThat(cluster.failures()).as("%s, point %d", what, point).isEmpty();
         for (SimReplica machine : cluster.machines()) {
           assertThat(String.join(",", machine.sql("SELECT v FROM t")))
@@ -206,6 +207,7 @@ class ExactlyOnceTest {
         cluster.world.run(Weather.LONGEST_LINGER.multipliedBy(2)); // late requests arrive
         cluster.drain();
         cluster.world.check();
+        cluster.finishMutations();
         assertThat(cluster.failures()).as("seed %d", seed).isEmpty();
         int queued = cluster.entries().size() - 2;
         assertThat(queued).as("seed %d", seed).isBetween(acknowledged, acknowledged + unknown);
