@@ -35,6 +35,7 @@
     <module>engine-s3</module>
     <module>engine-server</module>
     <module>engine-cli</module>
+    <module>examples</module>
     <module>bom</module>
     <module>distribution</module>
     <module>architecture</module>

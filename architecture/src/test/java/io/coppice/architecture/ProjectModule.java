@@ -24,9 +24,11 @@ record ProjectModule(Path directory) {
     }
   }
 
-  /** The modules of the default build: all but the benchmarks. */
+  /** The modules that are compiled before this one: all but the benchmarks and the examples. */
   static List<ProjectModule> built() {
-    return all().stream().filter(module -> !module.name().equals("bench")).toList();
+    return all().stream()
+        .filter(module -> !List.of("bench", "examples").contains(module.name()))
+        .toList();
   }
 
   String name() {

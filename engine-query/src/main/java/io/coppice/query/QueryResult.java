@@ -3,6 +3,7 @@ package io.coppice.query;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.InsertResult;
+import io.coppice.parts.row.RowCursor;
 import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.text.FormatSettings;
 import io.coppice.query.exec.Batches;
@@ -155,6 +156,25 @@ public final class QueryResult implements AutoCloseable {
       throw new IllegalStateException("there is no batch: next() has not returned true");
     }
     return batch;
+  }
+
+  /** The rows as Java values, instead of {@link #next}. Closing the cursor closes this result. */
+  public RowCursor rows() {
+    return new RowCursor(
+        outputColumns().stream().map(OutputColumn::name).toList(),
+        outputColumns().stream().map(OutputColumn::type).toList(),
+        zone(),
+        new RowCursor.Batches() {
+          @Override
+          public Optional<VectorSchemaRoot> next() throws IOException {
+            return QueryResult.this.next() ? Optional.of(batch()) : Optional.empty();
+          }
+
+          @Override
+          public void close() throws IOException {
+            QueryResult.this.close();
+          }
+        });
   }
 
   @Override

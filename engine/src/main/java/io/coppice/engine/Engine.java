@@ -295,6 +295,12 @@ public final class Engine implements AutoCloseable {
     return registry.find(name).map(Storage.class::cast);
   }
 
+  /** Opens an appender for a table of any engine, as {@link Table#appender} does for its own. */
+  public Appender appender(TableName name, AppenderSettings settings) {
+    refuseIfReadOnly("append to " + inDefault(name).text());
+    return Appender.open(storage(name), settings, resources);
+  }
+
   // Databases
 
   /**
@@ -610,6 +616,7 @@ public final class Engine implements AutoCloseable {
    */
   @Override
   public void close() {
+    resources.closeAppenders();
     ddl.stop();
     backups.close();
     resources.asyncInserts().close();

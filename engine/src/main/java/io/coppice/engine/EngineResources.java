@@ -14,6 +14,8 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -40,6 +42,7 @@ final class EngineResources {
   private final ScheduledExecutorService housekeeping;
   private final EngineStatistics statistics;
   private final AsyncInserts asyncInserts;
+  private final Set<Appender> appenders = ConcurrentHashMap.newKeySet();
   private final BackgroundPool background;
   private final Optional<Replication> replication;
   private final Distribution distribution;
@@ -132,6 +135,23 @@ final class EngineResources {
 
   AsyncInserts asyncInserts() {
     return asyncInserts;
+  }
+
+  /** The appenders that are open. */
+  Set<Appender> appenders() {
+    return appenders;
+  }
+
+  /** Commits the rows of appenders that their owners have not closed. */
+  void closeAppenders() {
+    for (Appender appender : appenders) {
+      try {
+        appender.close();
+      } catch (EngineException e) {
+        System.getLogger(Appender.class.getName())
+            .log(System.Logger.Level.WARNING, "closing an appender with its engine", e);
+      }
+    }
   }
 
   BackgroundPool background() {

@@ -1,13 +1,16 @@
 package io.coppice.engine;
 
+import io.coppice.base.check.Check;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.runtime.BatchCopy;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
+import io.coppice.parts.row.RecordShape;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.set.LoadReport;
 import io.coppice.parts.set.Part;
+import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.replicated.table.ReplicatedTable;
 import java.io.IOException;
@@ -16,8 +19,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.ipc.ArrowReader;
+import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
  * A MergeTree table of an {@link Engine}.
@@ -53,6 +58,11 @@ public final class Table {
     return storage.state().definition();
   }
 
+  /** The Arrow fields of the columns that an insert takes: all that are not computed. */
+  public Schema schema() {
+    return Appender.schemaOf(storage, List.of());
+  }
+
   /** The statement that makes such a table; its text is that of {@code SHOW CREATE TABLE}. */
   public CreateTable create() {
     return storage.create();
@@ -86,6 +96,30 @@ public final class Table {
   }
 
   // Inserting
+
+  /** Opens an appender for rows of Java values with the columns of {@link #schema}. */
+  public Appender appender() {
+    return appender(AppenderSettings.DEFAULT);
+  }
+
+  /** Opens an appender, which the caller closes. */
+  public Appender appender(AppenderSettings settings) {
+    return Appender.open(storage, settings, storage.state().resources());
+  }
+
+  /** Opens an appender for the columns that a record has. The others get their defaults. */
+  public Appender appender(Class<? extends Record> record) {
+    return appender(record, AppenderSettings.DEFAULT);
+  }
+
+  /** As {@link #appender(Class)}, with settings that name no columns. */
+  public Appender appender(Class<? extends Record> record, AppenderSettings settings) {
+    Check.argument(settings.columns().isEmpty(), "both the record and the settings name columns");
+    List<String> names = storage.columns().stream().map(ColumnDefinition::name).toList();
+    int[] columns = RecordShape.of(record).positionsIn(names);
+    return appender(
+        settings.withColumns(IntStream.of(columns).mapToObj(names::get).toArray(String[]::new)));
+  }
 
   /** Inserts the rows of a batch, which is borrowed for the call. */
   public InsertResult insert(VectorSchemaRoot batch) throws IOException {

@@ -675,7 +675,7 @@ abstract class LeafParser {
   }
 
   /** Four numbers to 255 between points, as one number; -1 when the text is something else. */
-  private static long ipv4(byte[] bytes, int from, int to) {
+  static long ipv4(byte[] bytes, int from, int to) {
     long address = 0;
     int octets = 0;
     int i = from;
@@ -712,7 +712,7 @@ abstract class LeafParser {
     }
   }
 
-  private static final class OfIpv6 extends LeafParser {
+  static final class OfIpv6 extends LeafParser {
     OfIpv6() {
       super(true);
     }
@@ -731,7 +731,7 @@ abstract class LeafParser {
     }
 
     /** The eight words; none when the text is no address. */
-    private static int[] words(byte[] bytes, int from, int to) {
+    static int[] words(byte[] bytes, int from, int to) {
       int[] none = new int[0];
       int[] words = new int[8];
       long v4 = ipv4(bytes, from, to);

@@ -1,0 +1,81 @@
+package io.coppice.parts.row;
+
+import java.lang.reflect.GenericArrayType;
+import java.lang.reflect.Type;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.complex.ListVector;
+
+/** Arrays as List. Java arrays and other collections are converted. */
+class ArrayValues extends OffsetValues {
+  final ColumnValues elements;
+
+  ArrayValues(ColumnValues elements) {
+    this.elements = elements;
+  }
+
+  @Override
+  public Class<?> javaClass() {
+    return List.class;
+  }
+
+  @Override
+  final void loadValues(FieldVector vector, int from, int count) {
+    int first = loadOffsets(vector, from, count);
+    elements.load(((ListVector) vector).getDataVector(), first, ends[count]);
+  }
+
+  @Override
+  final void storeValues(FieldVector vector, int rows) {
+    storeOffsets(vector, rows);
+    elements.store(((ListVector) vector).getDataVector(), ends[rows]);
+  }
+
+  @Override
+  public final long sizeBytes(int rows) {
+    return 4L * rows + elements.sizeBytes(ends[rows]);
+  }
+
+  @Override
+  Object value(int row) {
+    return list(row, Object.class);
+  }
+
+  private List<Object> list(int row, Type element) {
+    List<Object> list = new ArrayList<>(ends[row + 1] - ends[row]);
+    for (int i = ends[row]; i < ends[row + 1]; i++) {
+      list.add(elements.getAs(i, element));
+    }
+    return list;
+  }
+
+  @Override
+  Object converted(int row, Class<?> boxed, Type wanted) {
+    if (boxed.isArray()) {
+      List<Object> list =
+          list(
+              row,
+              wanted instanceof GenericArrayType generic
+                  ? generic.getGenericComponentType()
+                  : boxed.getComponentType());
+      Object array = java.lang.reflect.Array.newInstance(boxed.getComponentType(), list.size());
+      for (int i = 0; i < list.size(); i++) {
+        java.lang.reflect.Array.set(array, i, list.get(i));
+      }
+      return array;
+    } else if (boxed.isAssignableFrom(ArrayList.class)) {
+      return list(row, JavaTypes.argument(wanted, 0));
+    }
+    throw unreadableAs(boxed);
+  }
+
+  @Override
+  void put(int row, Object value) {
+    int end = ends[row];
+    for (Object element : JavaTypes.elements(value).orElseThrow(() -> mismatch(value))) {
+      elements.set(end++, element);
+    }
+    ends[row + 1] = end;
+  }
+}

@@ -1,0 +1,350 @@
+package io.coppice.parts.row;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.column.Vectors;
+import io.coppice.parts.state.StateLayout;
+import io.coppice.parts.stream.DirectMemory;
+import io.coppice.parts.table.ArrowMapping;
+import java.lang.reflect.Type;
+import java.time.ZoneId;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.UUID;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.memory.OutOfMemoryException;
+import org.apache.arrow.vector.BitVectorHelper;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.NullVector;
+import org.apache.arrow.vector.util.OversizedAllocationException;
+
+/**
+ * Some rows of one column on the heap, between Java values and an Arrow vector.
+ *
+ * <pre>{@code
+ * ColumnValues values = ColumnValues.of(type, ZoneOffset.UTC);
+ * values.set(0, 200);
+ * try (FieldVector vector = values.toVector("x", 1, allocator)) {
+ *   values.load(vector, 0, 1);
+ *   long same = values.getLong(0);
+ * }
+ * }</pre>
+ *
+ * <p>Vectors have the fields of {@link ArrowMapping}. A conversion is exact or fails with an {@link
+ * EngineException}; only floats round. Rows are set in ascending order without gaps. Setting a row
+ * again, also after a failure, discards the rows behind it.
+ *
+ * <p>Confined to one thread. It holds no memory outside the heap, so it needs no closing.
+ */
+public abstract class ColumnValues {
+  private static final int MOST_SHOWN_CHARS = 80;
+
+  private DataType declared;
+  private boolean nullable;
+  private boolean[] nulls = new boolean[0];
+  private int capacity;
+
+  ColumnValues() {}
+
+  /**
+   * An empty column.
+   *
+   * @param zone of local times, if the type names none
+   * @throws EngineException NOT_IMPLEMENTED for a type whose data is not read
+   */
+  public static ColumnValues of(DataType type, ZoneId zone) {
+    if (!ArrowMapping.readable(type)) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED, "values of type %s are not read or written", type.text());
+    }
+    ColumnValues values = ofBare(type.bare(), zone);
+    values.declared = type;
+    values.nullable = type.storage().nullable() || type.bare() == PlainType.NOTHING;
+    return values;
+  }
+
+  private static ColumnValues ofBare(DataType type, ZoneId zone) {
+    if (type instanceof PlainType plain) {
+      return switch (plain) {
+        case INT8, INT16, INT32, INT64, UINT8, UINT16, UINT32, UINT64 -> new IntegerValues(plain);
+        case INT128, INT256, UINT128, UINT256 -> new WideIntegerValues(plain);
+        case FLOAT32, FLOAT64, BFLOAT16 -> new FloatValues(plain);
+        case BOOL -> new BoolValues();
+        case STRING -> new StringValues(Optional.empty());
+        case DATE, DATE32 -> new DateValues(plain);
+        case TIME -> new TimeValues(plain, 0);
+        case UUID -> new UuidValues();
+        case IPV4, IPV6 -> new AddressValues(plain);
+        case NOTHING -> new NothingValues();
+      };
+    } else if (type instanceof DataType.DecimalType decimal) {
+      return new DecimalValues(decimal);
+    } else if (type instanceof DataType.FixedStringType fixed) {
+      return new FixedStringValues(fixed.sizeBytes());
+    } else if (type instanceof DataType.DateTimeType time) {
+      return new DateTimeValues(type, 0, time.zone().map(ZoneId::of).orElse(zone));
+    } else if (type instanceof DataType.DateTime64Type time) {
+      return new DateTimeValues(type, time.scale(), time.zone().map(ZoneId::of).orElse(zone));
+    } else if (type instanceof DataType.Time64Type time) {
+      return new TimeValues(type, time.scale());
+    } else if (type instanceof DataType.EnumType names) {
+      return new EnumValues(names);
+    } else if (type instanceof DataType.ArrayType array) {
+      return new ArrayValues(of(array.element(), zone));
+    } else if (type instanceof DataType.MapType map) {
+      return new MapValues(map, zone);
+    } else if (type instanceof DataType.TupleType tuple) {
+      return new TupleValues(tuple, zone);
+    } else if (type instanceof DataType.AggregateType state) {
+      return new StringValues(StateLayout.of(state));
+    }
+    return new IntegerValues(PlainType.INT64); // an interval
+  }
+
+  /** The column's type. */
+  public final DataType type() {
+    return declared;
+  }
+
+  /** The class of what {@link #get(int)} returns. It holds every value of the type. */
+  public abstract Class<?> javaClass();
+
+  // From Arrow to Java
+
+  /** Copies {@code count} rows of a vector. Its row {@code from} becomes row 0. */
+  public final void load(FieldVector vector, int from, int count) {
+    if (count == 0) {
+      return;
+    }
+    reserve(count - 1);
+    if (nullable) {
+      for (int row = 0; row < count; row++) {
+        nulls[row] = vector.isNull(from + row);
+      }
+    }
+    loadValues(vector, from, count);
+  }
+
+  public final boolean isNull(int row) {
+    return nullable && nulls[row];
+  }
+
+  /** The value as an instance of {@link #javaClass}, or null. */
+  public final Object get(int row) {
+    return isNull(row) ? null : value(row);
+  }
+
+  /** The value as an instance of a class or of its wrapper, or null. */
+  public final <T> T get(int row, Class<T> wanted) {
+    return JavaTypes.boxed(wanted).cast(getAs(row, wanted));
+  }
+
+  /** The value as a type that may be generic, such as that of a record's component. */
+  public final Object getAs(int row, Type wanted) {
+    Class<?> raw = JavaTypes.raw(wanted);
+    if (isNull(row)) {
+      if (raw.isPrimitive()) {
+        throw nullAs(raw);
+      }
+      return null;
+    }
+    return converted(row, JavaTypes.boxed(raw), wanted);
+  }
+
+  /** The value if it is a whole number that fits a {@code long}. NULL is an error. */
+  public final long getLong(int row) {
+    if (isNull(row)) {
+      throw nullAs(long.class);
+    }
+    return longValue(row);
+  }
+
+  /** The nearest {@code double}. NULL is an error. */
+  public final double getDouble(int row) {
+    if (isNull(row)) {
+      throw nullAs(double.class);
+    }
+    return doubleValue(row);
+  }
+
+  // From Java to Arrow
+
+  /** Sets a row to a value, or to NULL. */
+  public final void set(int row, Object value) {
+    reserve(row);
+    if (value != null) {
+      put(row, value);
+    } else if (nullable) {
+      putDefault(row);
+    } else {
+      throw EngineException.of(
+          ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN, "%s holds no NULL", declared.text());
+    }
+    if (nullable) {
+      nulls[row] = value == null;
+    }
+  }
+
+  /** As {@link #set}, without boxing. */
+  public final void setLong(int row, long value) {
+    reserve(row);
+    putLong(row, value);
+    if (nullable) {
+      nulls[row] = false;
+    }
+  }
+
+  /** As {@link #set}, without boxing. */
+  public final void setDouble(int row, double value) {
+    reserve(row);
+    putDouble(row, value);
+    if (nullable) {
+      nulls[row] = false;
+    }
+  }
+
+  /** The bytes that the first rows take in a vector, roughly. */
+  public abstract long sizeBytes(int rows);
+
+  /** A new vector with a copy of the first rows. The caller closes it. */
+  public final FieldVector toVector(String name, int rows, BufferAllocator allocator) {
+    FieldVector vector = ArrowMapping.field(name, declared).createVector(allocator);
+    try {
+      store(vector, rows);
+      Vectors.finish(vector, rows);
+      return vector;
+    } catch (OutOfMemoryException | OversizedAllocationException e) {
+      vector.close();
+      throw DirectMemory.lacking(e, "the values of column " + name);
+    } catch (RuntimeException e) {
+      vector.close();
+      throw e;
+    }
+  }
+
+  final void store(FieldVector vector, int rows) {
+    if (rows == 0 || vector instanceof NullVector) {
+      return;
+    }
+    Vectors.reserve(vector, rows);
+    if (nullable) {
+      for (int row = 0; row < rows; row++) {
+        BitVectorHelper.setValidityBit(vector.getValidityBuffer(), row, nulls[row] ? 0 : 1);
+      }
+    }
+    storeValues(vector, rows);
+  }
+
+  /** Sets what lies under the NULL of an enclosing tuple. */
+  final void setDefault(int row) {
+    reserve(row);
+    putDefault(row);
+    if (nullable) {
+      nulls[row] = true;
+    }
+  }
+
+  private void reserve(int row) {
+    if (row >= capacity) {
+      int more = (int) Math.min(Vectors.MOST_BYTES, Math.max(row + 1L, 2L * capacity));
+      grow(more);
+      if (nullable) {
+        nulls = Arrays.copyOf(nulls, more);
+      }
+      capacity = more;
+    }
+  }
+
+  // What a type defines. The rows are not NULL, and there is room for them.
+
+  abstract void grow(int rows);
+
+  abstract void loadValues(FieldVector vector, int from, int count);
+
+  abstract void storeValues(FieldVector vector, int rows);
+
+  abstract Object value(int row);
+
+  abstract void put(int row, Object value);
+
+  abstract void putDefault(int row);
+
+  long longValue(int row) {
+    return (Long) converted(row, Long.class, Long.class);
+  }
+
+  double doubleValue(int row) {
+    return (Double) converted(row, Double.class, Double.class);
+  }
+
+  /** The value as {@code wanted}, whose class is {@code boxed}. */
+  Object converted(int row, Class<?> boxed, Type wanted) {
+    Object value = value(row);
+    if (boxed.isInstance(value)) {
+      return value;
+    }
+    return ExactNumber.convert(value, boxed).orElseThrow(() -> unreadableAs(boxed));
+  }
+
+  void putLong(int row, long value) {
+    put(row, value);
+  }
+
+  void putDouble(int row, double value) {
+    put(row, value);
+  }
+
+  // Errors
+
+  private EngineException nullAs(Class<?> primitive) {
+    return EngineException.of(
+        ErrorCode.CANNOT_CONVERT_TYPE,
+        "NULL cannot be read as %s; ask whether it is NULL first, or read an object",
+        primitive);
+  }
+
+  final EngineException unreadableAs(Class<?> wanted) {
+    return EngineException.of(
+        ErrorCode.CANNOT_CONVERT_TYPE,
+        "%s cannot be read as %s; read it as %s",
+        declared.text(),
+        wanted.getSimpleName(),
+        javaClass().getSimpleName());
+  }
+
+  final EngineException mismatch(Object value) {
+    return EngineException.of(
+        ErrorCode.TYPE_MISMATCH,
+        "the %s %s cannot be stored as %s; give a %s",
+        value.getClass().getSimpleName(),
+        shown(value),
+        declared.text(),
+        javaClass().getSimpleName());
+  }
+
+  final EngineException outside(Object value, Object least, Object most) {
+    return EngineException.of(
+        ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
+        "%s is outside the range of %s, %s to %s",
+        shown(value),
+        declared.text(),
+        least,
+        most);
+  }
+
+  final EngineException tooFine(Object value) {
+    return EngineException.of(
+        ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
+        "%s is more precise than %s; round or truncate it first",
+        shown(value),
+        declared.text());
+  }
+
+  static String shown(Object value) {
+    String text =
+        value instanceof byte[] bytes ? "of " + bytes.length + " bytes" : value.toString();
+    return text.length() > MOST_SHOWN_CHARS ? text.substring(0, MOST_SHOWN_CHARS) + "…" : text;
+  }
+}

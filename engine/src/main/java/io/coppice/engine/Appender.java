@@ -1,0 +1,397 @@
+package io.coppice.engine;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.time.TimeSource;
+import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.parts.row.RecordShape;
+import io.coppice.parts.row.RowBuffer;
+import io.coppice.parts.row.RowWriter;
+import io.coppice.parts.table.ArrowMapping;
+import io.coppice.parts.table.ColumnDefinition;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.ZoneOffset;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.Field;
+import org.apache.arrow.vector.types.pojo.Schema;
+
+/**
+ * Inserts single rows of Java values. They are gathered into batches, which a thread of the
+ * appender writes in their order while the next batch fills.
+ *
+ * <pre>{@code
+ * try (Appender flights = table.appender()) {
+ *   flights.append("SFO", 75);
+ *   flights.appendRecord(new Flight("JFK", 3));
+ *   flights.committed().thenRun(() -> acknowledge());
+ * }
+ * }</pre>
+ *
+ * <p>A row with a value that its column cannot hold is refused at once, and the appender goes on. A
+ * batch that cannot be inserted ends the appender: no later row is written, and every later call
+ * throws. Equal batches are never deduplicated.
+ *
+ * <p>Thread-safe. At most two batches are on the heap; appending waits while both are full. The
+ * owner closes it, or else the engine does when it is closed.
+ */
+public final class Appender implements AutoCloseable {
+  /** Stands for any longer delay, so that sums of nanoseconds do not overflow. */
+  private static final Duration LONGEST_DELAY = Duration.ofDays(36_500);
+
+  /** The size of a batch is summed up at least once in so many rows. */
+  private static final int MOST_UNMEASURED_ROWS = 16;
+
+  private final Storage table;
+  private final AppenderSettings settings;
+  private final EngineResources resources;
+  private final TimeSource time;
+  private final Schema schema;
+  private final List<String> names;
+  private final Map<Class<?>, int[]> components = new ConcurrentHashMap<>();
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Condition changed = lock.newCondition();
+
+  private RowBuffer filling;
+
+  /** The other buffer; null while it is being written. */
+  private RowBuffer spare;
+
+  private CompletableFuture<Void> fillingDone = new CompletableFuture<>();
+  private CompletableFuture<Void> writingDone = CompletableFuture.completedFuture(null);
+  private int measureAtRows;
+  private long dueNanos;
+  private long appendedRows;
+  private long committedRows;
+  private boolean full;
+  private boolean closed;
+  private boolean stopped;
+  private Throwable failure;
+
+  private Appender(Storage table, AppenderSettings settings, EngineResources resources) {
+    this.table = table;
+    this.settings = settings;
+    this.resources = resources;
+    time = resources.config().time();
+    schema = schemaOf(table, settings.columns());
+    names = schema.getFields().stream().map(Field::getName).toList();
+    filling = new RowBuffer(schema, ZoneOffset.UTC);
+    spare = new RowBuffer(schema, ZoneOffset.UTC);
+  }
+
+  static Appender open(Storage table, AppenderSettings settings, EngineResources resources) {
+    Appender appender = new Appender(table, settings, resources);
+    if (table instanceof AbstractMergeTreeStorage mergeTree) {
+      mergeTree.inserts().admit(settings.insert());
+    }
+    resources.appenders().add(appender);
+    Thread writer = new Thread(appender::writeBatches, "coppice-appender");
+    writer.setDaemon(true);
+    writer.start();
+    return appender;
+  }
+
+  /** The fields of these columns, or of all that an INSERT without a list takes. */
+  static Schema schemaOf(Storage table, List<String> columns) {
+    if (Set.copyOf(columns).size() < columns.size()) {
+      throw EngineException.of(ErrorCode.DUPLICATE_COLUMN, "a column is twice in %s", columns);
+    }
+    Stream<ColumnDefinition> chosen =
+        columns.isEmpty()
+            ? table.columns().stream().filter(c -> c.defaultKind() == DefaultKind.DEFAULT)
+            : columns.stream().map(name -> insertable(table, name));
+    return new Schema(chosen.map(c -> ArrowMapping.field(c.name(), c.type())).toList());
+  }
+
+  private static ColumnDefinition insertable(Storage table, String name) {
+    ColumnDefinition column =
+        table
+            .definition()
+            .column(name)
+            .orElseThrow(
+                () ->
+                    EngineException.of(
+                        ErrorCode.NO_SUCH_COLUMN_IN_TABLE,
+                        "table %s has no column %s",
+                        table.name().text(),
+                        name));
+    if (column.defaultKind() == DefaultKind.MATERIALIZED
+        || column.defaultKind() == DefaultKind.ALIAS) {
+      throw EngineException.of(
+          ErrorCode.ILLEGAL_COLUMN,
+          "column %s is %s: it is computed and cannot be inserted",
+          name,
+          column.defaultKind());
+    }
+    return column;
+  }
+
+  /** The columns of a row, in their order. */
+  public Schema schema() {
+    return schema;
+  }
+
+  /** Appends a row that has a value for each column. */
+  public void append(Object... values) {
+    appendRow(
+        row -> {
+          for (Object value : values) {
+            row.add(value);
+          }
+        });
+  }
+
+  /** Appends a record that has a component for each column, {@link RecordShape found by name}. */
+  public void appendRecord(Record record) {
+    RecordShape shape = RecordShape.of(record.getClass());
+    int[] order = components.get(record.getClass());
+    int[] byColumn = order != null ? order : componentsByColumn(record.getClass());
+    appendRow(
+        row -> {
+          for (int component : byColumn) {
+            row.add(shape.component(record, component));
+          }
+        });
+  }
+
+  private int[] componentsByColumn(Class<?> record) {
+    int[] columns = RecordShape.of(record).positionsIn(names);
+    if (columns.length != names.size()) {
+      throw EngineException.of(
+          ErrorCode.INCORRECT_NUMBER_OF_COLUMNS,
+          "the record %s has %d components for the columns %s; open the appender with its class to"
+              + " leave columns to their defaults",
+          record.getSimpleName(),
+          columns.length,
+          names);
+    }
+    int[] byColumn = new int[columns.length];
+    for (int component = 0; component < columns.length; component++) {
+      byColumn[columns[component]] = component;
+    }
+    components.put(record, byColumn);
+    return byColumn;
+  }
+
+  /**
+   * Appends a row without boxing its numbers: {@code appendRow(row -> row.add(id).add(name))}.
+   *
+   * @param values called once, while other threads wait; it must not use this appender
+   */
+  public void appendRow(Consumer<RowWriter> values) {
+    lock.lock();
+    try {
+      if (full || closed || failure != null) {
+        awaitRoom();
+      }
+      RowBuffer buffer = filling;
+      buffer.discardRow();
+      values.accept(buffer);
+      buffer.endRow();
+      appendedRows++;
+      if (buffer.rowCount() >= measureAtRows) {
+        measure();
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void awaitRoom() {
+    await(() -> !full || closed || failure != null);
+    requireWorking();
+    if (closed) {
+      throw new IllegalStateException("the appender is closed");
+    }
+  }
+
+  private void measure() {
+    int rows = filling.rowCount();
+    long bytes = filling.sizeBytes();
+    long rowsToGo = (settings.batchBytes() - bytes) / (bytes / rows + 1);
+    long step = Math.max(1, Math.min(MOST_UNMEASURED_ROWS, rowsToGo / 2));
+    measureAtRows = (int) Math.min(settings.batchRows(), rows + step);
+    full = rows >= settings.batchRows() || bytes >= settings.batchBytes();
+    if (rows == 1) {
+      Duration delay = Collections.min(List.of(settings.delay(), LONGEST_DELAY));
+      dueNanos = time.monotonicNanos() + delay.toNanos();
+    }
+    if (rows == 1 || full) {
+      changed.signalAll();
+    }
+  }
+
+  /**
+   * Completes when all rows appended so far are committed, or fails with the reason why they are
+   * not. Committed rows are visible, and with {@link Durability#DURABLE} they survive a power cut.
+   * Asking does not write a batch earlier. Dependent actions run on another thread than the writer.
+   */
+  public CompletableFuture<Void> committed() {
+    lock.lock();
+    try {
+      CompletableFuture<Void> last = filling.rowCount() > 0 ? fillingDone : writingDone;
+      return last.isDone() ? last.copy() : last.whenCompleteAsync((done, failed) -> {});
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** How many rows are committed. They are the first ones that were appended. */
+  public long committedRows() {
+    lock.lock();
+    try {
+      return committedRows;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Writes the rows appended so far, and returns when they are {@link #committed}. */
+  public void flush() {
+    lock.lock();
+    try {
+      long wanted = appendedRows;
+      dueNanos = time.monotonicNanos();
+      changed.signalAll();
+      await(() -> committedRows >= wanted || failure != null);
+      requireWorking();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Commits the remaining rows. Throws if any appended row was not committed. */
+  @Override
+  public void close() {
+    lock.lock();
+    try {
+      closed = true;
+      changed.signalAll();
+      while (!stopped) {
+        changed.awaitUninterruptibly();
+      }
+      requireWorking();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void await(BooleanSupplier condition) {
+    try {
+      while (!condition.getAsBoolean()) {
+        changed.await();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new EngineException(
+          ErrorCode.QUERY_WAS_CANCELLED,
+          "interrupted while waiting for the appender; rows appended earlier are still written",
+          e);
+    }
+  }
+
+  private void requireWorking() {
+    if (failure != null) {
+      throw failed();
+    }
+  }
+
+  private EngineException failed() {
+    return new EngineException(
+        failure instanceof EngineException e
+            ? e.code()
+            : failure instanceof IOException
+                ? ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR
+                : ErrorCode.ABORTED,
+        "the appender of %s has stopped after committing the first %d of %d rows: %s"
+            .formatted(table.name().text(), committedRows, appendedRows, failure.getMessage()),
+        failure);
+  }
+
+  // The writer's thread
+
+  private void writeBatches() {
+    Throwable problem = null;
+    try {
+      for (RowBuffer batch = take(); batch != null; batch = take()) {
+        insert(batch);
+        giveBack(batch);
+      }
+    } catch (IOException | InterruptedException | RuntimeException | Error e) {
+      problem = e;
+    }
+    lock.lock();
+    try {
+      failure = problem;
+      if (failure != null) {
+        writingDone.completeExceptionally(failed());
+        fillingDone.completeExceptionally(failed());
+      }
+      stopped = true;
+      changed.signalAll();
+    } finally {
+      lock.unlock();
+      resources.appenders().remove(this);
+    }
+  }
+
+  /** Waits until a batch is due; null when none will come. */
+  private RowBuffer take() throws InterruptedException {
+    lock.lock();
+    try {
+      while (filling.rowCount() == 0 && !closed) {
+        changed.await();
+      }
+      while (!full && !closed && time.monotonicNanos() - dueNanos < 0) {
+        time.await(lock, changed, dueNanos);
+      }
+      if (filling.rowCount() == 0) {
+        return null;
+      }
+      RowBuffer batch = filling;
+      filling = spare;
+      spare = null;
+      writingDone = fillingDone;
+      fillingDone = new CompletableFuture<>();
+      full = false;
+      measureAtRows = 0;
+      changed.signalAll();
+      return batch;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void insert(RowBuffer rows) throws IOException {
+    try (StorageInsert insert = table.insert(settings.insert()).withoutDeduplication()) {
+      try (VectorSchemaRoot batch = rows.toBatch(resources.allocator())) {
+        insert.add(batch);
+      }
+      insert.finish();
+    }
+  }
+
+  private void giveBack(RowBuffer batch) {
+    lock.lock();
+    try {
+      committedRows += batch.rowCount();
+      batch.clear();
+      spare = batch;
+      writingDone.complete(null);
+      changed.signalAll();
+    } finally {
+      lock.unlock();
+    }
+  }
+}

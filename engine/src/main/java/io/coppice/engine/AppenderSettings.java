@@ -1,0 +1,51 @@
+package io.coppice.engine;
+
+import io.coppice.base.check.Check;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Which columns an {@link Appender} fills, and when it writes a batch. Immutable.
+ *
+ * @param columns in the order of a row's values; none for all that an INSERT without a list takes
+ * @param batchRows a batch is written when it has so many rows
+ * @param batchBytes or when its values take about so many bytes
+ * @param delay or when its first row has waited so long
+ * @param insert how each batch is inserted
+ */
+public record AppenderSettings(
+    List<String> columns, int batchRows, long batchBytes, Duration delay, InsertSettings insert) {
+  /** All columns; 262,144 rows, 16 MiB or one second. */
+  public static final AppenderSettings DEFAULT =
+      new AppenderSettings(
+          List.of(), 1 << 18, 16 << 20, Duration.ofSeconds(1), InsertSettings.DEFAULT);
+
+  public AppenderSettings {
+    columns = List.copyOf(columns);
+    Check.argument(batchRows > 0, "batches of %d rows", batchRows);
+    Check.argument(
+        0 < batchBytes && batchBytes <= 1 << 30, "batches of %d bytes, at most 1 GiB", batchBytes);
+    Check.argument(!delay.isNegative(), "a delay of %s", delay);
+  }
+
+  /** Fills only these columns. The others get their defaults. */
+  public AppenderSettings withColumns(String... names) {
+    return new AppenderSettings(List.of(names), batchRows, batchBytes, delay, insert);
+  }
+
+  public AppenderSettings withBatchRows(int rows) {
+    return new AppenderSettings(columns, rows, batchBytes, delay, insert);
+  }
+
+  public AppenderSettings withBatchBytes(long bytes) {
+    return new AppenderSettings(columns, batchRows, bytes, delay, insert);
+  }
+
+  public AppenderSettings withDelay(Duration longest) {
+    return new AppenderSettings(columns, batchRows, batchBytes, longest, insert);
+  }
+
+  public AppenderSettings withInsert(InsertSettings other) {
+    return new AppenderSettings(columns, batchRows, batchBytes, delay, other);
+  }
+}
