@@ -60,6 +60,12 @@
       <artifactId>arrow-memory-core</artifactId>
     </dependency>
     <dependency>
+      <!-- Only ArrowExport.toCStream needs it, and its jar holds native libraries. -->
+      <groupId>org.apache.arrow</groupId>
+      <artifactId>arrow-c-data</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
       <groupId>com.google.errorprone</groupId>
       <artifactId>error_prone_annotations</artifactId>
     </dependency>

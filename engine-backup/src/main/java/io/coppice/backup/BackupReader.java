@@ -10,6 +10,7 @@ import io.coppice.backup.manifest.Manifest;
 import io.coppice.backup.store.Destinations;
 import io.coppice.backup.store.FileStore;
 import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.ReadOnlyDisk;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -133,6 +134,15 @@ public final class BackupReader implements Closeable {
                         name,
                         files("metadata").stream().map(BackupFile::name).limit(20).toList()));
     return chain.bytes(file, new Copier(bytes -> {}));
+  }
+
+  /**
+   * The backup's files as a read-only disk, until this reader is closed. A file that cannot be read
+   * in place is copied to {@code java.io.tmpdir} when it is first opened. What is read in place is
+   * not compared with the manifest; parts have checksums of their own.
+   */
+  public Disk disk() {
+    return new ReadOnlyDisk(new BackupDisk(chain, scratch));
   }
 
   /** Copies a directory to a new one, in which all is durable when this returns. */

@@ -8,6 +8,7 @@ import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.DatabaseEntry;
 import io.coppice.engine.catalog.Layout;
 import io.coppice.engine.catalog.Unserved;
+import io.coppice.engine.scan.LinkedParts;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.Alter;
@@ -129,6 +130,7 @@ public final class Engine implements AutoCloseable {
   }
 
   private void cleanTables() {
+    config.path().ifPresent(LinkedParts::removeAbandoned);
     for (ManagedStorage table : registry.open()) {
       try {
         table.clean();

@@ -1,6 +1,8 @@
 package io.coppice.engine;
 
 import io.coppice.base.check.Check;
+import io.coppice.engine.scan.TableScan;
+
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.runtime.BatchCopy;
@@ -194,6 +196,14 @@ public final class Table {
    */
   public Scan scan() {
     return storage.reader().scan(part -> true);
+  }
+
+  /**
+   * A scan that is planned into splits, for a query engine. Splits are read independently, on any
+   * thread or in another process. It can read FINAL.
+   */
+  public TableScan newScan() {
+    return TableScan.of(new OpenTableSource(storage.state()));
   }
 
   /**

@@ -19,6 +19,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
+import java.nio.channels.SeekableByteChannel;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -326,6 +327,20 @@ public final class BackupChain implements Closeable {
     if (!copier.content().equals(file.content())) {
       throw damaged(pieces, file.content().toString(), copier.content().toString());
     }
+  }
+
+  /** Opens a file for reads at any position, if it is stored in one piece that allows them. */
+  public Optional<SeekableByteChannel> openInPlace(FileInfo file) throws IOException {
+    Deque<Piece> pieces = pieces(file);
+    if (pieces.size() != 1) {
+      return Optional.empty();
+    }
+    ReadableByteChannel channel = open(pieces.getFirst());
+    if (channel instanceof SeekableByteChannel seekable) {
+      return Optional.of(seekable);
+    }
+    channel.close();
+    return Optional.empty();
   }
 
   private static ReadableByteChannel open(Piece piece) throws IOException {

@@ -1,6 +1,8 @@
 package io.coppice.backup.run;
 
+import io.coppice.backup.manifest.Content;
 import io.coppice.backup.manifest.FileInfo;
+import io.coppice.base.disk.DiskPath;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.parse.Parser;
@@ -48,6 +50,11 @@ public record PendingMutation(long number, SortedMap<String, Long> blocks, Strin
     return ByteText.bytes(out + "commands: " + MutationFile.escape(commands) + "\n");
   }
 
+  /** Reads the file at a path of a backup. Throws BACKUP_DAMAGED if it is no mutation. */
+  public static PendingMutation parse(String path, byte[] bytes) {
+    return parse(FileInfo.of(DiskPath.parent(path), DiskPath.name(path), Content.EMPTY), bytes);
+  }
+
   static PendingMutation parse(FileInfo file, byte[] bytes) {
     Matcher text = TEXT.matcher(ByteText.of(bytes));
     if (!file.file().matches("\\d{1,18}\\.txt") || !text.matches()) {
@@ -74,7 +81,7 @@ public record PendingMutation(long number, SortedMap<String, Long> blocks, Strin
   }
 
   /** Its commands. Throws if they cannot be parsed. */
-  List<Alter.Command> parsed() {
+  public List<Alter.Command> parsed() {
     if (Parser.statement("ALTER TABLE t " + commands) instanceof Alter alter) {
       return alter.commands();
     }

@@ -46,7 +46,11 @@ public record Surroundings(TimeSource time, RandomGenerator random, ZoneId zone)
 
   /** These, with the time standing still from now on: one moment for all of an INSERT or a scan. */
   public Surroundings atThisMoment() {
-    long wallMillis = time.wallMillis();
+    return at(time.wallMillis());
+  }
+
+  /** These, with the time standing still at a moment, in milliseconds since 1970. */
+  public Surroundings at(long wallMillis) {
     long monotonicNanos = time.monotonicNanos();
     TimeSource still =
         new TimeSource() {

@@ -77,7 +77,7 @@ public final class FinalRead implements BatchStream {
       PartStreams parts,
       TableDefinition table,
       List<String> wanted,
-      boolean acrossPartitions,
+      boolean together,
       MergeOptions options,
       Surroundings surroundings,
       BufferAllocator allocator) {
@@ -95,7 +95,6 @@ public final class FinalRead implements BatchStream {
     this.places = wanted.stream().mapToInt(name -> columns.indexOf(known.get(name))).toArray();
     this.schema =
         new Schema(wanted.stream().map(n -> ArrowMapping.field(n, known.get(n).type())).toList());
-    boolean together = acrossPartitions && !apart(table);
     Map<String, List<Batches>> merged = new LinkedHashMap<>();
     for (int i = 0; i < parts.parts().size(); i++) {
       String partition = together ? "" : PartName.parse(parts.parts().get(i).name()).partition();
@@ -144,11 +143,35 @@ public final class FinalRead implements BatchStream {
       Surroundings surroundings,
       BufferAllocator allocator)
       throws IOException {
+    boolean together = acrossPartitions && !apart(table);
+    return open(parts, table, wanted, together, options, surroundings, allocator);
+  }
+
+  /** As {@link #of}, with the rows of all partitions in one order, that of the sorting key. */
+  public static FinalRead inKeyOrder(
+      PartStreams parts,
+      TableDefinition table,
+      List<String> wanted,
+      MergeOptions options,
+      Surroundings surroundings,
+      BufferAllocator allocator)
+      throws IOException {
+    return open(parts, table, wanted, true, options, surroundings, allocator);
+  }
+
+  private static FinalRead open(
+      PartStreams parts,
+      TableDefinition table,
+      List<String> wanted,
+      boolean together,
+      MergeOptions options,
+      Surroundings surroundings,
+      BufferAllocator allocator)
+      throws IOException {
     BufferAllocator child = allocator.newChildAllocator("FINAL", 0, Long.MAX_VALUE);
     boolean done = false;
     try {
-      FinalRead read =
-          new FinalRead(parts, table, wanted, acrossPartitions, options, surroundings, child);
+      FinalRead read = new FinalRead(parts, table, wanted, together, options, surroundings, child);
       done = true;
       return read;
     } finally {

@@ -2,6 +2,7 @@ package io.coppice.parts.scan;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 
 /** Chooses the granules of a part that may hold rows of interest. Thread-safe. */
 @FunctionalInterface
@@ -32,6 +33,17 @@ interface Pruning {
       List<IndexReport> steps) {}
 
   Choice choose(LoadedPart part) throws IOException;
+
+  /** A choice that was made before, by the names of parts. */
+  static Pruning fixed(Map<String, List<GranuleRange>> granules) {
+    return part -> {
+      List<GranuleRange> ranges =
+          GranuleRange.common(
+              granules.getOrDefault(part.name(), List.of()), NONE.choose(part).ranges());
+      int count = ranges.stream().mapToInt(GranuleRange::size).sum();
+      return new Choice(ranges, count, count, List.of(), List.of());
+    };
+  }
 
   /** Leaves out what another leaves out as well. */
   default Pruning and(Pruning other) {

@@ -67,6 +67,7 @@ public final class Scan {
     private Optional<List<String>> columns = Optional.empty();
     private Optional<Expression> filter = Optional.empty();
     private Optional<Expression> keyFilter = Optional.empty();
+    private Optional<Map<String, List<GranuleRange>>> granules = Optional.empty();
     private long limit = Long.MAX_VALUE;
     private int batchRows = DEFAULT_BATCH_ROWS;
     private boolean pruning = true;
@@ -105,6 +106,7 @@ public final class Scan {
       copy.columns = columns;
       copy.filter = filter;
       copy.keyFilter = keyFilter;
+      copy.granules = granules;
       copy.limit = limit;
       copy.batchRows = batchRows;
       copy.pruning = pruning;
@@ -225,6 +227,48 @@ public final class Scan {
    */
   public Scan nearKey(Expression condition) {
     return with(w -> w.keyFilter = both(w.keyFilter, condition));
+  }
+
+  /**
+   * Reads only these granules, and consults no index.
+   *
+   * @param byPart ascending ranges by the name of their part, as {@link #chooseGranules} gives them
+   */
+  public Scan granules(Map<String, List<GranuleRange>> byPart) {
+    return with(
+        w -> {
+          w.granules = Optional.of(Map.copyOf(byPart));
+          w.pruning = false;
+        });
+  }
+
+  /** The granules that the scan would read, by the name of their part. No column data is read. */
+  public Map<String, List<GranuleRange>> chooseGranules(BufferAllocator allocator)
+      throws IOException {
+    // Without a bound on its rows, a task has all chosen granules of its part.
+    return batchRows(Integer.MAX_VALUE)
+        .opened(
+            allocator,
+            opening -> {
+              Map<String, List<GranuleRange>> chosen = new LinkedHashMap<>();
+              for (GranuleReader.Task task : opening.chosen().tasks()) {
+                chosen
+                    .computeIfAbsent(task.part().name(), name -> new ArrayList<>())
+                    .addAll(task.ranges());
+              }
+              closeQuietly(opening.lease(), opening.allocator());
+              return chosen;
+            });
+  }
+
+  /** A stream with its UUIDs as {@link #canonicalUuids} gives them. It owns {@code stream}. */
+  public static BatchStream withCanonicalUuids(BatchStream stream, BufferAllocator allocator) {
+    return new UuidBatches(stream, allocator);
+  }
+
+  /** The schema of a stream after {@link #withCanonicalUuids(BatchStream, BufferAllocator)}. */
+  public static Schema withCanonicalUuids(Schema schema) {
+    return new Schema(schema.getFields().stream().map(UuidBatches::canonical).toList());
   }
 
   /** Stops after so many rows. */
@@ -575,7 +619,7 @@ public final class Scan {
         choice =
             choice.and(planner.keyPruning(now.fixed(wishes.keyFilter.get()), wishes.marks, child));
       }
-      Pruning chosen = choice;
+      Pruning chosen = wishes.granules.map(Pruning::fixed).orElse(choice);
       T result =
           then.apply(
               new Opening(

@@ -27,13 +27,10 @@ final class UuidBatches implements BatchStream {
    */
   UuidBatches(BatchStream plain, BufferAllocator allocator) {
     this.plain = plain;
-    this.root =
-        VectorSchemaRoot.create(
-            new Schema(plain.schema().getFields().stream().map(UuidBatches::canonical).toList()),
-            allocator);
+    this.root = VectorSchemaRoot.create(Scan.withCanonicalUuids(plain.schema()), allocator);
   }
 
-  private static Field canonical(Field field) {
+  static Field canonical(Field field) {
     Map<String, String> metadata = new HashMap<>(field.getMetadata());
     if (field.getType() instanceof ArrowType.FixedSizeBinary
         && ArrowMapping.typeOf(field).bare() == PlainType.UUID) {

@@ -210,6 +210,19 @@ public record PartChange(
     return part.seen(seen, indexesGone(table));
   }
 
+  /** A part as it reads after commands that {@link #serves} knows; itself if there are none. */
+  public static LoadedPart seen(
+      LoadedPart part, List<Alter.Command> commands, TableDefinition table) {
+    if (commands.isEmpty()) {
+      return part;
+    }
+    PartChange change = none(part.columns());
+    for (Alter.Command command : commands) {
+      change = change.then(command);
+    }
+    return change.seen(part, table);
+  }
+
   /** The names that the columns have in the part that is there, in order. */
   List<String> oldNames() {
     return columns.values().stream().map(Column::oldName).toList();

@@ -249,6 +249,11 @@ public final class Catalog {
     }
   }
 
+  /** Whether a change of several files is under way in a directory, or a crash interrupted one. */
+  public static boolean changing(Disk disk) throws IOException {
+    return disk.exists(Journal.FILE);
+  }
+
   // What there is
 
   /** The databases by name. */

@@ -243,17 +243,15 @@ public final class Mutations {
 
   /** A part as it reads now: the table's definition may have changed since it was written. */
   public LoadedPart seen(LoadedPart part, PartName name, TableDefinition table) {
-    PartChange change = PartChange.none(part.columns());
-    boolean changed = false;
-    for (Mutation mutation : pending(name)) {
-      for (Command command : mutation.ofDefinition()) {
-        if (concerns.test(command, name)) {
-          change = change.then(command);
-          changed = true;
-        }
-      }
-    }
-    return changed ? change.seen(part, table) : part;
+    return PartChange.seen(part, toRead(name), table);
+  }
+
+  /** The commands that a read of a part applies, because the part has not gone through them. */
+  public List<Command> toRead(PartName part) {
+    return pending(part).stream()
+        .flatMap(mutation -> mutation.ofDefinition().stream())
+        .filter(command -> concerns.test(command, part))
+        .toList();
   }
 
   /** The name of a part that has gone through a mutation. */

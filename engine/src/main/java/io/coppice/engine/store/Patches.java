@@ -28,13 +28,18 @@ public final class Patches {
     List<Part> patches = new ArrayList<>();
     for (Part other : active) {
       PartName name = other.name();
-      boolean newer = name.dataVersion() > part.dataVersion() && name.dataVersion() < before;
-      if (newer && name.patchedPartition().filter(part.partition()::equals).isPresent()) {
+      if (name.dataVersion() < before && pending(name, part)) {
         patches.add(other);
       }
     }
     patches.sort(Comparator.comparing(patch -> patch.name().dataVersion()));
     return patches;
+  }
+
+  /** Whether {@code patch} names a patch part that {@code part} has yet to get. */
+  public static boolean pending(PartName patch, PartName part) {
+    return patch.dataVersion() > part.dataVersion()
+        && patch.patchedPartition().filter(part.partition()::equals).isPresent();
   }
 
   /**

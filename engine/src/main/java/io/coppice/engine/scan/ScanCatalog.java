@@ -1,0 +1,160 @@
+package io.coppice.engine.scan;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.time.TimeSource;
+import io.coppice.engine.store.PartitionIds;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.BackupLocation;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.compress.Decompressor;
+import io.coppice.parts.format.FormatVersionFile;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.LoadedPart;
+import io.coppice.parts.scan.MarkCache;
+import io.coppice.parts.scan.SharedContents;
+import io.coppice.parts.set.ActiveParts;
+import io.coppice.parts.set.PartSetSettings;
+import io.coppice.parts.stream.ArrowFlags;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableSettings.Profile;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.memory.RootAllocator;
+
+/**
+ * The MergeTree tables of a data directory or a backup, for planned scans without an engine.
+ *
+ * <pre>{@code
+ * TableScan scan = ScanCatalog.ofDirectory(path).newScan("default", "events");
+ * }</pre>
+ *
+ * <p>Thread-safe. It holds nothing open: each call reads the files again.
+ */
+public abstract sealed class ScanCatalog permits DirectoryCatalog, BackupCatalog {
+  ScanCatalog() {}
+
+  /**
+   * A data directory, which an engine or a ClickHouse server may have open. A plan holds its parts
+   * by hard links in the subdirectory {@code coppice_leases}, so it needs the right to make them.
+   */
+  public static ScanCatalog ofDirectory(Path directory) {
+    return new DirectoryCatalog(directory.toAbsolutePath(), true);
+  }
+
+  /**
+   * A data directory in which nothing is written, not even a lease. If a process has it open, a
+   * split fails once its parts have been merged and {@code old_parts_lifetime} has passed.
+   */
+  public static ScanCatalog ofDirectoryWithoutLease(Path directory) {
+    return new DirectoryCatalog(directory.toAbsolutePath(), false);
+  }
+
+  /** A backup of one shard in a directory or an archive. It may be incremental. */
+  public static ScanCatalog ofBackup(Path backup) {
+    return ofBackup(BackupLocation.file(backup.toAbsolutePath().toString()), 0);
+  }
+
+  /**
+   * A backup at {@code File(…)} or {@code S3(…)}. Serialized splits contain the location with its
+   * keys.
+   *
+   * @param shard of a cluster's backup, from 1; 0 if the backup has only one
+   */
+  public static ScanCatalog ofBackup(BackupLocation location, int shard) {
+    return new BackupCatalog(location, shard);
+  }
+
+  /** The names of the databases, sorted. */
+  public abstract List<String> databases() throws IOException;
+
+  /**
+   * The names of a database's MergeTree tables, sorted.
+   *
+   * @throws EngineException UNKNOWN_DATABASE
+   */
+  public abstract List<String> tables(String database) throws IOException;
+
+  /**
+   * Begins a scan of a table.
+   *
+   * @throws EngineException UNKNOWN_DATABASE; UNKNOWN_TABLE
+   */
+  public final TableScan newScan(String database, String table) {
+    return TableScan.of(source(TableName.of(database, table)));
+  }
+
+  abstract ScanSource source(TableName table);
+
+  static EngineException unknownTable(TableName name, Object place, List<String> there) {
+    return EngineException.of(
+        ErrorCode.UNKNOWN_TABLE,
+        "%s has no MergeTree table %s; there are %s",
+        place,
+        name.text(),
+        there);
+  }
+
+  /** A replica without adaptive granularity has parts of the old form, as in an engine. */
+  static ScanSource.Described described(CreateTable create) {
+    Literal bytes = create.settings().get("index_granularity_bytes");
+    boolean classic = replicated(create) && bytes != null && bytes.text().equals("0");
+    return new ScanSource.Described(
+        create,
+        TableDefinition.ofStored(create, classic ? Profile.CLASSIC : Profile.MODERN).existing());
+  }
+
+  static boolean replicated(CreateTable create) {
+    return create.engine().orElseThrow().name().startsWith("Replicated");
+  }
+
+  /** Opens the active parts among some directories, and gives a planner their snapshot. */
+  static ScanPlan plan(
+      ScanSource.Described table,
+      Disk directory,
+      List<String> names,
+      BiFunction<PartName, LoadedPart, List<Alter.Command>> changes,
+      ScanSource.Holder holder,
+      ScanSource.Planner planner)
+      throws IOException {
+    ArrowFlags.require();
+    PartSetSettings settings = PartSetSettings.of(table.definition());
+    Optional<FormatVersionFile> format = Optional.of(settings.formatVersion());
+    try (BufferAllocator allocator = new RootAllocator();
+        Decompressor decompressor = new Decompressor(allocator)) {
+      SharedContents shared = new SharedContents();
+      List<ScanSource.StoredPart> parts = new ArrayList<>();
+      for (String part : ActiveParts.of(names, format).active()) {
+        PartName name = ActiveParts.name(part, format).orElseThrow();
+        LoadedPart loaded =
+            LoadedPart.open(directory.within(part), part, settings.hints(), decompressor, shared);
+        parts.add(new ScanSource.StoredPart(name, loaded, changes.apply(name, loaded)));
+      }
+      MarkCache marks = new MarkCache(Split.MARK_CACHE_BYTES);
+      return planner.plan(
+          new ScanSource.Snapshot(
+              table, parts, TimeSource.system(), Map.of(), marks, allocator, holder));
+    }
+  }
+
+  /**
+   * Whether a command is for the partition of a part. Of those that reads apply, CLEAR names one.
+   */
+  static boolean concerns(Alter.Command command, PartName part, TableDefinition table) {
+    if (command instanceof Alter.ClearElement clear && clear.partition().isPresent()) {
+      try (BufferAllocator allocator = new RootAllocator()) {
+        return PartitionIds.meant(table, clear.partition().get(), allocator).test(part);
+      }
+    }
+    return true;
+  }
+}

@@ -1,0 +1,88 @@
+package io.coppice.engine.scan;
+
+import io.coppice.base.time.TimeSource;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.merge.run.GraphiteRollup;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.LoadedPart;
+import io.coppice.parts.scan.MarkCache;
+import io.coppice.parts.table.TableDefinition;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.arrow.memory.BufferAllocator;
+
+/** Where a table's snapshots come from: an engine, a data directory or a backup. Internal. */
+public interface ScanSource {
+  /** The table as it is now. */
+  Described describe() throws IOException;
+
+  /**
+   * Gives a planner a snapshot, and another one if the first turns out to be outdated. If no plan
+   * results, the source releases what the planner held.
+   */
+  ScanPlan plan(Planner planner) throws IOException;
+
+  /** Makes the plan of a snapshot. */
+  @FunctionalInterface
+  interface Planner {
+    ScanPlan plan(Snapshot snapshot) throws IOException;
+  }
+
+  /** A table's statement, which has its database, and what that means. */
+  record Described(CreateTable create, TableDefinition definition) {}
+
+  /**
+   * An active part or patch part.
+   *
+   * @param changes the ALTERs that it has yet to go through, which a read applies
+   */
+  record StoredPart(PartName name, LoadedPart loaded, List<Alter.Command> changes) {}
+
+  /**
+   * A table at one moment.
+   *
+   * @param parts in the order of their names
+   * @param allocator for planning only
+   * @param holder called once, when the parts to read are known
+   */
+  record Snapshot(
+      Described table,
+      List<StoredPart> parts,
+      TimeSource time,
+      Map<String, GraphiteRollup> rollups,
+      MarkCache marks,
+      BufferAllocator allocator,
+      Holder holder) {}
+
+  /** Keeps parts from being deleted. */
+  @FunctionalInterface
+  interface Holder {
+    Held hold(Set<String> parts) throws IOException;
+  }
+
+  /** Parts that stay until a lease is closed, and where a split finds them. */
+  final class Held {
+    final Optional<PartLocation> location;
+    final boolean loaded;
+    final AutoCloseable lease;
+
+    /**
+     * @param loaded whether splits in this process may use the parts as the snapshot loaded them
+     */
+    Held(Optional<PartLocation> location, boolean loaded, AutoCloseable lease) {
+      this.location = location;
+      this.loaded = loaded;
+      this.lease = lease;
+    }
+
+    /** Parts that stay where they are; the directory is absent if it is on no file system. */
+    public static Held inPlace(Optional<Path> directory, AutoCloseable lease) {
+      return new Held(directory.map(PartLocation::of), true, lease);
+    }
+  }
+}

@@ -1,0 +1,227 @@
+package io.coppice.engine.scan;
+
+import io.coppice.base.check.Check;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.BackupLocation;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.text.ByteText;
+import io.coppice.parts.scan.GranuleRange;
+import io.coppice.parts.table.MergingKind;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableSettings.Profile;
+import java.io.ByteArrayOutputStream;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.zip.CRC32;
+
+/**
+ * The bytes of a {@link Split}. Numbers are big-endian. A string is an int32 length and that many
+ * bytes, a list an int32 count and its elements, and an optional value a list of at most one.
+ *
+ * <pre>
+ * int32 "CSPL", int32 version = 1
+ * string CREATE TABLE, string profile, list of string column, list of string condition
+ * byte FINAL, byte sorted, byte canonical UUIDs, int64 limit, int32 batch rows, int64 now in ms
+ * list of string: the backup's engine and arguments, or nothing; string directory
+ * list of piece: part, list of (int32 from, int32 to)
+ * int32 key length, optional string from, optional string to, int64 rows, int64 bytes
+ * int32 CRC-32 of all before
+ *
+ * part: string name, int64 rows, int64 bytes, list of string ALTER command, list of part (patches)
+ * </pre>
+ */
+final class SplitFormat {
+  private static final int MAGIC = 0x4353504c;
+  private static final int VERSION = 1;
+
+  private SplitFormat() {}
+
+  static byte[] write(Split split) {
+    ScanSpec spec = split.spec;
+    if (split.location.isEmpty() || spec.merged().kind() == MergingKind.GRAPHITE) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "can't serialize the %s: %s; read it in this process",
+          split,
+          split.location.isEmpty()
+              ? "its engine has no path"
+              : "FINAL of a GraphiteMergeTree needs the engine's rollup rules");
+    }
+    Out out = new Out();
+    out.int32(MAGIC).int32(VERSION);
+    out.text(spec.table().create().text()).text(spec.definition().settings().profile().name());
+    out.list(spec.columns(), out::text).list(spec.conditions(), one -> out.text(one.text()));
+    out.flag(spec.finalRows()).flag(spec.sorted()).flag(spec.canonicalUuids());
+    out.int64(spec.limit()).int32(spec.batchRows()).int64(spec.nowMillis());
+    List<String> backup = new ArrayList<>();
+    split
+        .location
+        .get()
+        .backup()
+        .ifPresent(
+            at -> {
+              backup.add(at.engine());
+              backup.addAll(at.arguments());
+            });
+    out.list(backup, out::text).text(split.location.get().directory());
+    Slice slice = split.slice;
+    out.list(
+        slice.pieces(),
+        piece ->
+            out.part(piece.part()).list(piece.ranges(), r -> out.int32(r.from()).int32(r.to())));
+    out.int32(slice.keyLength());
+    out.list(slice.from().stream().toList(), out::bytes)
+        .list(slice.to().stream().toList(), out::bytes);
+    out.int64(slice.rowCount()).int64(slice.sizeBytes());
+    return out.int32(checksum(out.written.toByteArray(), out.written.size())).written.toByteArray();
+  }
+
+  static Split read(byte[] bytes) {
+    ByteBuffer buffer = ByteBuffer.wrap(bytes);
+    if (bytes.length < 12 || buffer.getInt() != MAGIC) {
+      throw new EngineException(ErrorCode.CORRUPTED_DATA, "these bytes are not a split");
+    }
+    int version = buffer.getInt();
+    if (version != VERSION) {
+      throw EngineException.of(
+          ErrorCode.UNKNOWN_FORMAT_VERSION,
+          "a split has format version %d, expected %d; plan and read with the same Coppice",
+          version,
+          VERSION);
+    }
+    if (buffer.getInt(bytes.length - 4) != checksum(bytes, bytes.length - 4)) {
+      throw new EngineException(
+          ErrorCode.CORRUPTED_DATA, "a split is damaged: its checksum differs");
+    }
+    try {
+      return new In(buffer).split();
+    } catch (BufferUnderflowException | IllegalArgumentException e) {
+      throw new EngineException(ErrorCode.CORRUPTED_DATA, "a split is damaged: " + e, e);
+    }
+  }
+
+  private static int checksum(byte[] bytes, int length) {
+    CRC32 crc = new CRC32();
+    crc.update(bytes, 0, length);
+    return (int) crc.getValue();
+  }
+
+  private static final class Out {
+    private final ByteArrayOutputStream written = new ByteArrayOutputStream();
+
+    Out flag(boolean value) {
+      written.write(value ? 1 : 0);
+      return this;
+    }
+
+    Out int32(int value) {
+      written.writeBytes(ByteBuffer.allocate(4).putInt(value).array());
+      return this;
+    }
+
+    Out int64(long value) {
+      written.writeBytes(ByteBuffer.allocate(8).putLong(value).array());
+      return this;
+    }
+
+    Out bytes(byte[] value) {
+      int32(value.length).written.writeBytes(value);
+      return this;
+    }
+
+    Out text(String value) {
+      return bytes(ByteText.bytes(value));
+    }
+
+    <T> Out list(List<T> values, Consumer<T> each) {
+      int32(values.size());
+      values.forEach(each);
+      return this;
+    }
+
+    Out part(PartRef part) {
+      text(part.name()).int64(part.rowCount()).int64(part.sizeBytes());
+      return list(part.changes(), command -> text(command.text())).list(part.patches(), this::part);
+    }
+  }
+
+  private record In(ByteBuffer in) {
+    Split split() {
+      CreateTable create = Parser.createTable(text());
+      TableDefinition definition =
+          TableDefinition.ofStored(create, Profile.valueOf(text())).existing();
+      ScanSpec spec =
+          new ScanSpec(
+              new ScanSource.Described(create, definition),
+              list(this::text),
+              list(() -> Parser.expression(text())),
+              in.get() != 0,
+              in.get() != 0,
+              in.get() != 0,
+              in.getLong(),
+              in.getInt(),
+              in.getLong(),
+              Map.of());
+      List<String> backup = list(this::text);
+      PartLocation location =
+          new PartLocation(
+              backup.stream()
+                  .findFirst()
+                  .map(engine -> new BackupLocation(engine, backup.subList(1, backup.size()))),
+              text());
+      Slice slice =
+          new Slice(
+              list(
+                  () ->
+                      new Slice.Piece(
+                          part(), list(() -> new GranuleRange(in.getInt(), in.getInt())))),
+              in.getInt(),
+              list(this::bytes).stream().findFirst(),
+              list(this::bytes).stream().findFirst(),
+              in.getLong(),
+              in.getLong());
+      return new Split(spec, Optional.of(location), slice, Optional.empty());
+    }
+
+    private PartRef part() {
+      return new PartRef(text(), in.getLong(), in.getLong(), list(this::command), list(this::part));
+    }
+
+    private Alter.Command command() {
+      return ((Alter) Parser.statement("ALTER TABLE t " + text())).commands().get(0);
+    }
+
+    private int count() {
+      int count = in.getInt();
+      Check.argument(count >= 0 && count <= in.remaining(), "a count of %d", count);
+      return count;
+    }
+
+    private byte[] bytes() {
+      byte[] bytes = new byte[count()];
+      in.get(bytes);
+      return bytes;
+    }
+
+    private String text() {
+      return ByteText.of(bytes());
+    }
+
+    private <T> List<T> list(Supplier<T> each) {
+      List<T> values = new ArrayList<>();
+      for (int left = count(); left > 0; left--) {
+        values.add(each.get());
+      }
+      return values;
+    }
+  }
+}
