@@ -1,11 +1,10 @@
 package io.coppice.engine;
 
 import io.coppice.base.check.Check;
-import io.coppice.engine.scan.TableScan;
-
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.runtime.BatchCopy;
+import io.coppice.engine.scan.TableScan;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.row.RecordShape;
