@@ -37,7 +37,7 @@ import java.util.stream.IntStream;
  */
 public final class Backups {
   private static final String FAST = " SETTINGS coppice_fsync = 0";
-  private static final int WARM_UP = 3;
+  private static final int WARM_UP = 30;
   private static final int COLUMNS = 245;
   private static final int FILES_PER_PART = 500;
   private static final int PARTS_PER_INSERT = 10;
@@ -122,7 +122,7 @@ public final class Backups {
         if (round == 0) {
           figures.clear();
         }
-        for (String settings : List.of(FAST, "")) {
+        for (String settings : round < -1 ? List.of(FAST) : List.of(FAST, "")) {
           String synced = settings.isEmpty() ? " with syncs" : "";
           figures.note(
               "ours",
@@ -135,6 +135,9 @@ public final class Backups {
           session.execute("DROP TABLE u").close();
           BenchData.deleteRecursively(target);
           command("sync");
+        }
+        if (round < -3) {
+          continue; // only the JVM needs so many rounds
         }
         figures.note("theirs", "BACKUP, ms", millis(peer, backup));
         figures.note("theirs", "RESTORE, ms", millis(peer, restore));

@@ -22,8 +22,10 @@ import java.util.stream.IntStream;
  * side's defaults. The sides take turns, so a disturbance hits both.
  *
  * <pre>
- * bench/run Keepers [--rounds 5] [--seconds 2] [--warmup 15] [--znodes 1000000]
+ * bench/run Keepers [--rounds 5] [--seconds 2] [--warmup 20] [--znodes 1000000]
  * </pre>
+ *
+ * <p>{@code --znodes 0} measures only the cost of the digest.
  */
 public final class Keepers {
   private static final int KEYS = 1000;
@@ -49,7 +51,7 @@ public final class Keepers {
 
   public static void main(String[] arguments) throws Exception {
     Map<String, Integer> options =
-        new HashMap<>(Map.of("--rounds", 5, "--seconds", 2, "--warmup", 15, "--znodes", 1_000_000));
+        new HashMap<>(Map.of("--rounds", 5, "--seconds", 2, "--warmup", 20, "--znodes", 1_000_000));
     for (int i = 0; i < arguments.length; i += 2) {
       if (i + 1 == arguments.length
           || options.replace(arguments[i], Integer.valueOf(arguments[i + 1])) == null) {
@@ -61,7 +63,10 @@ public final class Keepers {
     Path directory = Files.createTempDirectory(parent, "keepers").toAbsolutePath();
     Keepers bench = new Keepers();
     try {
-      bench.run(directory, options);
+      if (options.get("--znodes") > 0) {
+        bench.run(directory.resolve("peer"), options);
+      }
+      bench.digestCost(directory.resolve("digest"), options);
     } finally {
       bench.threads.shutdownNow();
       new LocalDisk(parent).deleteRecursively(directory.getFileName().toString());
@@ -85,10 +90,6 @@ public final class Keepers {
             i -> i < KEYS ? KeeperLoad.create("/key" + i, bytes(VALUE_BYTES)) : null);
       }
       throughput(side, KeeperLoad.SET_DATA, sets, warmupSeconds);
-      if (kind != KeeperProcesses.Kind.KEEPER_WITHOUT_DIGEST) {
-        throughput(side, KeeperLoad.GET_DATA, gets, warmupSeconds / 3.0);
-        latencies(side, "follower", during(warmupSeconds / 5.0));
-      }
       return side;
     } catch (Exception e) {
       side.close();
@@ -101,25 +102,21 @@ public final class Keepers {
     double seconds = options.get("--seconds");
     try (KeeperProcesses keeper = start(KeeperProcesses.Kind.KEEPER, directory, warmup);
         KeeperProcesses zookeeper = start(KeeperProcesses.Kind.ZOOKEEPER, directory, warmup)) {
-      try (KeeperProcesses plain =
-          start(KeeperProcesses.Kind.KEEPER_WITHOUT_DIGEST, directory, warmup)) {
-        for (int round = 0; round < options.get("--rounds"); round++) {
-          for (KeeperProcesses side : List.of(keeper, zookeeper)) {
+      for (KeeperProcesses side : List.of(keeper, zookeeper)) {
+        throughput(side, KeeperLoad.GET_DATA, gets, warmup / 3.0);
+        latencies(side, "follower", during(warmup / 5.0));
+      }
+      for (int round = 0; round < options.get("--rounds"); round++) {
+        for (KeeperProcesses side : List.of(keeper, zookeeper)) {
+          figures.note(side.kind, "writes/s", throughput(side, KeeperLoad.SET_DATA, sets, seconds));
+          figures.note(
+              side.kind, "reads/s", throughput(side, KeeperLoad.GET_DATA, gets, seconds / 2));
+          for (String mode : List.of("leader", "follower")) {
+            List<Long> nanos = latencies(side, mode, during(seconds / 2));
             figures.note(
-                side.kind, "writes/s", throughput(side, KeeperLoad.SET_DATA, sets, seconds));
-            figures.note(
-                side.kind, "reads/s", throughput(side, KeeperLoad.GET_DATA, gets, seconds / 2));
-            for (String mode : List.of("leader", "follower")) {
-              List<Long> nanos = latencies(side, mode, during(seconds / 2));
-              figures.note(
-                  side.kind,
-                  "write latency of one client of the " + mode + ", microseconds",
-                  nanos.get(nanos.size() / 2) / 1e3);
-            }
-          }
-          for (KeeperProcesses side : List.of(keeper, plain)) {
-            digest.note(
-                side.kind, "writes/s", throughput(side, KeeperLoad.SET_DATA, sets, seconds));
+                side.kind,
+                "write latency of one client of the " + mode + ", microseconds",
+                nanos.get(nanos.size() / 2) / 1e3);
           }
         }
       }
@@ -128,7 +125,27 @@ public final class Keepers {
       }
     }
     figures.print(System.out);
-    System.out.println();
+  }
+
+  /** Two new ensembles that differ only in the digest get the same load, in short turns. */
+  private void digestCost(Path directory, Map<String, Integer> options) throws Exception {
+    int warmup = options.get("--warmup");
+    int turns = 8 * options.get("--rounds");
+    try (KeeperProcesses keeper = start(KeeperProcesses.Kind.KEEPER, directory, warmup);
+        KeeperProcesses plain =
+            start(KeeperProcesses.Kind.KEEPER_WITHOUT_DIGEST, directory, warmup)) {
+      for (int turn = -turns / 2; turn < turns; turn++) {
+        if (turn == 0) {
+          digest.clear();
+        }
+        for (KeeperProcesses side : List.of(keeper, plain)) {
+          digest.note(
+              side.kind,
+              "writes/s",
+              throughput(side, KeeperLoad.SET_DATA, sets, options.get("--seconds") / 4.0));
+        }
+      }
+    }
     digest.print(System.out);
   }
 

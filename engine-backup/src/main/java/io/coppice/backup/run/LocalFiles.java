@@ -153,8 +153,9 @@ final class LocalFiles {
 
   /** Writes stored files, whose contents this host has, and verifies them on the way. */
   void write(List<FileInfo> files, BackupOutput output) throws IOException {
-    transfer.forEach(
+    transfer.forEachFile(
         files,
+        FileInfo::storedBytes,
         output.parallelism(),
         (file, copier) -> {
           try (FileStore.Output out = output.create(file.name(), file.storedBytes())) {

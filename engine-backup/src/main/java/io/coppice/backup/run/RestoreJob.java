@@ -183,8 +183,9 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
     DirectoryStore store = new DirectoryStore(scratch.disk(), "", operation.settings().durable());
     operation
         .transfer()
-        .forEach(
+        .forEachFile(
             copies,
+            copy -> copy.file().content().sizeBytes(),
             Math.min(chain.parallelism(), store.parallelism()),
             (copy, copier) -> copy(chain, copy, store, copier));
     store.syncNames();

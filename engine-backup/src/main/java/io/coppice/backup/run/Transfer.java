@@ -8,6 +8,8 @@ import io.coppice.base.duty.Signal;
 import io.coppice.base.time.TimeSource;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
@@ -15,6 +17,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.ToLongFunction;
 
 /** The threads, bandwidth and progress of one operation's file copies. Thread-safe. */
 public final class Transfer {
@@ -104,6 +107,19 @@ public final class Transfer {
   /** Frees the buffers. */
   void end() {
     idle.clear();
+  }
+
+  /**
+   * As {@link #forEach}, but several threads begin with the largest files, so that they end
+   * together. Files below 1 MiB keep their order.
+   */
+  <T> void forEachFile(List<T> files, ToLongFunction<T> sizeBytes, int threads, Task<T> task)
+      throws IOException {
+    List<T> ordered = new ArrayList<>(files);
+    if (threads > 1) {
+      ordered.sort(Comparator.comparingLong(file -> -(sizeBytes.applyAsLong(file) >> 20)));
+    }
+    forEach(ordered, threads, task);
   }
 
   /** Runs a task for each item, in this thread and others. None is running when this returns. */
