@@ -39,6 +39,7 @@ public final class QueryResult implements AutoCloseable {
   private final Optional<String> format;
   private final long writtenRows;
   private final Optional<InsertResult> inserted;
+  private final NamedBatch named = new NamedBatch();
   private boolean closed;
 
   private QueryResult(
@@ -141,6 +142,7 @@ public final class QueryResult implements AutoCloseable {
   }
 
   private boolean advance() throws IOException {
+    named.close();
     context.read().refuseIfCancelled();
     return rows.next();
   }
@@ -151,6 +153,11 @@ public final class QueryResult implements AutoCloseable {
    * @throws IllegalStateException before the first call of next, and where a statement gave no rows
    */
   public VectorSchemaRoot batch() {
+    VectorSchemaRoot batch = current();
+    return closed ? batch : named.of(batch, context.allocator());
+  }
+
+  private VectorSchemaRoot current() {
     VectorSchemaRoot batch = rows == null ? null : rows.batch();
     if (batch == null) {
       throw new IllegalStateException("there is no batch: next() has not returned true");
@@ -167,7 +174,7 @@ public final class QueryResult implements AutoCloseable {
         new RowCursor.Batches() {
           @Override
           public Optional<VectorSchemaRoot> next() throws IOException {
-            return QueryResult.this.next() ? Optional.of(batch()) : Optional.empty();
+            return QueryResult.this.next() ? Optional.of(current()) : Optional.empty();
           }
 
           @Override
@@ -185,6 +192,7 @@ public final class QueryResult implements AutoCloseable {
     closed = true;
     if (rows != null) {
       try {
+        named.close();
         rows.close();
       } finally {
         context.allocator().close();

@@ -280,6 +280,12 @@ public final class Vectors {
     return withRequiredKeys(vector.getField()).createVector(allocator);
   }
 
+  /** As {@link #emptyLike(FieldVector, BufferAllocator)}, under another name. */
+  public static FieldVector emptyLike(FieldVector vector, String name, BufferAllocator allocator) {
+    Field field = withRequiredKeys(vector.getField());
+    return new Field(name, field.getFieldType(), field.getChildren()).createVector(allocator);
+  }
+
   private static Field withRequiredKeys(Field field) {
     List<Field> children = new ArrayList<>(field.getChildren());
     children.replaceAll(Vectors::withRequiredKeys);

@@ -97,7 +97,7 @@ final class InputColumns {
       Map<String, FieldVector> present = new HashMap<>();
       List<String> names =
           InputNames.matched(
-              batch.getFieldVectors().stream().map(FieldVector::getName).toList(), types.keySet());
+              batch.getSchema().getFields().stream().map(Field::getName).toList(), types.keySet());
       for (int i = 0; i < names.size(); i++) {
         String name = names.get(i);
         if (present.containsKey(name)) {

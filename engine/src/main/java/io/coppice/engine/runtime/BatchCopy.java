@@ -9,7 +9,6 @@ import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
-import org.apache.arrow.vector.types.pojo.Field;
 
 /** Copies of batches that must last longer than those they are of. Stateless. */
 public final class BatchCopy {
@@ -23,10 +22,8 @@ public final class BatchCopy {
     try {
       for (FieldVector vector : batch.getFieldVectors()) {
         // The schema has the names: a vector of a result may be named after its expression.
-        Field field = vector.getField();
         String name = batch.getSchema().getFields().get(vectors.size()).getName();
-        FieldVector copy =
-            new Field(name, field.getFieldType(), field.getChildren()).createVector(allocator);
+        FieldVector copy = Vectors.emptyLike(vector, name, allocator);
         vectors.add(copy);
         Gather.appendRange(vector, 0, rows, copy, 0);
         Vectors.finish(copy, rows);
