@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,6 +12,7 @@ import io.coppice.language.statement.TableName;
 import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.Scan;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -18,6 +20,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import org.apache.arrow.vector.IntVector;
+import org.apache.arrow.vector.VectorSchemaRoot;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -46,6 +49,41 @@ class JavaApiTest {
 
   private String sql(String text) throws IOException {
     return Texts.tsv(session, engine.allocator(), text);
+  }
+
+  /** Vectors once kept the names of the columns that they were read from. */
+  @Test
+  void aBatchOfAQueryIsInsertedByItsAliasesAlsoWhenSliced() throws IOException {
+    sql("CREATE TABLE u (k Int32, v Int32, s Array(String)) ENGINE = MergeTree ORDER BY k");
+    try (QueryResult result =
+        session.execute(
+            "SELECT t.k AS v, t.v AS k, [toString(t.k)] AS s FROM t WHERE t.k > 6 LIMIT 2")) {
+      assertThat(result.next()).isTrue();
+      engine.table("u").insert(result.batch());
+      try (VectorSchemaRoot slice = result.batch().slice(1)) {
+        engine.table("u").insert(slice);
+      }
+    }
+    assertThat(sql("SELECT * FROM u ORDER BY v"))
+        .isEqualTo("1\t7\t['7']\n1\t8\t['8']\n1\t8\t['8']");
+  }
+
+  @Test
+  void commentsMayStandBetweenAndAfterValues() throws IOException {
+    sql("TRUNCATE TABLE t");
+    for (String rows :
+        List.of("(1, 1), -- (9, 9)\n(2, 1);  -- it's done", "/* a /* (9, 9) */ b */ (3, 1) --")) {
+      session
+          .execute("INSERT INTO t FORMAT Values", new ByteArrayInputStream(rows.getBytes(UTF_8)))
+          .close();
+    }
+    assertThatThrownBy(
+            () ->
+                session.execute(
+                    "INSERT INTO t FORMAT Values",
+                    new ByteArrayInputStream("(4, 1) /* (5, 1)".getBytes(UTF_8))))
+        .hasMessageContaining("expected a comment that ends");
+    assertThat(sql("SELECT k FROM t ORDER BY k")).isEqualTo("1\n2\n3");
   }
 
   private long sum(Scan scan, String column) throws IOException {

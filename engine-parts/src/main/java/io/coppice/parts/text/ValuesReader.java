@@ -21,7 +21,8 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
  * Reads {@code (1, 'a'), (2, 'b')}: literals straight into the vectors; what is none is read as an
- * expression of constants, and DEFAULT as the column's default. A semicolon ends the rows.
+ * expression of constants, and DEFAULT as the column's default. A semicolon ends the rows. SQL
+ * comments may stand between and after them.
  */
 final class ValuesReader extends RowReader {
   private final List<ColumnDefinition> columns;
@@ -55,20 +56,20 @@ final class ValuesReader extends RowReader {
     if (ended) {
       return false;
     }
-    int i = 0;
+    int i = behindBlanks(0);
     boolean comma = false;
     while (true) {
       int b = input.at(i);
-      if (RecordInput.space(b) || b == ',' && rowsRead > 0 && !comma) {
-        comma |= b == ',';
-        i++;
+      if (b == ',' && rowsRead > 0 && !comma) {
+        comma = true;
+        i = behindBlanks(i + 1);
       } else if (b == '(') {
         input.consume(i);
         return true;
       } else if (b < 0 || b == ';') {
-        int behind = i + 1;
-        while (b >= 0 && (RecordInput.space(input.at(behind)) || input.at(behind) == ';')) {
-          behind++;
+        int behind = i;
+        while (input.at(behind) == ';') {
+          behind = behindBlanks(behind + 1);
         }
         if (b < 0 || input.at(behind) < 0) {
           ended = true;
@@ -80,6 +81,40 @@ final class ValuesReader extends RowReader {
         throw unexpected(i, "expected '(' before row " + (rowsRead + 1));
       }
     }
+  }
+
+  /** The place after the spaces and comments that begin at a place. */
+  private int behindBlanks(int place) throws IOException {
+    int i = place;
+    while (true) {
+      if (RecordInput.space(input.at(i))) {
+        i++;
+      } else if (hasPair(i, '-', '-')) {
+        i = input.find(i, '\n', '\r');
+      } else if (hasPair(i, '/', '*')) {
+        i = behindComment(i);
+      } else {
+        return i;
+      }
+    }
+  }
+
+  /** Comments in slashes and stars nest. */
+  private int behindComment(int place) throws IOException {
+    int i = place + 2;
+    for (int depth = 1; depth > 0; ) {
+      if (input.at(i) < 0) {
+        throw unexpected(place, "expected a comment that ends");
+      }
+      int step = hasPair(i, '/', '*') ? 1 : hasPair(i, '*', '/') ? -1 : 0;
+      depth += step;
+      i += step == 0 ? 1 : 2;
+    }
+    return i;
+  }
+
+  private boolean hasPair(int place, char first, char second) throws IOException {
+    return input.at(place) == first && input.at(place + 1) == second;
   }
 
   private EngineException unexpected(int place, String expected) {
