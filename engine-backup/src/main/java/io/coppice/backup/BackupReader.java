@@ -80,6 +80,11 @@ public final class BackupReader implements Closeable {
     return chain.manifest().base().map(Manifest.Base::location);
   }
 
+  /** Where the base backups that it reads were found, nearest first. */
+  public List<String> basesRead() {
+    return chain.describeBases();
+  }
+
   /** The files in and below a directory, by name; all for the empty path. */
   public List<BackupFile> files(String directory) {
     return chain.filesBelow(directory).stream()

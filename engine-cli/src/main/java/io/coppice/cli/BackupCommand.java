@@ -82,6 +82,7 @@ final class BackupCommand {
       try (Progress bar = new Progress(shell, "verifying", "bytes", bytes(files))) {
         faults = backup.faults("", bytes -> bar.at(done.addAndGet(bytes)));
       }
+      backup.basesRead().forEach(place -> shell.line("with the base " + place));
       faults.forEach(fault -> shell.line(fault.getMessage()));
       shell.line(
           "%s: %s, %s"
@@ -108,22 +109,30 @@ final class BackupCommand {
       return 0;
     } catch (EngineException e) {
       Path directory = Path.of(location);
-      if (e.code() != ErrorCode.BACKUP_NOT_FOUND
-          || !Files.isDirectory(directory)
-          || Files.exists(directory.resolve(".backup"))
-          || Files.exists(directory.resolve(".lock"))) {
+      if (e.code() != ErrorCode.BACKUP_NOT_FOUND || !mayHoldBackups(directory)) {
         throw e;
       }
-      return listBackups(directory.toAbsolutePath(), config);
+      return listBackups(directory.toAbsolutePath(), "", config);
     }
   }
 
-  private int listBackups(Path directory, Path config) throws IOException {
+  /** Whether a path is a directory that is neither a backup nor the remains of one. */
+  private static boolean mayHoldBackups(Path path) {
+    return Files.isDirectory(path)
+        && Stream.of(".backup", ".lock", "metadata", "shards")
+            .map(path::resolve)
+            .noneMatch(Files::exists);
+  }
+
+  private int listBackups(Path directory, String prefix, Path config) throws IOException {
     int status = 0;
     try (Stream<Path> children = Files.list(directory)) {
       for (Path child : children.sorted().toList()) {
-        String name = child.getFileName().toString();
-        if (Files.isDirectory(child) || name.matches(".*\\.(zipx?|tar|tgz|tzst|tar\\.\\w+)")) {
+        String name = prefix + child.getFileName();
+        if (mayHoldBackups(child) && !Files.isSymbolicLink(child)) {
+          status = Math.max(status, listBackups(child, name + "/", config));
+        } else if (Files.isDirectory(child)
+            || name.matches(".*\\.(zipx?|tar|tgz|tzst|tar\\.\\w+)")) {
           try (BackupReader backup = open(child.toString(), null, config)) {
             shell.line(summary(name, backup));
           } catch (EngineException e) {

@@ -2,6 +2,8 @@ package io.coppice.cli;
 
 import io.coppice.backup.BackupOperation;
 import io.coppice.backup.BackupState;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.language.expression.Literal;
@@ -170,6 +172,20 @@ abstract class BackupRunCommand implements Callable<Integer> {
         Optional.empty());
   }
 
+  private static Engine open(EngineConfig config) {
+    try {
+      return Engine.open(config);
+    } catch (EngineException e) {
+      if (e.code() != ErrorCode.ABORTED) {
+        throw e;
+      }
+      throw new EngineException(
+          e.code(),
+          "another process has the data directory open; reach a running server with --url",
+          e);
+    }
+  }
+
   private BackupState.Totals runHere(Backup statement, Bar bar) throws IOException {
     ServerConfig config = replica.read();
     require(restore || Files.isDirectory(path), "the data directory " + path + " does not exist");
@@ -180,7 +196,7 @@ abstract class BackupRunCommand implements Callable<Integer> {
         local = local.withDistribution(RemoteServers.forClient(config));
       }
       try (Engine engine =
-          Engine.open(links == null ? local : local.withReplication(links.replication()))) {
+          open(links == null ? local : local.withReplication(links.replication()))) {
         engine.backups().configure(BackupsSection.read(config));
         BackupOperation operation = engine.backups().start(statement);
         Thread hook = new Thread(engine::close, "coppice-backup-stop");

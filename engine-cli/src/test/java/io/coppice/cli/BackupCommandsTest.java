@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.coppice.language.statement.TableName;
 import io.coppice.server.CoppiceServer;
 import io.coppice.server.ServerConfig;
+import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -53,6 +56,40 @@ class BackupCommandsTest {
     assertThat(ok("backup", "list", full.getParent()).lines()).hasSize(2);
     assertThat(ok("backup", "verify", more)).contains("0 faults");
     assertThat(Cli.run("backup", "create", full).status()).isEqualTo(Main.USAGE);
+  }
+
+  @Test
+  void aCopiedChainIsVerifiedWithItsOwnBase() throws IOException {
+    Path data = directory.resolve("data");
+    Path original = directory.resolve("backups");
+    Path copy = original.resolve("copy");
+    ok("local", "--path", data, "-q", "CREATE TABLE t ORDER BY number AS SELECT * FROM numbers(9)");
+    ok("backup", "create", original.resolve("full"), "--path", data);
+    ok(
+        "backup",
+        "create",
+        copy.resolve("more"),
+        "--path",
+        data,
+        "--base",
+        original.resolve("full"));
+    try (Stream<Path> files = Files.walk(original.resolve("full"))) {
+      for (Path file : files.toList()) {
+        Files.copy(file, copy.resolve(original.relativize(file)));
+      }
+    }
+    assertThat(ok("backup", "list", original).lines().map(line -> line.split(":")[0]))
+        .containsExactly("copy/full", "copy/more", "full");
+
+    Files.delete(copy.resolve("full/metadata/default/t.sql"));
+    Cli.Result damaged = Cli.run("backup", "verify", copy.resolve("more"));
+    assertThat(damaged.status()).isEqualTo(Main.WRONG);
+    assertThat(damaged.text()).contains("with the base " + copy.resolve("full"), "1 fault");
+
+    Files.move(copy.resolve("full"), directory.resolve("away"));
+    ok("backup", "create", copy.resolve("full"), "--path", data); // another backup of that name
+    assertThat(ok("backup", "verify", copy.resolve("more")))
+        .contains("with the base " + original.resolve("full"), "0 faults");
   }
 
   @Test

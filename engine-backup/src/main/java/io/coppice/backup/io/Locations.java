@@ -110,8 +110,8 @@ public record Locations(Destinations known, boolean restricted, Scratch scratch)
     }
     throw EngineException.of(
         ErrorCode.DATABASE_ACCESS_DENIED,
-        "clients may use File only below the configuration's backups/allowed_path, and '%s' is not",
-        text);
+        "clients may use File only below the configuration's backups/allowed_path, and %s",
+        known.allowedPaths().isEmpty() ? "none is set" : "'" + text + "' is not");
   }
 
   private static Path existingAncestor(Path path) {
@@ -223,8 +223,8 @@ public record Locations(Destinations known, boolean restricted, Scratch scratch)
   }
 
   /**
-   * Where to look for the base that a manifest names: there, and then beside the increment, because
-   * backups are often moved together. A manifest cannot lead to a host that nobody has named.
+   * Where to look for the base that a manifest names: beside the increment, because backups are
+   * often copied together, and then there. A manifest cannot lead to a host that nobody has named.
    */
   public List<BackupLocation> candidates(BackupLocation increment, BackupLocation recorded) {
     List<BackupLocation> all = new ArrayList<>();
@@ -238,7 +238,7 @@ public record Locations(Destinations known, boolean restricted, Scratch scratch)
     arguments.set(
         increment.engine().equals("Disk") ? 1 : 0,
         path.substring(0, path.lastIndexOf('/') + 1) + DiskPath.name(pathOf(recorded)));
-    all.add(new BackupLocation(increment.engine(), arguments));
+    all.add(0, new BackupLocation(increment.engine(), arguments));
     return all;
   }
 

@@ -124,31 +124,15 @@ public final class BackupChain implements Closeable {
       if (!seen.add(recorded.uuid())) {
         throw EngineException.of(ErrorCode.WRONG_BASE_BACKUP, "%s is its own base", at);
       }
-      at =
-          openBase(
-              locations,
-              at,
-              base.isPresent() && bases.isEmpty()
-                  ? List.of(locations.withKeysOf(at, base.get()))
-                  : locations.candidates(at, parse(recorded.location(), at)),
-              allowance);
-      Map<Content, FileInfo> entries = new HashMap<>();
-      increment =
-          ManifestReader.read(
-              sources.get(sources.size() - 1),
-              needed::contains,
-              file -> entries.putIfAbsent(file.content(), file),
-              allowance);
-      if (!increment.uuid().equals(recorded.uuid())) {
-        throw EngineException.of(
-            ErrorCode.WRONG_BASE_BACKUP,
-            "the base backup %s has UUID %s, expected %s",
-            at,
-            increment.uuid(),
-            recorded.uuid());
-      }
-      bases.add(entries);
-      needed = needs(entries.values().stream());
+      List<BackupLocation> candidates =
+          base.isPresent() && bases.isEmpty()
+              ? List.of(locations.withKeysOf(at, base.get()))
+              : locations.candidates(at, parse(recorded.location(), at));
+      OpenBase found = openBase(locations, at, candidates, recorded.uuid(), needed, allowance);
+      at = found.location();
+      increment = found.manifest();
+      bases.add(found.entries());
+      needed = needs(found.entries().values().stream());
     }
   }
 
@@ -184,13 +168,20 @@ public final class BackupChain implements Closeable {
     }
   }
 
-  private BackupLocation openBase(
+  private record OpenBase(
+      BackupLocation location, Manifest manifest, Map<Content, FileInfo> entries) {}
+
+  /** Opens the first candidate that has the UUID, and reads the entries that are needed. */
+  private OpenBase openBase(
       Locations locations,
       BackupLocation increment,
       List<BackupLocation> candidates,
+      UUID uuid,
+      Set<Content> needed,
       Allowance allowance)
       throws IOException {
     List<String> tried = new ArrayList<>();
+    Optional<EngineException> wrong = Optional.empty();
     for (BackupLocation candidate : new LinkedHashSet<>(candidates)) {
       try {
         locations.check(candidate);
@@ -201,9 +192,30 @@ public final class BackupChain implements Closeable {
       Optional<FileSource> source = locations.input(candidate, allowance);
       if (source.isPresent()) {
         sources.add(source.get());
-        return candidate;
+        Map<Content, FileInfo> entries = new HashMap<>();
+        Manifest found =
+            ManifestReader.read(
+                source.get(),
+                needed::contains,
+                file -> entries.putIfAbsent(file.content(), file),
+                allowance);
+        if (found.uuid().equals(uuid)) {
+          return new OpenBase(candidate, found, entries);
+        }
+        sources.remove(sources.size() - 1).close();
+        wrong =
+            Optional.of(
+                EngineException.of(
+                    ErrorCode.WRONG_BASE_BACKUP,
+                    "the base backup %s has UUID %s, expected %s",
+                    candidate,
+                    found.uuid(),
+                    uuid));
       }
       tried.add(candidate.toString());
+    }
+    if (wrong.isPresent()) {
+      throw wrong.get();
     }
     throw EngineException.of(
         ErrorCode.BACKUP_NOT_FOUND,
@@ -220,6 +232,11 @@ public final class BackupChain implements Closeable {
   /** How messages name the backup. */
   public String describe() {
     return sources.get(0).describe("");
+  }
+
+  /** Where the bases were found, nearest first. */
+  public List<String> describeBases() {
+    return sources.stream().skip(1).map(source -> source.describe("")).toList();
   }
 
   /** How many files are best read at a time. */
