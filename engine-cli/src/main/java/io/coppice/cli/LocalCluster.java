@@ -1,11 +1,14 @@
 package io.coppice.cli;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.keeper.Keeper;
 import io.coppice.server.CoppiceServer;
 import io.coppice.server.ServerConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +37,7 @@ final class LocalCluster implements AutoCloseable {
   LocalCluster(Path directory, int shards, int replicas, int httpPort, int tcpPort)
       throws IOException {
     this.directory = directory;
+    requireAllServers(directory, shards, replicas);
     List<Integer> tcpPorts = ports(tcpPort, shards * replicas);
     keeper = Keeper.start(directory.resolve("keeper"));
     ServerConfig shared =
@@ -60,7 +64,7 @@ final class LocalCluster implements AutoCloseable {
         servers.add(
             new CoppiceServer(
                 shared
-                    .with("path", directory.resolve("shard" + shard + "-replica" + replica))
+                    .with("path", serverDirectory(directory, shard, replica))
                     .with("http_port", httpPort == 0 ? 0 : httpPort + i)
                     .with("tcp_port", tcpPorts.get(i))
                     .with("macros/shard", shard)
@@ -70,6 +74,25 @@ final class LocalCluster implements AutoCloseable {
     } finally {
       if (!started) {
         close();
+      }
+    }
+  }
+
+  private static Path serverDirectory(Path directory, int shard, int replica) {
+    return directory.resolve("shard" + shard + "-replica" + replica);
+  }
+
+  /** A smaller cluster would leave rows out. */
+  private static void requireAllServers(Path directory, int shards, int replicas) {
+    for (Path beyond :
+        List.of(
+            serverDirectory(directory, shards + 1, 1),
+            serverDirectory(directory, 1, replicas + 1))) {
+      if (Files.exists(beyond)) {
+        throw EngineException.of(
+            ErrorCode.BAD_ARGUMENTS,
+            "%s belongs to a larger cluster; give its --shards and --replicas, or another --path",
+            beyond);
       }
     }
   }

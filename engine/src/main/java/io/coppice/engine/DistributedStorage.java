@@ -229,6 +229,11 @@ final class DistributedStorage implements ManagedStorage, DistributedTable {
         .sum();
   }
 
+  @Override
+  public String contents() {
+    return rowCount() + " files in its spool";
+  }
+
   // Life cycle
 
   @Override

@@ -53,6 +53,11 @@ interface ManagedStorage extends Storage, WorkSource {
   /** The rows that dropping the table would lose. */
   long rowCount();
 
+  /** What dropping the table would lose, for a message. */
+  default String contents() {
+    return rowCount() + " rows";
+  }
+
   // Life cycle
 
   /** Takes the entry that the catalog now has, for example after a rename. Under the lock. */

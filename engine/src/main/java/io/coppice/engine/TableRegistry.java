@@ -444,9 +444,9 @@ final class TableRegistry {
           if (entry.isPresent() && ifEmpty && table != null && table.rowCount() > 0) {
             throw EngineException.of(
                 ErrorCode.TABLE_NOT_EMPTY,
-                "table %s has %d rows and IF EMPTY was given",
+                "table %s has %s and IF EMPTY was given",
                 full.text(),
-                table.rowCount());
+                table.contents());
           }
           if (entry.isPresent()) {
             drop(entry.get());

@@ -277,6 +277,10 @@ public final class Catalog {
 
   /** The error of naming a database that is not there. */
   public static EngineException unknownDatabase(String name, Collection<String> there) {
+    if (name.equals("system")) {
+      return new EngineException(
+          ErrorCode.UNKNOWN_DATABASE, "database system is read-only: it can only be queried");
+    }
     return EngineException.of(
         ErrorCode.UNKNOWN_DATABASE,
         "database %s does not exist; there are %s",
