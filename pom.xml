@@ -31,6 +31,7 @@
     <module>engine-parquet</module>
     <module>engine</module>
     <module>engine-query</module>
+    <module>engine-jdbc</module>
     <module>engine-simulation</module>
     <module>engine-s3</module>
     <module>engine-server</module>
@@ -215,6 +216,11 @@
       <dependency>
         <groupId>io.coppice</groupId>
         <artifactId>engine-query</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.coppice</groupId>
+        <artifactId>engine-jdbc</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

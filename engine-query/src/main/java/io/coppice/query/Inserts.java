@@ -302,7 +302,7 @@ final class Inserts {
     }
   }
 
-  private static List<ColumnDefinition> columns(Storage table, List<Insert.InsertColumn> listed) {
+  static List<ColumnDefinition> columns(Storage table, List<Insert.InsertColumn> listed) {
     List<ColumnDefinition> all =
         table.definition().columns().stream()
             .filter(column -> column.defaultKind() == DefaultKind.DEFAULT)

@@ -45,6 +45,7 @@ import java.security.SecureRandom;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -86,6 +87,7 @@ public final class Session {
   private final SecureRandom random;
   private final Optional<Caller> client;
   private String database = "default";
+  private boolean refusesChanges;
   private Optional<StagedSelect.Request> stage = Optional.empty();
   private Optional<Consumer<String>> notes = Optional.empty();
 
@@ -126,6 +128,7 @@ public final class Session {
   private Session copyAs(Optional<Caller> caller) {
     Session copy = new Session(engine, caller, random);
     copy.database = database;
+    copy.refusesChanges = refusesChanges;
     copy.settings.putAll(settings);
     return copy;
   }
@@ -159,6 +162,33 @@ public final class Session {
    */
   public QueryResult execute(String sql, InputStream data) throws IOException {
     return execute(Script.one(sql), data);
+  }
+
+  /** Parses a statement with parameters, {@code ?} or {@code {name:Type}}, to run it later. */
+  public Prepared prepare(String sql) {
+    Heap.beginStatement();
+    return new Prepared(this, sql);
+  }
+
+  /**
+   * All rows of a query with parameters, as records or as the values of its only column.
+   *
+   * @see io.coppice.parts.row.RowCursor#as
+   */
+  public <T> List<T> query(Class<T> row, String sql, Object... parameters) throws IOException {
+    try (QueryResult result = prepare(sql).execute(parameters)) {
+      return result.rows().toList(row);
+    }
+  }
+
+  /** Runs a statement with parameters to its end. Returns the number of rows that it inserted. */
+  public long update(String sql, Object... parameters) throws IOException {
+    try (QueryResult result = prepare(sql).execute(parameters)) {
+      while (result.next()) {
+        // Errors may come with the rows, as those of ON CLUSTER do.
+      }
+      return result.writtenRows();
+    }
   }
 
   /** As {@link #execute(String, InputStream)}, for a statement of a script. */
@@ -250,6 +280,11 @@ public final class Session {
     return Settings.readOnly(settings);
   }
 
+  /** Refuses changes by READONLY, or allows them again. No statement can undo this. */
+  public void refuseChanges(boolean refuse) {
+    refusesChanges = refuse;
+  }
+
   /**
    * The longest statement that a server is to read for this session, in bytes: {@code
    * max_query_size}. The rows of an INSERT do not count.
@@ -272,6 +307,10 @@ public final class Session {
   private void requireAllowed(Statement statement) {
     boolean reads =
         READING.contains(statement.getClass()) || statement instanceof Kill kill && kill.queries();
+    if (!reads && refusesChanges) {
+      throw new EngineException(
+          ErrorCode.READONLY, "the session is read-only: it runs only queries");
+    }
     if (!reads
         && (readOnly()
             || Settings.readOnly(SettingsClauses.of(statement))
@@ -348,10 +387,26 @@ public final class Session {
     }
   }
 
-  private Surroundings surroundings(Map<String, Literal> all) {
+  Engine engine() {
+    return engine;
+  }
+
+  /** The zone of times that name none: {@code session_timezone}. */
+  ZoneId zone() {
+    return zone(settings);
+  }
+
+  private static ZoneId zone(Map<String, Literal> all) {
     Literal zone = all.get(Settings.TIMEZONE);
-    ZoneId id = zone == null ? ZoneOffset.UTC : Settings.zone(zone);
-    return new Surroundings(engine.config().time(), random, id).atThisMoment();
+    return zone == null ? ZoneOffset.UTC : Settings.zone(zone);
+  }
+
+  Surroundings surroundings() {
+    return surroundings(settings);
+  }
+
+  private Surroundings surroundings(Map<String, Literal> all) {
+    return new Surroundings(engine.config().time(), random, zone(all)).atThisMoment();
   }
 
   /** The rows that a statement gives, if it gives rows. */

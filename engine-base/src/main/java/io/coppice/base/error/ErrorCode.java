@@ -230,6 +230,8 @@ public enum ErrorCode {
   ALL_REPLICAS_ARE_STALE(369, Kind.COORDINATION, Retry.LATER),
   UNACCEPTABLE_URL(491, Kind.USAGE, Retry.NEVER),
   UNABLE_TO_SKIP_UNUSED_SHARDS(507, Kind.USAGE, Retry.NEVER),
+  UNKNOWN_QUERY_PARAMETER(456, Kind.USAGE, Retry.NEVER),
+  BAD_QUERY_PARAMETER(457, Kind.USAGE, Retry.NEVER),
   /** A server has reported an error whose number is not among these. */
   UNKNOWN_EXCEPTION(1002, Kind.USAGE, Retry.NEVER),
   KEEPER_EXCEPTION(999, Kind.COORDINATION, Retry.LATER),

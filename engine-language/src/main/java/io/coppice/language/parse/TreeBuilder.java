@@ -30,8 +30,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import org.antlr.v4.runtime.ParserRuleContext;
 import org.antlr.v4.runtime.Token;
+import org.antlr.v4.runtime.tree.ParseTree;
 
 /**
  * ANTLR's tree to ours. Left-leaning chains of operators, which the parser builds without
@@ -71,7 +73,19 @@ final class TreeBuilder {
   /** Whether every character is one code point, so that token positions are indexes of the text. */
   private final boolean singleChars;
 
+  private final Function<Placeholder, Expression> bound;
+
   TreeBuilder(String text) {
+    this(
+        text,
+        placeholder -> {
+          throw placeholder.misplaced();
+        });
+  }
+
+  /** A builder for a text with parameters, whose expressions {@code bound} gives. */
+  TreeBuilder(String text, Function<Placeholder, Expression> bound) {
+    this.bound = bound;
     this.text = text;
     this.singleChars = text.codePointCount(0, text.length()) == text.length();
   }
@@ -364,9 +378,21 @@ final class TreeBuilder {
         !(operand instanceof StringLiteral
                 || operand instanceof NullLiteral
                 || operand instanceof BoolLiteral)
-            && constant(operand);
+            && constant(operand)
+            && !hasPlaceholder(cast.value());
     Expression value = textual ? new StringLiteral(sign + source(cast.value())) : operand;
     return FunctionCall.of("CAST", value, typeLiteral(cast.dataType()));
+  }
+
+  private static boolean hasPlaceholder(ParseTree tree) {
+    Deque<ParseTree> open = new ArrayDeque<>(List.of(tree));
+    while (!open.isEmpty() && !(open.peek().getPayload() instanceof Placeholder)) {
+      ParseTree node = open.pop();
+      for (int i = 0; i < node.getChildCount(); i++) {
+        open.push(node.getChild(i));
+      }
+    }
+    return !open.isEmpty();
   }
 
   private static boolean constant(Expression expression) {
@@ -389,7 +415,9 @@ final class TreeBuilder {
       return number(number.NUMBER().getSymbol(), "");
     }
     if (node instanceof ClickHouseParser.StringPrimaryContext string) {
-      return new StringLiteral(string(string.getStart()));
+      return string.getStart() instanceof Placeholder placeholder
+          ? bound.apply(placeholder)
+          : new StringLiteral(string(string.getStart()));
     }
     if (node instanceof ClickHouseParser.NullPrimaryContext) {
       return new NullLiteral();
@@ -703,6 +731,9 @@ final class TreeBuilder {
   }
 
   static String string(Token token) {
+    if (token instanceof Placeholder placeholder) {
+      throw placeholder.misplaced();
+    }
     String literal = token.getText();
     return switch (token.getType()) {
       case ClickHouseParser.HEX_STRING ->
@@ -742,6 +773,9 @@ final class TreeBuilder {
 
   /** The text a node was made from, as written. */
   String source(ParserRuleContext node) {
+    if (hasPlaceholder(node)) {
+      throw SyntaxErrors.error(node.getStart(), "no parameter");
+    }
     int start = node.getStart().getStartIndex();
     int from = singleChars ? start : text.offsetByCodePoints(0, start);
     int to = singleChars ? from + length(node) : text.offsetByCodePoints(from, length(node));

@@ -137,9 +137,14 @@ public final class RowBuffer implements RowWriter {
         vectors.stream().map(FieldVector::getField).toList(), vectors, rowCount);
   }
 
+  /** Forgets all rows but the first ones. */
+  public void truncate(int rows) {
+    rowCount = Math.min(rowCount, rows);
+    next = 0;
+  }
+
   /** Forgets all rows, and keeps their memory for the next ones. */
   public void clear() {
-    rowCount = 0;
-    next = 0;
+    truncate(0);
   }
 }

@@ -1,0 +1,85 @@
+package io.coppice.jdbc;
+
+import io.coppice.base.check.Check;
+import io.coppice.engine.Durability;
+import io.coppice.engine.EngineConfig;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+
+/**
+ * What a URL and its properties ask for: {@code jdbc:coppice:DIR?name=value&…}.
+ *
+ * @param location a directory, {@code temp:NAME}, or empty for a private temporary database
+ * @param engine the options of the engine, which all its connections share
+ * @param settings of the session
+ */
+record ConnectionUrl(
+    String location,
+    Map<String, String> engine,
+    Optional<String> database,
+    Map<String, String> settings) {
+  static final String PREFIX = "jdbc:coppice:";
+
+  static final List<String> ENGINE_OPTIONS =
+      List.of("read_only", "durability", "memory_bytes", "threads", "background_threads");
+
+  static ConnectionUrl parse(String url, Properties properties) {
+    Map<String, String> options = new LinkedHashMap<>();
+    if (properties != null) {
+      properties.stringPropertyNames().forEach(n -> options.put(n, properties.getProperty(n)));
+      properties.forEach((name, value) -> options.put(name.toString(), value.toString()));
+    }
+    String[] halves = url.substring(PREFIX.length()).split("\\?", 2);
+    for (String pair : halves.length == 2 ? halves[1].split("&") : new String[0]) {
+      String[] option = pair.split("=", 2);
+      Check.argument(option.length == 2, "expected name=value in the URL, found '%s'", pair);
+      options.put(option[0], option[1]);
+    }
+    // Pools and tools always send these. The files' permissions are the only access control.
+    options.remove("user");
+    options.remove("password");
+    Optional<String> database = Optional.ofNullable(options.remove("database"));
+    Map<String, String> engine = new LinkedHashMap<>(options);
+    engine.keySet().retainAll(ENGINE_OPTIONS);
+    options.keySet().removeAll(ENGINE_OPTIONS);
+    Check.argument(
+        !halves[0].startsWith("//") || halves[0].startsWith("///"),
+        "%s names a host, but this driver opens a directory; reach a server with ClickHouse's driver",
+        halves[0]);
+    return new ConnectionUrl(halves[0], engine, database, options);
+  }
+
+  boolean temporary() {
+    return location.isEmpty() || location.startsWith("temp:");
+  }
+
+  /** A configuration with the engine's options of this URL. */
+  EngineConfig applyTo(EngineConfig base) {
+    EngineConfig config = base;
+    for (Map.Entry<String, String> option : engine.entrySet()) {
+      String value = option.getValue().toUpperCase(Locale.ROOT);
+      try {
+        config =
+            switch (option.getKey()) {
+              case "read_only" -> config.withReadOnly(flag(value));
+              case "durability" -> config.withDurability(Durability.valueOf(value));
+              case "memory_bytes" -> config.withMemoryBytes(Long.parseLong(value));
+              case "threads" -> config.withThreads(Integer.parseInt(value));
+              default -> config.withBackgroundThreads(Integer.parseInt(value));
+            };
+      } catch (IllegalArgumentException e) {
+        throw new IllegalArgumentException("invalid option " + option, e);
+      }
+    }
+    return config;
+  }
+
+  private static boolean flag(String value) {
+    Check.argument(value.matches("TRUE|FALSE|1|0"), "expected true or false, found %s", value);
+    return value.matches("TRUE|1");
+  }
+}

@@ -1,0 +1,483 @@
+package io.coppice.jdbc;
+
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.Engine;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.SetSettings;
+import io.coppice.language.statement.UseDatabase;
+import io.coppice.query.Session;
+import java.io.Closeable;
+import java.sql.Array;
+import java.sql.Blob;
+import java.sql.CallableStatement;
+import java.sql.Clob;
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
+import java.sql.NClob;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.SQLNonTransientConnectionException;
+import java.sql.SQLWarning;
+import java.sql.SQLXML;
+import java.sql.Savepoint;
+import java.sql.Statement;
+import java.sql.Struct;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Properties;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * A {@link Session} behind JDBC. Its statements start one at a time, and any number of results may
+ * be open. Thread-safe.
+ */
+final class CoppiceConnection extends Unwrappable implements Connection {
+  private final String url;
+  private final Engine engine;
+  private final Closeable release;
+  private final Session session;
+  private final Lock sessionLock = new ReentrantLock();
+  private final Set<CoppiceStatement> statements = ConcurrentHashMap.newKeySet();
+  private final AtomicBoolean closed = new AtomicBoolean();
+  private final Properties clientInfo = new Properties();
+  private volatile boolean readOnly;
+  private volatile int networkTimeoutMillis;
+
+  CoppiceConnection(String url, Engine engine, Closeable release) {
+    this.url = url;
+    this.engine = engine;
+    this.release = release;
+    session = new Session(engine);
+  }
+
+  void configure(ConnectionUrl options) throws SQLException {
+    if (options.database().isPresent()) {
+      setSchema(options.database().get());
+    }
+    exclusively(
+        () -> {
+          Map<String, Literal> settings = new LinkedHashMap<>();
+          options.settings().forEach((n, text) -> settings.put(n, Session.settingValue(n, text)));
+          return settings.isEmpty() ? null : session.execute(new SetSettings(settings));
+        });
+  }
+
+  String url() {
+    return url;
+  }
+
+  Engine engine() {
+    return engine;
+  }
+
+  /** To be used {@link #exclusively}. */
+  Session session() {
+    return session;
+  }
+
+  /** Runs work with the session, after that of other threads. */
+  <T> T exclusively(Errors.Call<T> call) throws SQLException {
+    sessionLock.lock();
+    try {
+      requireOpen();
+      return Errors.translated(call);
+    } finally {
+      sessionLock.unlock();
+    }
+  }
+
+  void requireOpen() throws SQLException {
+    if (closed.get()) {
+      throw new SQLNonTransientConnectionException(
+          "the connection is closed", "08003", ErrorCode.ABORTED.number());
+    }
+  }
+
+  private <S extends CoppiceStatement> S register(S statement) throws SQLException {
+    statements.add(statement);
+    requireOpen();
+    return statement;
+  }
+
+  void forget(CoppiceStatement statement) {
+    statements.remove(statement);
+  }
+
+  // Statements
+
+  @Override
+  public CoppiceStatement createStatement() throws SQLException {
+    return register(new CoppiceStatement(this));
+  }
+
+  @Override
+  public Statement createStatement(int type, int concurrency) throws SQLException {
+    return createStatement(type, concurrency, ResultSet.HOLD_CURSORS_OVER_COMMIT);
+  }
+
+  @Override
+  public Statement createStatement(int type, int concurrency, int holdability) throws SQLException {
+    requireForwardOnly(type, concurrency, holdability);
+    return createStatement();
+  }
+
+  private void requireForwardOnly(int type, int concurrency, int holdability) throws SQLException {
+    if (type != ResultSet.TYPE_FORWARD_ONLY || concurrency != ResultSet.CONCUR_READ_ONLY) {
+      throw Errors.unsupported("a result set that scrolls or can be updated");
+    }
+    setHoldability(holdability);
+  }
+
+  @Override
+  public PreparedStatement prepareStatement(String sql) throws SQLException {
+    requireOpen();
+    return register(
+        new CoppicePreparedStatement(this, Errors.translated(() -> session.prepare(sql))));
+  }
+
+  @Override
+  public PreparedStatement prepareStatement(String sql, int type, int concurrency)
+      throws SQLException {
+    return prepareStatement(sql, type, concurrency, ResultSet.HOLD_CURSORS_OVER_COMMIT);
+  }
+
+  @Override
+  public PreparedStatement prepareStatement(String sql, int type, int concurrency, int holdability)
+      throws SQLException {
+    requireForwardOnly(type, concurrency, holdability);
+    return prepareStatement(sql);
+  }
+
+  @Override
+  public PreparedStatement prepareStatement(String sql, int generatedKeys) throws SQLException {
+    CoppiceStatement.requireNoKeys(generatedKeys);
+    return prepareStatement(sql);
+  }
+
+  @Override
+  public PreparedStatement prepareStatement(String sql, int[] keyColumns) throws SQLException {
+    throw CoppiceStatement.noKeys();
+  }
+
+  @Override
+  public PreparedStatement prepareStatement(String sql, String[] keyColumns) throws SQLException {
+    throw CoppiceStatement.noKeys();
+  }
+
+  @Override
+  public CallableStatement prepareCall(String sql) throws SQLException {
+    throw Errors.unsupported("a stored procedure");
+  }
+
+  @Override
+  public CallableStatement prepareCall(String sql, int type, int concurrency) throws SQLException {
+    return prepareCall(sql);
+  }
+
+  @Override
+  public CallableStatement prepareCall(String sql, int type, int concurrency, int holdability)
+      throws SQLException {
+    return prepareCall(sql);
+  }
+
+  @Override
+  public String nativeSQL(String sql) throws SQLException {
+    requireOpen();
+    return sql;
+  }
+
+  // There are no transactions
+
+  @Override
+  public void setAutoCommit(boolean autoCommit) throws SQLException {
+    requireOpen();
+    if (!autoCommit) {
+      throw Errors.noTransactions("auto-commit cannot be turned off");
+    }
+  }
+
+  @Override
+  public boolean getAutoCommit() throws SQLException {
+    requireOpen();
+    return true;
+  }
+
+  @Override
+  public void commit() throws SQLException {
+    throw Errors.noTransactions("there is nothing to commit");
+  }
+
+  @Override
+  public void rollback() throws SQLException {
+    throw Errors.noTransactions("nothing can be rolled back");
+  }
+
+  @Override
+  public void rollback(Savepoint savepoint) throws SQLException {
+    rollback();
+  }
+
+  @Override
+  public Savepoint setSavepoint() throws SQLException {
+    throw Errors.noTransactions("there are no savepoints");
+  }
+
+  @Override
+  public Savepoint setSavepoint(String name) throws SQLException {
+    return setSavepoint();
+  }
+
+  @Override
+  public void releaseSavepoint(Savepoint savepoint) throws SQLException {
+    throw Errors.noTransactions("there are no savepoints");
+  }
+
+  @Override
+  public void setTransactionIsolation(int level) throws SQLException {
+    if (level != getTransactionIsolation()) {
+      throw Errors.noTransactions("no isolation level can be set");
+    }
+  }
+
+  @Override
+  public int getTransactionIsolation() throws SQLException {
+    requireOpen();
+    return TRANSACTION_NONE;
+  }
+
+  @Override
+  public void setHoldability(int holdability) throws SQLException {
+    if (holdability != getHoldability()) {
+      throw Errors.noTransactions("result sets cannot close at a commit");
+    }
+  }
+
+  @Override
+  public int getHoldability() throws SQLException {
+    requireOpen();
+    return ResultSet.HOLD_CURSORS_OVER_COMMIT;
+  }
+
+  // State
+
+  @Override
+  public DatabaseMetaData getMetaData() throws SQLException {
+    requireOpen();
+    return new CoppiceDatabaseMetaData(this);
+  }
+
+  @Override
+  public void setReadOnly(boolean only) throws SQLException {
+    exclusively(
+        () -> {
+          session.refuseChanges(only);
+          readOnly = only;
+          return null;
+        });
+  }
+
+  @Override
+  public boolean isReadOnly() throws SQLException {
+    requireOpen();
+    return readOnly || engine.config().readOnly();
+  }
+
+  /** There are no catalogs, for which JDBC says to ignore the call. */
+  @Override
+  public void setCatalog(String catalog) throws SQLException {
+    requireOpen();
+  }
+
+  @Override
+  public String getCatalog() throws SQLException {
+    requireOpen();
+    return null;
+  }
+
+  @Override
+  public void setSchema(String database) throws SQLException {
+    exclusively(
+        () -> session.execute(new UseDatabase(Objects.requireNonNullElse(database, "default"))));
+  }
+
+  @Override
+  public String getSchema() throws SQLException {
+    return exclusively(session::database);
+  }
+
+  @Override
+  public SQLWarning getWarnings() throws SQLException {
+    requireOpen();
+    return null;
+  }
+
+  @Override
+  public void clearWarnings() throws SQLException {
+    requireOpen();
+  }
+
+  @Override
+  public Map<String, Class<?>> getTypeMap() {
+    return new HashMap<>();
+  }
+
+  @Override
+  public void setTypeMap(Map<String, Class<?>> types) throws SQLException {
+    JdbcValues.requireNoTypeMap(types);
+  }
+
+  @Override
+  public void setClientInfo(String name, String value) {
+    clientInfo.compute(name, (any, old) -> value);
+  }
+
+  @Override
+  public void setClientInfo(Properties properties) {
+    clientInfo.clear();
+    clientInfo.putAll(properties);
+  }
+
+  @Override
+  public String getClientInfo(String name) {
+    return clientInfo.getProperty(name);
+  }
+
+  @Override
+  public Properties getClientInfo() {
+    return (Properties) clientInfo.clone();
+  }
+
+  /** It has no effect, because there is no network. */
+  @Override
+  public void setNetworkTimeout(Executor executor, int millis) throws SQLException {
+    requireOpen();
+    networkTimeoutMillis = millis;
+  }
+
+  @Override
+  public int getNetworkTimeout() throws SQLException {
+    requireOpen();
+    return networkTimeoutMillis;
+  }
+
+  // Values
+
+  @Override
+  public Array createArrayOf(String typeName, Object[] elements) {
+    return new CoppiceArray(this, typeName, elements.clone());
+  }
+
+  @Override
+  public Struct createStruct(String typeName, Object[] attributes) throws SQLException {
+    throw Errors.unsupported("a Struct, instead of a record or a List,");
+  }
+
+  @Override
+  public Clob createClob() throws SQLException {
+    throw Errors.unsupported("a Clob, instead of a String,");
+  }
+
+  @Override
+  public NClob createNClob() throws SQLException {
+    throw Errors.unsupported("an NClob, instead of a String,");
+  }
+
+  @Override
+  public Blob createBlob() throws SQLException {
+    throw Errors.unsupported("a Blob, instead of a byte[],");
+  }
+
+  @Override
+  public SQLXML createSQLXML() throws SQLException {
+    throw Errors.unsupported("SQLXML");
+  }
+
+  @Override
+  public <T> T unwrap(Class<T> type) throws SQLException {
+    requireOpen();
+    return type == Engine.class
+        ? type.cast(engine)
+        : type == Session.class ? type.cast(session) : super.unwrap(type);
+  }
+
+  @Override
+  public boolean isWrapperFor(Class<?> type) {
+    return type == Engine.class || type == Session.class || super.isWrapperFor(type);
+  }
+
+  // The end
+
+  @Override
+  public boolean isValid(int timeoutSeconds) throws SQLException {
+    if (timeoutSeconds < 0) {
+      throw Errors.usage("a timeout of " + timeoutSeconds + " seconds");
+    }
+    try {
+      engine.requireOpen();
+      return !closed.get();
+    } catch (IllegalStateException engineClosed) {
+      return false;
+    }
+  }
+
+  @Override
+  public boolean isClosed() {
+    return closed.get();
+  }
+
+  /** Cancels the statements that run, and waits for their end. */
+  @Override
+  public void close() throws SQLException {
+    if (closed.compareAndSet(false, true)) {
+      statements.forEach(CoppiceStatement::cancelRunning);
+      free();
+    }
+  }
+
+  @Override
+  public void abort(Executor executor) throws SQLException {
+    if (executor == null) {
+      throw Errors.usage("the executor is null");
+    }
+    if (closed.compareAndSet(false, true)) {
+      statements.forEach(CoppiceStatement::cancelRunning);
+      executor.execute(
+          () -> {
+            try {
+              free();
+            } catch (SQLException e) {
+              System.getLogger(CoppiceConnection.class.getName())
+                  .log(System.Logger.Level.WARNING, "aborting a connection", e);
+            }
+          });
+    }
+  }
+
+  private void free() throws SQLException {
+    Errors.translated(
+        () -> {
+          try (release) {
+            SQLException failure = null;
+            for (CoppiceStatement statement : statements) {
+              try {
+                statement.close();
+              } catch (SQLException e) {
+                failure = e;
+              }
+            }
+            if (failure != null) {
+              throw failure;
+            }
+            return null;
+          }
+        });
+  }
+}

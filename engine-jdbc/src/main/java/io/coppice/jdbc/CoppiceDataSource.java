@@ -1,0 +1,79 @@
+package io.coppice.jdbc;
+
+import io.coppice.engine.Engine;
+import java.io.PrintWriter;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Optional;
+import java.util.logging.Logger;
+import javax.sql.DataSource;
+
+/**
+ * Connections to an engine that the program has opened itself, for example with replication. They
+ * are cheap and need no pool. The engine is borrowed: close it after its connections. Thread-safe.
+ */
+public final class CoppiceDataSource implements DataSource {
+  private final Engine engine;
+  private volatile PrintWriter logWriter;
+  private volatile int loginTimeoutSeconds;
+
+  public CoppiceDataSource(Engine engine) {
+    this.engine = engine;
+  }
+
+  @Override
+  public Connection getConnection() throws SQLException {
+    return Errors.translated(
+        () -> {
+          engine.requireOpen();
+          Optional<String> url = engine.config().path().map(path -> ConnectionUrl.PREFIX + path);
+          return new CoppiceConnection(url.orElse(null), engine, () -> {});
+        });
+  }
+
+  /** An embedded engine has no users, so both arguments are ignored. */
+  @Override
+  public Connection getConnection(String user, String password) throws SQLException {
+    return getConnection();
+  }
+
+  @Override
+  public PrintWriter getLogWriter() {
+    return logWriter;
+  }
+
+  /** Nothing is written to it: Coppice logs through {@code System.Logger}. */
+  @Override
+  public void setLogWriter(PrintWriter out) {
+    logWriter = out;
+  }
+
+  @Override
+  public int getLoginTimeout() {
+    return loginTimeoutSeconds;
+  }
+
+  /** It has no effect, because connecting never waits. */
+  @Override
+  public void setLoginTimeout(int seconds) {
+    loginTimeoutSeconds = seconds;
+  }
+
+  @Override
+  public Logger getParentLogger() {
+    return Logger.getLogger("io.coppice");
+  }
+
+  @Override
+  public <T> T unwrap(Class<T> type) throws SQLException {
+    if (!isWrapperFor(type)) {
+      throw Errors.usage("the data source wraps no " + type.getName());
+    }
+    return type.cast(type == Engine.class ? engine : this);
+  }
+
+  @Override
+  public boolean isWrapperFor(Class<?> type) {
+    return type == Engine.class || type.isInstance(this);
+  }
+}

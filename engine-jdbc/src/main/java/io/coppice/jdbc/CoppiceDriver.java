@@ -1,0 +1,89 @@
+package io.coppice.jdbc;
+
+import java.sql.Connection;
+import java.sql.Driver;
+import java.sql.DriverManager;
+import java.sql.DriverPropertyInfo;
+import java.sql.SQLException;
+import java.util.Objects;
+import java.util.Properties;
+import java.util.logging.Logger;
+import java.util.stream.Stream;
+
+/**
+ * The driver for {@code jdbc:coppice:DIR}. {@link DriverManager} finds it on the class path.
+ *
+ * <p>{@code jdbc:coppice:} opens a temporary database of its own, and {@code
+ * jdbc:coppice:temp:NAME} one that connections share. Either is deleted with its last connection.
+ */
+public final class CoppiceDriver implements Driver {
+  /** The version in the jar's manifest; classes outside a jar have none. */
+  static final String VERSION =
+      Objects.requireNonNullElse(
+          CoppiceDriver.class.getPackage().getImplementationVersion(), "0.0-development");
+
+  static {
+    try {
+      DriverManager.registerDriver(new CoppiceDriver());
+    } catch (SQLException e) {
+      throw new ExceptionInInitializerError(e);
+    }
+  }
+
+  static int versionNumber(int index) {
+    return Integer.parseInt(VERSION.split("[.-]")[index]);
+  }
+
+  @Override
+  public Connection connect(String url, Properties properties) throws SQLException {
+    if (!acceptsURL(url)) {
+      return null;
+    }
+    ConnectionUrl parsed = Errors.translated(() -> ConnectionUrl.parse(url, properties));
+    SharedEngine shared = Errors.translated(() -> SharedEngine.acquire(parsed));
+    CoppiceConnection connection = new CoppiceConnection(url, shared.engine(), shared::release);
+    try {
+      connection.configure(parsed);
+      return connection;
+    } catch (SQLException | RuntimeException e) {
+      connection.close();
+      throw e;
+    }
+  }
+
+  @Override
+  public boolean acceptsURL(String url) throws SQLException {
+    if (url == null) {
+      throw Errors.usage("the URL is null");
+    }
+    return url.startsWith(ConnectionUrl.PREFIX);
+  }
+
+  @Override
+  public DriverPropertyInfo[] getPropertyInfo(String url, Properties given) {
+    return Stream.concat(Stream.of("database"), ConnectionUrl.ENGINE_OPTIONS.stream())
+        .map(name -> new DriverPropertyInfo(name, given == null ? null : given.getProperty(name)))
+        .toArray(DriverPropertyInfo[]::new);
+  }
+
+  @Override
+  public int getMajorVersion() {
+    return versionNumber(0);
+  }
+
+  @Override
+  public int getMinorVersion() {
+    return versionNumber(1);
+  }
+
+  /** False, because that would need SQL-92 with joins and transactions. */
+  @Override
+  public boolean jdbcCompliant() {
+    return false;
+  }
+
+  @Override
+  public Logger getParentLogger() {
+    return Logger.getLogger("io.coppice");
+  }
+}

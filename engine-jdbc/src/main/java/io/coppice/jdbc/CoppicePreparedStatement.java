@@ -1,0 +1,144 @@
+package io.coppice.jdbc;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.parse.Template;
+import io.coppice.query.InsertBatch;
+import io.coppice.query.Prepared;
+import io.coppice.query.QueryResult;
+import java.sql.ParameterMetaData;
+import java.sql.ResultSet;
+import java.sql.ResultSetMetaData;
+import java.sql.SQLException;
+import java.util.Arrays;
+
+/** A statement that is parsed once. A batch of INSERT … VALUES becomes one columnar insert. */
+final class CoppicePreparedStatement extends ParameterSetters {
+  private static final Object UNSET = new Object();
+
+  private final Prepared prepared;
+  private final Object[] values;
+  private final boolean columnar;
+  private InsertBatch rows;
+  private int batchSize;
+
+  CoppicePreparedStatement(CoppiceConnection connection, Prepared prepared) {
+    super(connection);
+    this.prepared = prepared;
+    values = new Object[prepared.parameters().size()];
+    Arrays.fill(values, UNSET);
+    columnar =
+        prepared.insertsValues()
+            && prepared.parameters().stream().noneMatch(Template.Parameter::identifier);
+  }
+
+  @Override
+  void set(int index, Object value) throws SQLException {
+    requireOpen();
+    values[Errors.index("parameter", index, values.length)] = value;
+  }
+
+  @Override
+  public void clearParameters() throws SQLException {
+    requireOpen();
+    Arrays.fill(values, UNSET);
+  }
+
+  private void requireValues() throws SQLException {
+    requireOpen();
+    for (int i = 0; i < values.length; i++) {
+      if (values[i] == UNSET) {
+        throw Errors.of(
+            ErrorCode.UNKNOWN_QUERY_PARAMETER, "parameter " + (i + 1) + " is not set", null);
+      }
+    }
+  }
+
+  private Errors.Call<QueryResult> bound() throws SQLException {
+    requireValues();
+    Object[] present = values.clone();
+    return () -> prepared.execute(present);
+  }
+
+  @Override
+  Errors.Call<QueryResult> text(String sql) throws SQLException {
+    throw Errors.usage("a prepared statement runs no other text");
+  }
+
+  @Override
+  public boolean execute() throws SQLException {
+    return run(bound());
+  }
+
+  @Override
+  public ResultSet executeQuery() throws SQLException {
+    return query(bound());
+  }
+
+  @Override
+  public long executeLargeUpdate() throws SQLException {
+    return update(bound());
+  }
+
+  @Override
+  public int executeUpdate() throws SQLException {
+    return narrowed(executeLargeUpdate());
+  }
+
+  @Override
+  public void addBatch() throws SQLException {
+    if (!columnar) {
+      addToBatch(bound());
+      return;
+    }
+    requireValues();
+    if (rows == null) {
+      rows = connection.exclusively(prepared::batch);
+    }
+    try {
+      rows.add(values);
+    } catch (EngineException | IllegalStateException e) {
+      throw Errors.of(e);
+    }
+    batchSize++;
+  }
+
+  @Override
+  public void clearBatch() throws SQLException {
+    super.clearBatch();
+    rows = null;
+    batchSize = 0;
+  }
+
+  @Override
+  public long[] executeLargeBatch() throws SQLException {
+    if (batchSize == 0) {
+      return super.executeLargeBatch();
+    }
+    InsertBatch all = rows;
+    long[] counts = new long[batchSize];
+    long rowsEach = all.rowCount() / batchSize;
+    clearBatch();
+    try {
+      QueryResult done = cancellably(() -> connection.exclusively(all::execute));
+      boolean duplicates = done.inserted().orElseThrow().duplicateRows() > 0;
+      Arrays.fill(counts, !duplicates ? rowsEach : done.writtenRows() == 0 ? 0 : SUCCESS_NO_INFO);
+      return counts;
+    } catch (SQLException e) {
+      throw batchFailed(e, new long[0]);
+    }
+  }
+
+  /** Null before the statement has run, because the columns depend on the parameters' values. */
+  @Override
+  public ResultSetMetaData getMetaData() throws SQLException {
+    ResultSet last = getResultSet();
+    return last == null ? null : last.getMetaData();
+  }
+
+  @Override
+  public ParameterMetaData getParameterMetaData() throws SQLException {
+    requireOpen();
+    return new CoppiceParameterMetaData(prepared.parameters());
+  }
+}

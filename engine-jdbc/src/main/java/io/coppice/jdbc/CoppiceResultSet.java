@@ -1,0 +1,468 @@
+package io.coppice.jdbc;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.row.ColumnValues;
+import io.coppice.parts.row.RowCursor;
+import io.coppice.query.ResultColumn;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.Reader;
+import java.math.BigDecimal;
+import java.math.RoundingMode;
+import java.sql.Array;
+import java.sql.Date;
+import java.sql.ResultSetMetaData;
+import java.sql.SQLException;
+import java.sql.SQLWarning;
+import java.sql.Statement;
+import java.sql.Time;
+import java.sql.Timestamp;
+import java.sql.Types;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.util.Calendar;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.arrow.vector.ipc.ArrowReader;
+
+/**
+ * Streams the rows of a statement. A getter converts exactly or fails. Confined to one thread, but
+ * any thread may close it.
+ */
+final class CoppiceResultSet extends ForwardOnlyResultSet {
+  private final CoppiceStatement statement;
+  private final ResultBatches batches;
+  private final RowCursor cursor;
+  private final int columnCount;
+  private final long maxRows;
+  private final SqlType[] types;
+  private final Map<String, Integer> labels = new HashMap<>();
+  private volatile boolean closed;
+  private volatile ArrowReader arrow;
+  private long rowNumber;
+  private boolean onRow;
+  private boolean afterLast;
+  private boolean wasNull;
+
+  /** Takes the batches over. A {@code maxRows} of 0 means all. */
+  CoppiceResultSet(CoppiceStatement statement, ResultBatches batches, long maxRows) {
+    this.statement = statement;
+    this.batches = batches;
+    this.maxRows = maxRows == 0 ? Long.MAX_VALUE : maxRows;
+    columnCount = batches.columns.size();
+    types = new SqlType[columnCount];
+    cursor =
+        new RowCursor(
+            batches.columns.stream().map(ResultColumn::name).toList(),
+            batches.columns.stream().map(ResultColumn::type).toList(),
+            batches.zone,
+            batches);
+  }
+
+  private void requireOpen() throws SQLException {
+    if (closed) {
+      throw Errors.usage("the result set is closed");
+    }
+  }
+
+  @Override
+  public boolean next() throws SQLException {
+    onRow = false;
+    requireOpen();
+    if (arrow != null) {
+      throw Errors.usage("the rows of this result set are read as Arrow");
+    }
+    try {
+      onRow = rowNumber < maxRows && cursor.next();
+    } catch (IOException | EngineException | IllegalStateException e) {
+      throw Errors.of(e);
+    }
+    if (onRow) {
+      rowNumber++;
+    } else {
+      afterLast = true;
+    }
+    return onRow;
+  }
+
+  /** Whether a column of the current row is NULL, which {@link #wasNull} repeats. */
+  private boolean isNull(int column) throws SQLException {
+    if (!onRow) {
+      requireOpen();
+      throw Errors.usage("there is no current row: next() has not returned true");
+    }
+    wasNull = cursor.isNull(Errors.index("column", column, columnCount));
+    return wasNull;
+  }
+
+  private SqlType type(int column) throws SQLException {
+    int index = Errors.index("column", column, columnCount);
+    if (types[index] == null) {
+      types[index] = SqlType.of(cursor.type(index));
+    }
+    return types[index];
+  }
+
+  private <T> T get(int column, Class<T> type) throws SQLException {
+    try {
+      return isNull(column) ? null : cursor.get(column - 1, type);
+    } catch (EngineException | IllegalStateException e) {
+      throw Errors.of(e);
+    }
+  }
+
+  @Override
+  public boolean wasNull() throws SQLException {
+    requireOpen();
+    return wasNull;
+  }
+
+  /** An equal name counts first, and then one that differs in case. */
+  @Override
+  public int findColumn(String label) throws SQLException {
+    Integer known = labels.get(label);
+    if (known != null) {
+      return known;
+    }
+    List<String> names = cursor.names();
+    int index = label == null ? -1 : names.indexOf(label);
+    for (int i = 0; index < 0 && i < columnCount; i++) {
+      index = names.get(i).equalsIgnoreCase(label) ? i : -1;
+    }
+    if (index < 0) {
+      throw Errors.of(
+          ErrorCode.THERE_IS_NO_COLUMN, "there is no column " + label + " among " + names, null);
+    }
+    labels.put(label, index + 1);
+    return index + 1;
+  }
+
+  // Numbers
+
+  @Override
+  public long getLong(int column) throws SQLException {
+    try {
+      return isNull(column) ? 0 : cursor.getLong(column - 1);
+    } catch (EngineException e) {
+      throw Errors.of(e);
+    }
+  }
+
+  // Where a value does not fit, the conversion to the wrapper's class words the error.
+
+  @Override
+  public int getInt(int column) throws SQLException {
+    long value = getLong(column);
+    return value == (int) value ? (int) value : get(column, Integer.class);
+  }
+
+  @Override
+  public short getShort(int column) throws SQLException {
+    long value = getLong(column);
+    return value == (short) value ? (short) value : get(column, Short.class);
+  }
+
+  @Override
+  public byte getByte(int column) throws SQLException {
+    long value = getLong(column);
+    return value == (byte) value ? (byte) value : get(column, Byte.class);
+  }
+
+  @Override
+  public boolean getBoolean(int column) throws SQLException {
+    return !isNull(column) && get(column, Boolean.class);
+  }
+
+  @Override
+  public double getDouble(int column) throws SQLException {
+    try {
+      return isNull(column) ? 0 : cursor.getDouble(column - 1);
+    } catch (EngineException e) {
+      throw Errors.of(e);
+    }
+  }
+
+  @Override
+  public float getFloat(int column) throws SQLException {
+    return isNull(column) ? 0 : get(column, Float.class);
+  }
+
+  @Override
+  public BigDecimal getBigDecimal(int column) throws SQLException {
+    return get(column, BigDecimal.class);
+  }
+
+  @Deprecated
+  @Override
+  public BigDecimal getBigDecimal(int column, int scale) throws SQLException {
+    return isNull(column) ? null : getBigDecimal(column).setScale(scale, RoundingMode.HALF_UP);
+  }
+
+  // Strings
+
+  @Override
+  public String getString(int column) throws SQLException {
+    try {
+      return isNull(column) ? null : cursor.getString(column - 1);
+    } catch (EngineException | IllegalStateException e) {
+      throw Errors.of(e);
+    }
+  }
+
+  @Override
+  public String getNString(int column) throws SQLException {
+    return getString(column);
+  }
+
+  @Override
+  public byte[] getBytes(int column) throws SQLException {
+    return get(column, byte[].class);
+  }
+
+  @Override
+  public InputStream getBinaryStream(int column) throws SQLException {
+    return isNull(column) ? null : new ByteArrayInputStream(getBytes(column));
+  }
+
+  @Override
+  public InputStream getAsciiStream(int column) throws SQLException {
+    return getBinaryStream(column);
+  }
+
+  @Override
+  public Reader getCharacterStream(int column) throws SQLException {
+    return isNull(column) ? null : new java.io.StringReader(getString(column));
+  }
+
+  @Override
+  public Reader getNCharacterStream(int column) throws SQLException {
+    return getCharacterStream(column);
+  }
+
+  // Times. A DateTime is an instant, so a calendar matters only for its day and its time of day.
+
+  private boolean isInstant(int column) throws SQLException {
+    return type(column).code() == Types.TIMESTAMP;
+  }
+
+  private LocalDateTime local(int column, Calendar calendar) throws SQLException {
+    return LocalDateTime.ofInstant(get(column, Instant.class), JdbcValues.zone(calendar));
+  }
+
+  @Override
+  public Timestamp getTimestamp(int column) throws SQLException {
+    return getTimestamp(column, null);
+  }
+
+  @Override
+  public Timestamp getTimestamp(int column, Calendar calendar) throws SQLException {
+    if (isNull(column)) {
+      return null;
+    }
+    return type(column).code() == Types.DATE
+        ? new Timestamp(getDate(column, calendar).getTime())
+        : Timestamp.from(get(column, Instant.class));
+  }
+
+  @Override
+  public Date getDate(int column) throws SQLException {
+    return getDate(column, null);
+  }
+
+  @Override
+  public Date getDate(int column, Calendar calendar) throws SQLException {
+    if (isNull(column)) {
+      return null;
+    }
+    return JdbcValues.date(
+        isInstant(column) ? local(column, calendar).toLocalDate() : get(column, LocalDate.class),
+        calendar);
+  }
+
+  @Override
+  public Time getTime(int column) throws SQLException {
+    return getTime(column, null);
+  }
+
+  @Override
+  public Time getTime(int column, Calendar calendar) throws SQLException {
+    if (isNull(column)) {
+      return null;
+    }
+    return JdbcValues.time(
+        isInstant(column) ? local(column, calendar).toLocalTime() : get(column, LocalTime.class),
+        calendar);
+  }
+
+  // Objects
+
+  @Override
+  public Array getArray(int column) throws SQLException {
+    if (isNull(column)) {
+      return null;
+    }
+    if (!(type(column).type().bare() instanceof DataType.ArrayType array)) {
+      throw Errors.of(ErrorCode.CANNOT_CONVERT_TYPE, "column " + column + " is no array", null);
+    }
+    Class<?> element = ColumnValues.of(array.element(), batches.zone).javaClass();
+    return new CoppiceArray(
+        statement.connection, array.element().text(), (Object[]) get(column, element.arrayType()));
+  }
+
+  @Override
+  public Object getObject(int column) throws SQLException {
+    return switch (type(column).code()) {
+      case Types.DATE -> getDate(column);
+      case Types.TIMESTAMP -> getTimestamp(column);
+      case Types.ARRAY -> getArray(column);
+      default -> get(column, Object.class);
+    };
+  }
+
+  @Override
+  public Object getObject(int column, Map<String, Class<?>> userTypes) throws SQLException {
+    JdbcValues.requireNoTypeMap(userTypes);
+    return getObject(column);
+  }
+
+  @Override
+  public <T> T getObject(int column, Class<T> type) throws SQLException {
+    if (type == null) {
+      throw Errors.usage("the class is null");
+    } else if (type == Object.class) {
+      return type.cast(getObject(column));
+    } else if (type == Timestamp.class || type == java.util.Date.class) {
+      return type.cast(getTimestamp(column));
+    } else if (type == Date.class) {
+      return type.cast(getDate(column));
+    } else if (type == Time.class) {
+      return type.cast(getTime(column));
+    }
+    return type == Array.class ? type.cast(getArray(column)) : get(column, type);
+  }
+
+  /** Also to an {@link ArrowReader} of all rows, before the first call of {@link #next}. */
+  @Override
+  public <T> T unwrap(Class<T> type) throws SQLException {
+    if (type != ArrowReader.class) {
+      return super.unwrap(type);
+    }
+    requireOpen();
+    if (rowNumber > 0) {
+      throw Errors.usage("a result set is read as Arrow only before the first call of next()");
+    }
+    if (arrow == null) {
+      arrow = new ResultArrowReader(batches, maxRows, statement.connection.engine().allocator());
+    }
+    return type.cast(arrow);
+  }
+
+  @Override
+  public boolean isWrapperFor(Class<?> type) {
+    return type == ArrowReader.class || super.isWrapperFor(type);
+  }
+
+  // Position and properties
+
+  @Override
+  public boolean isBeforeFirst() throws SQLException {
+    requireOpen();
+    return rowNumber == 0 && !batches.empty;
+  }
+
+  @Override
+  public boolean isFirst() throws SQLException {
+    return getRow() == 1;
+  }
+
+  @Override
+  public boolean isAfterLast() throws SQLException {
+    requireOpen();
+    return afterLast && rowNumber > 0;
+  }
+
+  @Override
+  public int getRow() throws SQLException {
+    requireOpen();
+    return onRow ? CoppiceStatement.narrowed(rowNumber) : 0;
+  }
+
+  @Override
+  public ResultSetMetaData getMetaData() {
+    return new CoppiceResultSetMetaData(batches.columns);
+  }
+
+  @Override
+  public Statement getStatement() {
+    return statement;
+  }
+
+  @Override
+  public SQLWarning getWarnings() throws SQLException {
+    requireOpen();
+    return null;
+  }
+
+  @Override
+  public void clearWarnings() throws SQLException {
+    requireOpen();
+  }
+
+  @Override
+  public void setFetchDirection(int direction) throws SQLException {
+    statement.setFetchDirection(direction);
+  }
+
+  @Override
+  public int getFetchDirection() {
+    return FETCH_FORWARD;
+  }
+
+  @Override
+  public void setFetchSize(int rows) throws SQLException {
+    statement.setFetchSize(rows);
+  }
+
+  @Override
+  public int getFetchSize() throws SQLException {
+    return statement.getFetchSize();
+  }
+
+  @Override
+  public int getType() {
+    return TYPE_FORWARD_ONLY;
+  }
+
+  @Override
+  public int getConcurrency() {
+    return CONCUR_READ_ONLY;
+  }
+
+  @Override
+  public int getHoldability() {
+    return HOLD_CURSORS_OVER_COMMIT;
+  }
+
+  @Override
+  public boolean isClosed() {
+    return closed;
+  }
+
+  @Override
+  public void close() throws SQLException {
+    closed = true;
+    onRow = false;
+    try (ArrowReader reader = arrow) {
+      cursor.close();
+    } catch (IOException | EngineException e) {
+      throw Errors.of(e);
+    }
+    statement.resultClosed(this);
+  }
+}

@@ -1,0 +1,132 @@
+package io.coppice.jdbc;
+
+import java.io.InputStream;
+import java.io.Reader;
+import java.sql.Array;
+import java.sql.Blob;
+import java.sql.Clob;
+import java.sql.Date;
+import java.sql.SQLException;
+import java.sql.Time;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.Calendar;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TimeZone;
+
+/** Conversions between the classes of {@code java.sql} and those of the engine. Stateless. */
+@SuppressWarnings("JavaUtilDate") // JDBC is made of these classes
+final class JdbcValues {
+  /** The length of a stream for which none is given. */
+  static final long TO_THE_END = Long.MIN_VALUE;
+
+  private JdbcValues() {}
+
+  /** The zone in which a Date or Time is a day or a time of day. */
+  static ZoneId zone(Calendar calendar) {
+    return (calendar == null ? TimeZone.getDefault() : calendar.getTimeZone()).toZoneId();
+  }
+
+  /** A value for a parameter, which later changes of the given object do not affect. */
+  static Object toEngine(Object value, Calendar calendar) throws SQLException {
+    if (value == null || value instanceof Number || value instanceof String) {
+      return value;
+    } else if (value instanceof java.util.Date time) {
+      return time(time, calendar);
+    } else if (value instanceof Calendar time) {
+      return time.toInstant();
+    } else if (value instanceof byte[] bytes) {
+      return bytes.clone();
+    } else if (value instanceof Array array) {
+      return toEngine(array.getArray(), calendar);
+    } else if (value instanceof Blob blob) {
+      return read(blob.getBinaryStream(), TO_THE_END);
+    } else if (value instanceof Clob clob) {
+      return read(clob.getCharacterStream(), TO_THE_END);
+    } else if (value instanceof Map<?, ?> map) {
+      Map<Object, Object> copy = new LinkedHashMap<>();
+      for (Map.Entry<?, ?> entry : map.entrySet()) {
+        copy.put(toEngine(entry.getKey(), calendar), toEngine(entry.getValue(), calendar));
+      }
+      return copy;
+    } else if (value instanceof Collection<?> elements) {
+      return toEngine(elements.toArray(), calendar);
+    } else if (value.getClass().isArray()) {
+      List<Object> copy = new ArrayList<>();
+      for (int i = 0; i < java.lang.reflect.Array.getLength(value); i++) {
+        copy.add(toEngine(java.lang.reflect.Array.get(value, i), calendar));
+      }
+      return copy;
+    }
+    return value instanceof CharSequence ? value.toString() : value;
+  }
+
+  private static Object time(java.util.Date value, Calendar calendar) {
+    if (value instanceof Date day) {
+      return calendar == null ? day.toLocalDate() : local(value, calendar).toLocalDate();
+    }
+    return value instanceof Time ? local(value, calendar).toLocalTime() : value.toInstant();
+  }
+
+  private static LocalDateTime local(java.util.Date value, Calendar calendar) {
+    return LocalDateTime.ofInstant(Instant.ofEpochMilli(value.getTime()), zone(calendar));
+  }
+
+  static Date date(LocalDate day, Calendar calendar) {
+    return calendar == null
+        ? Date.valueOf(day)
+        : new Date(day.atStartOfDay(zone(calendar)).toInstant().toEpochMilli());
+  }
+
+  static Time time(LocalTime time, Calendar calendar) {
+    return new Time(time.atDate(LocalDate.EPOCH).atZone(zone(calendar)).toInstant().toEpochMilli());
+  }
+
+  static byte[] read(InputStream in, long length) throws SQLException {
+    if (in == null) {
+      return null;
+    }
+    byte[] bytes = Errors.translated(() -> in.readNBytes(most(length)));
+    requireLength(bytes.length, length);
+    return bytes;
+  }
+
+  static String read(Reader in, long length) throws SQLException {
+    if (in == null) {
+      return null;
+    }
+    StringBuilder text = new StringBuilder();
+    char[] chunk = new char[8192];
+    int count = 0;
+    while (count >= 0 && text.length() < most(length)) {
+      int wanted = Math.min(chunk.length, most(length) - text.length());
+      count = Errors.translated(() -> in.read(chunk, 0, wanted));
+      text.append(chunk, 0, Math.max(count, 0));
+    }
+    requireLength(text.length(), length);
+    return text.toString();
+  }
+
+  private static int most(long length) {
+    return length == TO_THE_END ? Integer.MAX_VALUE : (int) Math.min(length, Integer.MAX_VALUE);
+  }
+
+  private static void requireLength(int found, long length) throws SQLException {
+    if (length != TO_THE_END && found != length) {
+      throw Errors.usage("a stream has the length " + found + ", expected " + length);
+    }
+  }
+
+  static void requireNoTypeMap(Map<String, Class<?>> types) throws SQLException {
+    if (types != null && !types.isEmpty()) {
+      throw Errors.unsupported("a map of user-defined types");
+    }
+  }
+}

@@ -1,0 +1,65 @@
+package io.coppice.jdbc;
+
+import io.coppice.engine.Engine;
+import io.coppice.engine.Storage;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.statement.Column;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.query.system.SystemTables;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * A table as {@link DatabaseMetaData} lists it.
+ *
+ * @param key the expressions of its primary key
+ */
+record ListedTable(
+    String database,
+    String name,
+    String kind,
+    Optional<String> comment,
+    List<ColumnDefinition> columns,
+    Map<String, String> columnComments,
+    List<Expression> key) {
+  static final String SYSTEM = "SYSTEM TABLE";
+  static final String ORDINARY = "TABLE";
+
+  /** The tables of an engine and the system tables, by database and name. */
+  static Stream<ListedTable> all(Engine engine) {
+    return Stream.concat(
+            engine.storages().stream().map(ListedTable::of),
+            SystemTables.all().stream().map(ListedTable::of))
+        .sorted(Comparator.comparing(ListedTable::database).thenComparing(ListedTable::name));
+  }
+
+  private static ListedTable of(Storage table) {
+    Map<String, String> comments = new HashMap<>();
+    for (Column column : table.create().columns()) {
+      column.comment().ifPresent(comment -> comments.put(column.name(), comment));
+    }
+    return new ListedTable(
+        table.name().database().orElseThrow(),
+        table.name().table(),
+        ORDINARY,
+        table.create().comment(),
+        table.columns(),
+        comments,
+        table.definition().primaryKey());
+  }
+
+  private static ListedTable of(SystemTables.SystemTable table) {
+    return new ListedTable(
+        SystemTables.DATABASE,
+        table.name(),
+        SYSTEM,
+        Optional.empty(),
+        table.columns().stream().map(c -> ColumnDefinition.of(c.name(), c.type())).toList(),
+        Map.of(),
+        List.of());
+  }
+}

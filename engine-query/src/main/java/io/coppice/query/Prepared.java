@@ -1,0 +1,131 @@
+package io.coppice.query;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.parse.Script;
+import io.coppice.language.parse.Template;
+import io.coppice.language.statement.Insert;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * A statement with parameters, {@code ?} or {@code {name:Type}}, parsed once by {@link
+ * Session#prepare}. Values are bound as constants and never become part of its text.
+ *
+ * <pre>{@code
+ * Prepared late = session.prepare("SELECT count() FROM f WHERE origin = ? AND delay > ?");
+ * try (QueryResult result = late.execute("SFO", 60)) { … }
+ * }</pre>
+ *
+ * <p>Confined to the thread of its session. It needs no closing.
+ */
+public final class Prepared {
+  private final Session session;
+  private final Template template;
+  private final List<List<Template.Cell>> rows;
+
+  Prepared(Session session, String sql) {
+    this.session = session;
+    template = new Template(sql);
+    rows = template.rows();
+  }
+
+  /** The parameters in the order of their first appearance. */
+  public List<Template.Parameter> parameters() {
+    return template.parameters();
+  }
+
+  /** Whether this is an INSERT … VALUES with parameters, for which there are {@link #batch}es. */
+  public boolean insertsValues() {
+    return !rows.isEmpty();
+  }
+
+  /** Runs the statement with a value for each parameter. The caller closes the result. */
+  public QueryResult execute(Object... values) throws IOException {
+    requireCount(values);
+    if (!insertsValues()) {
+      return session.execute(template.bind(index -> expression(values, index)));
+    }
+    InsertBatch batch = batch(values);
+    batch.add(values);
+    return batch.execute();
+  }
+
+  /** Runs the statement with values by name. Values that it does not name are ignored. */
+  public QueryResult executeNamed(Map<String, ?> values) throws IOException {
+    Object[] ordered = new Object[parameters().size()];
+    for (int i = 0; i < ordered.length; i++) {
+      Optional<String> name = parameters().get(i).name().filter(values::containsKey);
+      if (name.isEmpty()) {
+        throw EngineException.of(
+            ErrorCode.UNKNOWN_QUERY_PARAMETER, "%s has no value by name", described(i));
+      }
+      ordered[i] = values.get(name.get());
+    }
+    return execute(ordered);
+  }
+
+  /**
+   * An empty batch for the table's present columns.
+   *
+   * @throws EngineException BAD_ARGUMENTS unless the statement {@link #insertsValues} and names its
+   *     table and columns without parameters
+   */
+  public InsertBatch batch() {
+    if (!insertsValues() || parameters().stream().anyMatch(Template.Parameter::identifier)) {
+      throw new EngineException(
+          ErrorCode.BAD_ARGUMENTS,
+          "only INSERT … VALUES with parameters for values, and none for names, has batches");
+    }
+    return batch(null);
+  }
+
+  /** A batch for the statement whose head has these values; null if it may have no parameter. */
+  private InsertBatch batch(Object[] values) {
+    Script.Item head =
+        template.bind(
+            index -> {
+              if (values == null) {
+                throw EngineException.of(
+                    ErrorCode.BAD_QUERY_PARAMETER, "%s must stand in VALUES", described(index));
+              }
+              return expression(values, index);
+            });
+    return new InsertBatch(session, this, (Insert) head.statement(), rows);
+  }
+
+  void requireCount(Object[] values) {
+    if (values.length != parameters().size()) {
+      throw EngineException.of(
+          values.length < parameters().size()
+              ? ErrorCode.UNKNOWN_QUERY_PARAMETER
+              : ErrorCode.BAD_QUERY_PARAMETER,
+          "the statement has %d parameters, and %d values were given",
+          parameters().size(),
+          values.length);
+    }
+  }
+
+  Expression expression(Object[] values, int index) {
+    Template.Parameter parameter = parameters().get(index);
+    Object value = values[index];
+    try {
+      if (parameter.identifier() && !(value instanceof String name && !name.isEmpty())) {
+        throw new EngineException(
+            ErrorCode.BAD_QUERY_PARAMETER, "an identifier must be a String that is not empty");
+      }
+      return parameter.type().isPresent()
+          ? BoundValues.typed(value, parameter.type().get(), session.zone())
+          : BoundValues.untyped(value);
+    } catch (EngineException e) {
+      throw e.within(described(index));
+    }
+  }
+
+  private String described(int index) {
+    return "parameter " + parameters().get(index).name().orElse(Integer.toString(index + 1));
+  }
+}
