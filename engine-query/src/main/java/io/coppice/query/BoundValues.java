@@ -178,16 +178,16 @@ final class BoundValues {
               : new DataType.Time64Type(scale(time.toNanosPart()));
       ColumnValues.of(type, ZoneOffset.UTC).set(0, time);
       Duration length = time.abs();
-      return ofText(
+      String seconds =
           String.format(
               Locale.ROOT,
-              "%s%02d:%02d:%02d.%09d",
+              "%s%02d:%02d:%02d",
               time.isNegative() ? "-" : "",
               length.toHours(),
               length.toMinutesPart(),
-              length.toSecondsPart(),
-              length.toNanosPart()),
-          type);
+              length.toSecondsPart());
+      String fraction = String.format(Locale.ROOT, ".%09d", length.toNanosPart());
+      return ofText(type == PlainType.TIME ? seconds : seconds + fraction, type);
     }
     throw unknown(value);
   }
