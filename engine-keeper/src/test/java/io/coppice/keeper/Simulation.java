@@ -113,6 +113,10 @@ final class Simulation {
   }
 
   void send(int from, int to, byte[] message) {
+    if (to < 1 || to > members.size()) {
+      fail(new AssertionError("member " + from + " sends to " + to + ", which does not exist"));
+      return;
+    }
     trace = (trace * 31 + Arrays.hashCode(message)) * 31 + nowMillis();
     if (!cut.isEmpty() && cut.contains(List.of(from, to)) || faulty && random.nextInt(200) == 0) {
       return;

@@ -11,6 +11,7 @@ import io.coppice.keeper.raft.ReplicaConfig;
 import io.coppice.keeper.store.LogContents;
 import java.io.IOException;
 import java.util.Map;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -42,9 +43,22 @@ class SimulationTest {
     long first = Long.getLong("coppice.keeper.first", 0);
     int count = Integer.getInteger("coppice.keeper.seeds", Sweep.size(15, 300));
     Map<String, Long> counts = new TreeMap<>();
+    SortedMap<Long, Throwable> failures = new TreeMap<>();
     for (long seed :
         only != null ? new long[] {only} : LongStream.range(first, first + count).toArray()) {
-      faulty(seed).counts.forEach((what, times) -> counts.merge(what, times, Long::sum));
+      try {
+        faulty(seed).counts.forEach((what, times) -> counts.merge(what, times, Long::sum));
+      } catch (AssertionError | RuntimeException e) {
+        System.out.println("failed: -Dcoppice.seed=" + seed + ": " + e);
+        failures.put(seed, e);
+      }
+      if (seed % 1000 == 999) {
+        System.out.println("keeper simulation: up to seed " + seed);
+      }
+    }
+    if (!failures.isEmpty()) {
+      throw new AssertionError(
+          "these seeds fail: " + failures.keySet(), failures.get(failures.firstKey()));
     }
     System.out.println(
         "keeper simulation, "
@@ -63,6 +77,12 @@ class SimulationTest {
               "watch events",
               "equal snapshots");
     }
+  }
+
+  /** In this seed a member has no leader when it acknowledges a snapshot. */
+  @Test
+  void nothingIsSentToAnUnknownLeader() {
+    assertThat(faulty(9474).counts).containsKey("snapshot installs");
   }
 
   @Test

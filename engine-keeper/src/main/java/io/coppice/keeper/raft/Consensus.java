@@ -162,6 +162,11 @@ final class Consensus implements RaftStore, StateMachine, Transport {
 
   @Override
   public void send(RaftEndpoint target, RaftMessage message) {
+    if (target == null) {
+      // MicroRaft acknowledges a snapshot to its leader, and installing it can make it forget the
+      // leader. To the leader this is a lost message.
+      return;
+    }
     loop.guard(
         () -> {
           int member = Endpoint.idOf(target);
