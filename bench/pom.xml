@@ -75,6 +75,11 @@
     </dependency>
     <dependency>
       <groupId>io.coppice</groupId>
+      <artifactId>engine-jdbc</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.coppice</groupId>
       <artifactId>data-fixtures</artifactId>
     </dependency>
     <dependency>

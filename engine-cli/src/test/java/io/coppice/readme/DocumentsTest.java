@@ -61,7 +61,7 @@ class DocumentsTest {
       System.setOut(before);
     }
     assertThat(printed.toString(StandardCharsets.UTF_8).lines())
-        .containsExactly("origin\tlate", "SFO\t2", "3 flights in 1 part");
+        .containsExactly("2 late flights from SFO");
   }
 
   @Test

@@ -1,27 +1,27 @@
 package io.coppice.readme;
 
+import io.coppice.engine.Appender;
 import io.coppice.engine.Engine;
-import io.coppice.engine.Table;
-import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
 import java.nio.file.Path;
 
 /** The program of the README, which a test compares with this file. */
 public class LateFlights {
   public static void main(String[] arguments) throws Exception {
+    record Late(String origin, long flights) {}
     try (Engine engine = Engine.open(Path.of(arguments[0]))) { // a data directory, made if need be
       Session session = new Session(engine);
       String columns = "(origin String, delay Int16)";
-      session.execute("CREATE TABLE f " + columns + " ENGINE = MergeTree ORDER BY origin").close();
-      session.execute("INSERT INTO f VALUES ('SFO', 75), ('JFK', 3), ('SFO', 30 * 3)").close();
-      String sql = "SELECT origin, count() AS late FROM f WHERE delay > 60 GROUP BY origin";
-      try (QueryResult late = session.execute(sql)) {
-        while (late.next()) {
-          System.out.print(late.batch().contentToTSVString()); // Arrow, valid until the next next()
-        }
+      session.update("CREATE TABLE f " + columns + " ENGINE = MergeTree ORDER BY origin");
+      try (Appender flights = engine.table("f").appender()) {
+        flights.append("SFO", 75);
+        flights.append("JFK", 3);
+        flights.append("SFO", 90);
+      } // the rows are durable now
+      String sql = "SELECT origin, count() AS flights FROM f WHERE delay > ? GROUP BY origin";
+      for (Late late : session.query(Late.class, sql, 60)) {
+        System.out.println(late.flights() + " late flights from " + late.origin());
       }
-      Table flights = engine.table("f"); // insert(VectorSchemaRoot) and scan() are Arrow both ways
-      System.out.println(flights.rowCount() + " flights in " + flights.parts().size() + " part");
     }
   }
 }
