@@ -189,6 +189,7 @@ public class JavaClients {
 
   /** Every value of the row with a random key. */
   @Benchmark
+  @Warmup(iterations = 12, time = 2)
   public void pointRead(Blackhole values) throws SQLException {
     long id = random.nextInt(ROWS);
     point.setLong(1, id);

@@ -15,6 +15,7 @@ import java.time.ZoneOffset;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -47,6 +48,8 @@ import org.apache.arrow.vector.types.pojo.Schema;
  * owner closes it, or else the engine does when it is closed.
  */
 public final class Appender implements AutoCloseable {
+  private static final System.Logger LOG = System.getLogger(Appender.class.getName());
+
   /** Stands for any longer delay, so that sums of nanoseconds do not overflow. */
   private static final Duration LONGEST_DELAY = Duration.ofDays(36_500);
 
@@ -240,8 +243,12 @@ public final class Appender implements AutoCloseable {
   public CompletableFuture<Void> committed() {
     lock.lock();
     try {
-      CompletableFuture<Void> last = filling.rowCount() > 0 ? fillingDone : writingDone;
-      return last.isDone() ? last.copy() : last.whenCompleteAsync((done, failed) -> {});
+      if (failure != null) {
+        return CompletableFuture.failedFuture(failed());
+      }
+      return committedRows == appendedRows
+          ? CompletableFuture.completedFuture(null)
+          : (filling.rowCount() > 0 ? fillingDone : writingDone).copy();
     } finally {
       lock.unlock();
     }
@@ -335,8 +342,9 @@ public final class Appender implements AutoCloseable {
     try {
       failure = problem;
       if (failure != null) {
-        writingDone.completeExceptionally(failed());
-        fillingDone.completeExceptionally(failed());
+        LOG.log(System.Logger.Level.WARNING, failed().getMessage());
+        announce(writingDone, Optional.of(failed()));
+        announce(fillingDone, Optional.of(failed()));
       }
       stopped = true;
       changed.signalAll();
@@ -382,13 +390,25 @@ public final class Appender implements AutoCloseable {
     }
   }
 
+  /** Completes a batch's future on another thread, so that callers' actions hold up no write. */
+  private static void announce(CompletableFuture<Void> batch, Optional<EngineException> problem) {
+    if (batch.getNumberOfDependents() > 0) {
+      batch
+          .defaultExecutor()
+          .execute(
+              () ->
+                  problem.ifPresentOrElse(
+                      batch::completeExceptionally, () -> batch.complete(null)));
+    }
+  }
+
   private void giveBack(RowBuffer batch) {
     lock.lock();
     try {
       committedRows += batch.rowCount();
       batch.clear();
       spare = batch;
-      writingDone.complete(null);
+      announce(writingDone, Optional.empty());
       changed.signalAll();
     } finally {
       lock.unlock();

@@ -63,7 +63,7 @@ public final class Template {
   public Template(String text) {
     Parser.bound(text);
     this.text = text;
-    tokens = Placeholder.tokens(text);
+    tokens = text.contains("?") || text.contains("{") ? Placeholder.tokens(text) : List.of();
     boolean any = tokens.stream().anyMatch(token -> token instanceof Placeholder);
     tree = any ? parse(identifier -> identifier.name) : null;
     plain = tree == null ? Optional.of(Script.one(text)) : Optional.empty();
