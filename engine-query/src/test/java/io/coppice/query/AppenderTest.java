@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.SimTime;
+import io.coppice.distributed.cluster.Cluster;
 import io.coppice.engine.Appender;
 import io.coppice.engine.AppenderSettings;
 import io.coppice.engine.Engine;
@@ -216,6 +217,22 @@ class AppenderTest {
     open();
     assertThat(query(String.class, "SELECT (count(), uniqExact(n)) FROM t"))
         .containsExactly("(50000,50000)");
+  }
+
+  @Test
+  void aDistributedTableTakesAppendedRows() throws IOException {
+    engine.close();
+    Cluster one = Cluster.of("one", Cluster.Shard.of(Cluster.Replica.thisEngine()));
+    engine = Engine.open(EngineConfig.at(directory).withClusters(one));
+    session = new Session(engine);
+    table("n UInt8");
+    session.update("CREATE TABLE d AS t ENGINE = Distributed(one, default, t)");
+    try (Appender appender = engine.appender(Engine.tableName("d"), AppenderSettings.DEFAULT)) {
+      appender.append(200);
+    }
+    session.update("INSERT INTO d VALUES (?)", 201);
+    assertThat(session.query(int.class, "SELECT n FROM d WHERE n > ? ORDER BY n", 0))
+        .containsExactly(200, 201);
   }
 
   @Test

@@ -9,11 +9,13 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.EdgeValues;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -168,6 +170,39 @@ class ParametersTest {
         .containsExactly(instant);
     assertThat(text("SELECT count() FROM t WHERE at < ?", instant.plusMillis(1))).isEqualTo("1");
     assertThat(text("SELECT count() FROM t WHERE at >= ?", instant.plusMillis(1))).isEqualTo("0");
+  }
+
+  @Test
+  void parametersPruneByThePrimaryKey() throws IOException {
+    Instant at = Instant.ofEpochSecond(500);
+    Map<String, List<?>> keys =
+        Map.of(
+            "UInt64", List.of(500),
+            "Decimal(9, 2)", List.of(new BigDecimal("500.0")),
+            "Date", List.of(LocalDate.ofEpochDay(500)),
+            "Date32", List.of(LocalDate.ofEpochDay(500)),
+            "DateTime('Asia/Tokyo')",
+                List.of(
+                    at, at.minusMillis(1), at.atZone(ZoneId.of("Asia/Tokyo")).toLocalDateTime()),
+            "DateTime64(3)", List.of(at, at.minusMillis(1)));
+    List<String> wrong = new ArrayList<>();
+    for (Map.Entry<String, List<?>> key : keys.entrySet()) {
+      session.update(
+          "CREATE OR REPLACE TABLE t (k "
+              + key.getKey()
+              + ", n UInt64) ENGINE = MergeTree ORDER BY k"
+              + " SETTINGS index_granularity = 10");
+      session.update("INSERT INTO t SELECT number, number FROM numbers(510)");
+      for (Object value : key.getValue()) {
+        assertThat(session.query(int.class, "SELECT n FROM t WHERE k >= ?", value))
+            .as(key.getKey())
+            .hasSize(10);
+        if (session.read().rows() > 30) {
+          wrong.add(key.getKey() + " by " + value + " read " + session.read().rows());
+        }
+      }
+    }
+    assertThat(wrong).isEmpty();
   }
 
   @Test
