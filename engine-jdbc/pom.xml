@@ -12,6 +12,7 @@
 
   <properties>
     <module.name>io.coppice.jdbc</module.name>
+    <spring.version>7.0.11</spring.version>
   </properties>
 
   <dependencies>
@@ -61,7 +62,13 @@
     <dependency>
       <groupId>org.springframework</groupId>
       <artifactId>spring-jdbc</artifactId>
-      <version>7.0.11</version>
+      <version>${spring.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-tx</artifactId>
+      <version>${spring.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
