@@ -34,6 +34,7 @@
     <module>engine-jdbc</module>
     <module>engine-simulation</module>
     <module>engine-s3</module>
+    <module>engine-calcite</module>
     <module>engine-server</module>
     <module>engine-cli</module>
     <module>examples</module>
@@ -156,6 +157,11 @@
       <dependency>
         <groupId>io.coppice</groupId>
         <artifactId>engine-s3</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.coppice</groupId>
+        <artifactId>engine-calcite</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

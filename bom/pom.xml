@@ -78,6 +78,11 @@
       </dependency>
       <dependency>
         <groupId>io.coppice</groupId>
+        <artifactId>engine-calcite</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.coppice</groupId>
         <artifactId>engine-parts</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -1,0 +1,72 @@
+package io.coppice.calcite;
+
+import org.apache.calcite.runtime.Bindable;
+import org.apache.calcite.prepare.CalciteCatalogReader;
+import org.apache.calcite.jdbc.CalcitePrepare;
+import org.apache.calcite.prepare.CalcitePrepareImpl;
+import org.apache.calcite.plan.Context;
+import org.apache.calcite.adapter.enumerable.EnumerableConvention;
+import org.apache.calcite.adapter.enumerable.EnumerableRel;
+import java.util.List;
+import org.apache.calcite.rel.RelCollation;
+import org.apache.calcite.plan.RelOptCluster;
+import org.apache.calcite.plan.RelOptPlanner;
+import org.apache.calcite.plan.RelOptUtil;
+import org.apache.calcite.rel.RelRoot;
+import org.apache.calcite.rex.RexBuilder;
+
+import java.lang.reflect.Type;
+import org.apache.calcite.avatica.Meta;
+import org.apache.calcite.tools.Program;
+/** Prepares the statements of a {@link CoppiceCalciteDriver} connection. */
+final class CoppicePrepare extends CalcitePrepareImpl {
+  @Override
+  protected CalcitePreparingStmt getPreparingStmt(
+      Context context, Type elementType, CalciteCatalogReader catalog, RelOptPlanner planner) {
+    RelOptCluster cluster = createCluster(planner, new RexBuilder(context.getTypeFactory()));
+    EnumerableRel.Prefer prefer = elementType == Object[].class ? EnumerableRel.Prefer.ARRAY : EnumerableRel.Prefer.CUSTOM;
+    return new Preparing(this, context, catalog, prefer, cluster);
+  }
+
+  private static final class Preparing extends CalcitePreparingStmt {
+    Preparing(
+        CoppicePrepare prepare,
+        CalcitePrepare.Context context,
+        CalciteCatalogReader catalog,
+        EnumerableRel.Prefer prefer,
+        RelOptCluster cluster) {
+      super(
+          prepare, context, catalog, context.getTypeFactory(), context.getRootSchema(), prefer, cluster,
+          EnumerableConvention.INSTANCE, prepare.createConvertletTable());
+    }
+
+    @Override
+    protected Program getProgram() {
+      return Planning.PROGRAM;
+    }
+
+    @Override
+    protected PreparedResult implement(RelRoot root) {
+      if (!(root.rel instanceof EnumerableScan scan) || !root.isRefTrivial()) {
+        return super.implement(root);
+      }
+      List<RelCollation> collations = root.collation.getFieldCollations().isEmpty() ? List.of() : List.of(root.collation);
+      return new PreparedResultImpl(scan.getRowType(), parameterRowType, fieldOrigins, collations, scan, null, false) {
+        @Override
+        public String getCode() {
+          return RelOptUtil.toString(scan);
+        }
+
+        @Override
+        public Bindable<Object> getBindable(Meta.CursorFactory cursors) {
+          return scan::rows;
+        }
+
+        @Override
+        public Type getElementType() {
+          return scan.getRowType().getFieldCount() == 1 ? Object.class : Object[].class;
+        }
+      };
+    }
+  }
+}

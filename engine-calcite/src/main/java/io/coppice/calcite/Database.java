@@ -1,0 +1,31 @@
+package io.coppice.calcite;
+
+import org.apache.arrow.memory.BufferAllocator;
+import java.io.IOException;
+import java.util.List;
+
+import io.coppice.engine.scan.TableScan;
+/** The MergeTree tables behind a schema. Thread-safe. */
+interface Database {
+  List<String> tables() throws IOException;
+
+  /** A scan whose plans are read. */
+  TableScan scan(String table);
+
+  /** A scan whose plans only give estimates, so they need no lease. */
+  default TableScan estimate(String table) {
+    return scan(table);
+  }
+
+  /** Memory for one read. The caller closes it. */
+  BufferAllocator newAllocator();
+
+  /** Runs an insert with the table open for writing, and gives its row count. */
+  long write(String table, Writing writing) throws IOException;
+
+  /** An insert. */
+  @FunctionalInterface
+  interface Writing {
+    long into(io.coppice.engine.Table table, BufferAllocator allocator) throws IOException;
+  }
+}

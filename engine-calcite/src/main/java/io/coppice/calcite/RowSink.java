@@ -1,0 +1,76 @@
+package io.coppice.calcite;
+
+import io.coppice.parts.table.ArrowMapping;
+import org.apache.arrow.memory.BufferAllocator;
+import io.coppice.parts.table.ColumnDefinition;
+import org.apache.calcite.linq4j.Enumerable;
+import org.apache.calcite.linq4j.Enumerator;
+import java.io.IOException;
+import org.apache.calcite.linq4j.Linq4j;
+import java.util.List;
+import org.apache.calcite.rel.type.RelDataTypeFactory;
+import io.coppice.parts.row.RowBuffer;
+import io.coppice.engine.TableInsert;
+import java.io.UncheckedIOException;
+import org.apache.arrow.vector.VectorSchemaRoot;
+import java.time.ZoneOffset;
+
+import java.util.function.Function;
+import org.apache.arrow.vector.types.pojo.Schema;
+/** Writes the rows of an INSERT. They become visible together, and not at all if one is refused. */
+record RowSink(CoppiceTable table, List<ColumnDefinition> columns, RelDataTypeFactory types)
+    implements Function<Enumerable<Object>, Enumerable<Object>> {
+  private static final int BATCH_ROWS = 65_536;
+  private static final long BATCH_BYTES = 16L << 20;
+
+  /**
+   * @param rows arrays, or bare values if there is one column
+   * @return the one row with their count
+   */
+  @Override
+  public Enumerable<Object> apply(Enumerable<Object> rows) {
+    try {
+      return Linq4j.singletonEnumerable(
+          table.database().write(table.name(), (target, allocator) -> {
+            try (TableInsert insert = target.insert()) {
+              insert.ofColumns(columns.stream().map(ColumnDefinition::name).toList());
+              long count = copy(rows, insert, allocator);
+              insert.finish();
+              return count;
+            }
+          }));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private long copy(Enumerable<Object> rows, TableInsert insert, BufferAllocator allocator) throws IOException {
+    List<TypeMapping> mappings = columns.stream().map(column -> TypeMapping.of(column.type(), types)).toList();
+    Schema schema = new Schema(columns.stream().map(column -> ArrowMapping.field(column.name(), column.type())).toList());
+    RowBuffer buffer = new RowBuffer(schema, ZoneOffset.UTC);
+    long count = 0;
+    try (Enumerator<Object> each = rows.enumerator()) {
+      for (; each.moveNext(); count++) {
+        Object row = each.current();
+        for (int i = 0; i < mappings.size(); i++) {
+          buffer.add(mappings.get(i).write(row instanceof Object[] values ? values[i] : row));
+        }
+        buffer.endRow();
+        if (buffer.rowCount() == BATCH_ROWS || buffer.sizeBytes() >= BATCH_BYTES) {
+          flush(buffer, insert, allocator);
+        }
+      }
+    }
+    flush(buffer, insert, allocator);
+    return count;
+  }
+
+  private static void flush(RowBuffer buffer, TableInsert insert, BufferAllocator allocator) throws IOException {
+    if (buffer.rowCount() > 0) {
+      try (VectorSchemaRoot batch = buffer.toBatch(allocator)) {
+        insert.add(batch);
+      }
+      buffer.clear();
+    }
+  }
+}

@@ -1,0 +1,140 @@
+package io.coppice.calcite;
+
+import java.util.ArrayDeque;
+import java.util.concurrent.atomic.AtomicBoolean;
+import io.coppice.parts.scan.BatchStream;
+import io.coppice.base.error.Closing;
+import org.apache.calcite.DataContext;
+import java.util.Deque;
+import io.coppice.base.error.EngineException;
+import org.apache.calcite.linq4j.Enumerator;
+import io.coppice.base.error.ErrorCode;
+import org.apache.calcite.runtime.FlatLists;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import org.apache.calcite.rel.type.RelDataTypeFactory;
+import io.coppice.parts.row.RowCursor;
+import io.coppice.engine.scan.ScanPlan;
+import java.io.UncheckedIOException;
+
+import io.coppice.engine.scan.TableScan;
+/**
+ * The rows of one snapshot: arrays, or bare values if there is one column. The snapshot is taken
+ * for the first row, and released after the last one or a failure. Confined to one thread.
+ */
+final class ScanEnumerator implements Enumerator<Object> {
+  private final ScanRequest request;
+  private final DataContext context;
+  private final TypeMapping[] mappings;
+  private final AtomicBoolean cancelled;
+  private final Deque<AutoCloseable> owned = new ArrayDeque<>();
+  private RowCursor cursor;
+  private Object current;
+  private boolean ended;
+
+  ScanEnumerator(ScanRequest request, RelDataTypeFactory types, DataContext context) {
+    this.request = request;
+    this.context = context;
+    this.mappings = request.columns().stream().map(column -> TypeMapping.of(column.type(), types)).toArray(TypeMapping[]::new);
+    this.cancelled = Objects.requireNonNullElseGet(DataContext.Variable.CANCEL_FLAG.get(context), AtomicBoolean::new);
+  }
+
+  @Override
+  public boolean moveNext() {
+    if (ended) {
+      return false;
+    }
+    boolean more = false;
+    try {
+      if (request.counting()) {
+        current = count();
+        return true;
+      }
+      more = nextRow();
+      return more;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    } finally {
+      if (!more) {
+        close();
+      }
+    }
+  }
+
+  private <T extends AutoCloseable> T own(T resource) {
+    owned.push(resource);
+    return resource;
+  }
+
+  private ScanPlan plan() throws IOException {
+    return own(request.toScan(context).plan());
+  }
+
+  private BatchStream open(ScanPlan plan) {
+    return own(plan.open(own(request.table().database().newAllocator())));
+  }
+
+  private long count() throws IOException {
+    ScanPlan plan = plan();
+    if (plan.exactRows().isPresent()) {
+      return plan.exactRows().getAsLong();
+    }
+    long count = 0;
+    for (BatchStream batches = open(plan); batches.next(); checkCancelled()) {
+      count += batches.batch().getRowCount();
+    }
+    return count;
+  }
+
+  private boolean nextRow() throws IOException {
+    checkCancelled();
+    if (cursor == null) {
+      cursor = RowCursor.of(open(plan()));
+    }
+    if (!cursor.next()) {
+      return false;
+    }
+    if (mappings.length <= 1) {
+      current = mappings.length == 0 ? FlatLists.COMPARABLE_EMPTY_LIST : mappings[0].read(cursor.get(0));
+      return true;
+    }
+    Object[] row = new Object[mappings.length];
+    for (int i = 0; i < row.length; i++) {
+      row[i] = mappings[i].read(cursor.get(i));
+    }
+    current = row;
+    return true;
+  }
+
+  private void checkCancelled() {
+    if (cancelled.get()) {
+      throw new EngineException(
+          ErrorCode.QUERY_WAS_CANCELLED, "the scan of table " + request.table().name() + " was cancelled");
+    }
+  }
+
+  @Override
+  public Object current() {
+    return current;
+  }
+
+  @Override
+  public void reset() {
+    close();
+    ended = false;
+  }
+
+  @Override
+  public void close() {
+    ended = true;
+    cursor = null;
+    List<AutoCloseable> all = List.copyOf(owned);
+    owned.clear();
+    try {
+      Closing.all(all);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,198 @@
+package io.coppice.calcite;
+
+import org.apache.calcite.sql.type.SqlTypeUtil;
+
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import io.coppice.language.type.DataType;
+import java.time.format.DateTimeFormatter;
+import java.time.Duration;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import java.net.InetAddress;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import io.coppice.language.type.PlainType;
+import org.apache.calcite.rel.type.RelDataType;
+import org.apache.calcite.rel.type.RelDataTypeFactory;
+import org.apache.calcite.rel.type.RelDataTypeSystem;
+import java.math.RoundingMode;
+import org.apache.calcite.sql.type.SqlTypeName;
+import java.util.UUID;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeParseException;
+
+import java.util.function.UnaryOperator;
+import com.google.common.net.InetAddresses;
+import org.apache.calcite.avatica.util.ByteString;
+/**
+ * How a ClickHouse type appears in Calcite. No value loses anything: a type that Calcite cannot
+ * hold becomes a wider one or text.
+ *
+ * @param reading from the Java value that a row cursor gives to Calcite's internal form
+ * @param writing the other way
+ */
+record TypeMapping(RelDataType type, UnaryOperator<Object> reading, UnaryOperator<Object> writing) {
+  private static final UnaryOperator<Object> SAME = value -> value;
+
+  /** Calcite's timestamps are milliseconds. */
+  private static final int MOST_TIMESTAMP_SCALE = 3;
+
+  Object read(Object value) {
+    return value == null ? null : reading.apply(value);
+  }
+
+  Object write(Object value) {
+    return value == null ? null : writing.apply(value);
+  }
+
+  static TypeMapping of(DataType declared, RelDataTypeFactory types) {
+    TypeMapping bare = ofBare(declared.bare(), types);
+    boolean nullable = declared.storage().nullable() || declared.bare() == PlainType.NOTHING;
+    return new TypeMapping(types.createTypeWithNullability(bare.type, nullable), bare.reading, bare.writing);
+  }
+
+  private static TypeMapping ofBare(DataType type, RelDataTypeFactory types) {
+    if (type instanceof PlainType plain) {
+      return ofPlain(plain, types);
+    } else if (type instanceof DataType.DecimalType decimal) {
+      return same(decimal(decimal.precision(), decimal.scale(), types));
+    } else if (type instanceof DataType.DateTimeType time) {
+      return timestamp(0, time.zone(), types);
+    } else if (type instanceof DataType.DateTime64Type time) {
+      return timestamp(time.scale(), time.zone(), types);
+    } else if (type instanceof DataType.Time64Type time) {
+      return seconds(time.scale(), types);
+    } else if (type instanceof DataType.ArrayType array) {
+      return list(of(array.element(), types), types);
+    } else if (type instanceof DataType.MapType map) {
+      return map(of(map.key(), types), of(map.value(), types), types);
+    } else if (type instanceof DataType.TupleType tuple) {
+      List<DataType> elements = tuple.elements().stream().map(DataType.Element::type).distinct().toList();
+      return list(of(elements.size() == 1 ? elements.get(0) : PlainType.NOTHING, types), types);
+    } else if (type instanceof DataType.AggregateType) {
+      return new TypeMapping(
+          types.createSqlType(SqlTypeName.VARBINARY),
+          value -> new ByteString((byte[]) value),
+          value -> value instanceof ByteString bytes ? bytes.getBytes() : value);
+    }
+    return same(types.createSqlType(type instanceof DataType.IntervalType ? SqlTypeName.BIGINT : SqlTypeName.VARCHAR));
+  }
+
+  private static TypeMapping ofPlain(PlainType type, RelDataTypeFactory types) {
+    RelDataType text = types.createSqlType(SqlTypeName.VARCHAR);
+    return switch (type) {
+      case BOOL -> same(types.createSqlType(SqlTypeName.BOOLEAN));
+      case INT8 -> same(types.createSqlType(SqlTypeName.TINYINT));
+      case UINT8, INT16 -> same(types.createSqlType(SqlTypeName.SMALLINT));
+      case UINT16, INT32 -> same(types.createSqlType(SqlTypeName.INTEGER));
+      case UINT32, INT64 -> same(types.createSqlType(SqlTypeName.BIGINT));
+      case UINT64, INT128, UINT128, INT256, UINT256 ->
+          new TypeMapping(
+              decimal(BigInteger.ONE.shiftLeft(8 * type.widthBytes()).toString().length(), 0, types),
+              value -> new BigDecimal((BigInteger) value),
+              SAME);
+      case FLOAT32, BFLOAT16 -> same(types.createSqlType(SqlTypeName.REAL));
+      case FLOAT64 -> same(types.createSqlType(SqlTypeName.DOUBLE));
+      case STRING -> same(text);
+      case UUID -> new TypeMapping(text, Object::toString, SAME);
+      case IPV4, IPV6 -> new TypeMapping(text, value -> address((InetAddress) value), SAME);
+      case DATE, DATE32 ->
+          new TypeMapping(
+              types.createSqlType(SqlTypeName.DATE),
+              value -> (int) ((LocalDate) value).toEpochDay(),
+              value -> value instanceof Integer days ? LocalDate.ofEpochDay(days) : value);
+      case TIME -> seconds(0, types);
+      case NOTHING -> same(types.createSqlType(SqlTypeName.ANY));
+    };
+  }
+
+  private static TypeMapping same(RelDataType type) {
+    return new TypeMapping(type, SAME, SAME);
+  }
+
+  /** A cast to a type with too few fractional digits would drop them, so that type is not used. */
+  private static RelDataType decimal(int precision, int scale, RelDataTypeFactory types) {
+    RelDataTypeSystem system = types.getTypeSystem();
+    return scale > system.getMaxScale(SqlTypeName.DECIMAL)
+        ? types.createSqlType(SqlTypeName.ANY)
+        : types.createSqlType(
+            SqlTypeName.DECIMAL, Math.min(precision, system.getMaxPrecision(SqlTypeName.DECIMAL)), scale);
+  }
+
+  /** Wall-clock times repeat where clocks go back, so a column with a zone keeps its instants. */
+  private static TypeMapping timestamp(int scale, Optional<String> zone, RelDataTypeFactory types) {
+    if (scale > MOST_TIMESTAMP_SCALE) {
+      DateTimeFormatter format =
+          DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss." + "S".repeat(scale), Locale.ROOT)
+              .withZone(ZoneOffset.UTC);
+      return new TypeMapping(
+          types.createSqlType(SqlTypeName.VARCHAR),
+          value -> format.format((Instant) value),
+          value -> value instanceof String text ? utc(text) : value);
+    }
+    boolean utc = zone.map(name -> ZoneId.of(name).normalized().equals(ZoneOffset.UTC)).orElse(true);
+    return new TypeMapping(
+        types.createSqlType(utc ? SqlTypeName.TIMESTAMP : SqlTypeName.TIMESTAMP_WITH_LOCAL_TIME_ZONE, scale),
+        value -> ((Instant) value).toEpochMilli(),
+        value -> value instanceof Long millis ? Instant.ofEpochMilli(millis) : value);
+  }
+
+  private static Instant utc(String text) {
+    try {
+      return LocalDateTime.parse(text.replace(' ', 'T')).toInstant(ZoneOffset.UTC);
+    } catch (DateTimeParseException e) {
+      throw new EngineException(
+          ErrorCode.CANNOT_PARSE_DATETIME, "'" + text + "' is not like 2026-01-31 23:59:59.123456", e);
+    }
+  }
+
+  /** ClickHouse's Time is a signed duration of up to 999 hours, not a time of day. */
+  private static TypeMapping seconds(int scale, RelDataTypeFactory types) {
+    return new TypeMapping(
+        decimal(7 + scale, scale, types),
+        value -> BigDecimal.valueOf(((Duration) value).toNanos(), 9).setScale(scale, RoundingMode.UNNECESSARY),
+        value ->
+            value instanceof Number number
+                ? Duration.ofNanos(new BigDecimal(number.toString()).movePointRight(9).longValueExact())
+                : value);
+  }
+
+  private static String address(InetAddress address) {
+    byte[] bytes = address.getAddress();
+    String text = InetAddresses.toAddrString(address);
+    // ClickHouse prints an IPv4 address within an IPv6 one in dotted form.
+    return text.matches("::ffff:\\p{XDigit}+:\\p{XDigit}+")
+        ? "::ffff:" + (bytes[12] & 255) + "." + (bytes[13] & 255) + "." + (bytes[14] & 255) + "." + (bytes[15] & 255)
+        : text;
+  }
+
+  private static TypeMapping list(TypeMapping element, RelDataTypeFactory types) {
+    // Avatica's Array.getArray() fails on dates and timestamps that are NOT NULL.
+    boolean nullable = element.type.isNullable() || SqlTypeUtil.isDatetime(element.type);
+    return new TypeMapping(types.createArrayType(types.createTypeWithNullability(element.type, nullable), -1),
+        value -> ((List<?>) value).stream().map(element::read).toList(),
+        value -> value instanceof List<?> list ? list.stream().map(element::write).toList() : value);
+  }
+
+  private static TypeMapping map(TypeMapping key, TypeMapping entry, RelDataTypeFactory types) {
+    return new TypeMapping(
+        types.createMapType(key.type, entry.type),
+        value -> converted((Map<?, ?>) value, key::read, entry::read),
+        value -> value instanceof Map<?, ?> map ? converted(map, key::write, entry::write) : value);
+  }
+
+  private static Map<Object, Object> converted(
+      Map<?, ?> map, UnaryOperator<Object> keys, UnaryOperator<Object> values) {
+    Map<Object, Object> converted = new LinkedHashMap<>();
+    map.forEach((key, value) -> converted.put(keys.apply(key), values.apply(value)));
+    return converted;
+  }
+}
