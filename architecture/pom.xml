@@ -58,6 +58,11 @@
       <artifactId>assertj-core</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.coppice</groupId>
+      <artifactId>engine-calcite</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -62,7 +62,7 @@ final class CalciteFixture implements AutoCloseable {
     Properties properties = new Properties();
     
     properties.setProperty("timeZone", zone);
-    properties.setProperty("fun", "oracle,postgresql");
+    properties.setProperty("fun", "postgresql");
     
     Connection connection =
         DriverManager.getConnection(

@@ -1,5 +1,8 @@
 package io.coppice.calcite;
 
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
 import java.util.Set;
 import java.io.BufferedWriter;
 
@@ -35,8 +38,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class CalciteTpchTest {
   private static final double SCALE = 0.01;
 
-  /** Calcite's own driver searches their join orders for many seconds, or for minutes. */
-  private static final Set<Integer> MANY_JOINS = Set.of(2, 5, 7, 8, 9, 21);
+  
 
   @TempDir static Path directory;
   private static CalciteFixture db;
@@ -111,15 +113,22 @@ class CalciteTpchTest {
     }
   }
 
-  @ParameterizedTest
-  @EnumSource void allQueriesGiveTheAnswersOfDuckDb(Way way) throws Exception {
+  @Test
+  void allQueriesGiveTheAnswersOfDuckDb() throws Exception {
+    assertSameAnswers(Way.COPPICE_DRIVER, IntStream.rangeClosed(1, 22).toArray());
+  }
+
+  /** Calcite's own planner needs many seconds, or minutes, for the joins of the other queries. */
+  @Test
+  void theQueriesWithFewJoinsGiveThemThroughCalcitesOwnDriver() throws Exception {
+    assertSameAnswers(Way.CALCITE_DRIVER, 1, 3, 4, 6, 10, 11, 12, 13, 14, 15, 16, 17, 18, 22);
+  }
+
+  private static void assertSameAnswers(Way way, int... numbers) throws Exception {
     try (Connection calcite = db.connect(way)) {
-      for (int number = 1; number <= 22; number++) {
-if (way == Way.CALCITE_DRIVER && MANY_JOINS.contains(number)) { continue; }
-        long start = System.nanoTime();
+      for (int number : numbers) {
         List<String> expected = CalciteFixture.rows(duckdb, query(number));
         List<String> found = CalciteFixture.rows(calcite, query(number));
-        System.out.println(way + " q" + number + " " + (System.nanoTime() - start) / 1000000); // DEBUG
         assertThat(expected).as("query %d in DuckDB", number).isNotEmpty();
         assertThat(found).as("query %d", number).hasSameSizeAs(expected);
         for (int row = 0; row < found.size(); row++) {

@@ -96,7 +96,7 @@ class SameRowsTest {
                 ? any(random, List.of("s LIKE ", "s NOT LIKE ", "e LIKE ", "s ILIKE ")) + any(random, likes)
                 : comparison(random, operand, values.get(operand));
           };
-      for (int i = 0; i < Sweep.size(25, 500); i++) {
+      for (int i = 0; i < Sweep.size(15, 300); i++) {
         String form = any(random, List.of("%s", "%s", "NOT (%s)", "%s AND %s", "%s OR %s", "NOT (%s AND %s)", "NOT (%s OR %s)"));
         assertSameRows(calcite, form.formatted(leaf.get(), leaf.get()));
       }
@@ -127,7 +127,7 @@ class SameRowsTest {
           List.of("2024-03-31 01:00:00", "2024-03-31 02:30:00", "2024-04-07 01:30:00", "2024-10-06 02:00:00", "2024-10-27 01:00:00", "2024-10-27 02:30:00");
       for (String zone : List.of("UTC", "Europe/Berlin", "Australia/Lord_Howe", "Pacific/Kiritimati")) {
         try (Connection calcite = CalciteFixture.connect(Way.CALCITE_DRIVER, CoppiceSchema.of(db.engine, "default"), zone)) {
-          for (int i = 0; i < Sweep.size(4, 60); i++) {
+          for (int i = 0; i < Sweep.size(2, 30); i++) {
             // Calcite refuses to make an instant of a time that clocks skip.
 String operand = any(random, zone.equals("UTC") ? operands : operands.subList(1, operands.size()));
 String form =

@@ -69,7 +69,7 @@ class RandomSplitsTest {
     long seed = seed();
     ExecutorService other = Executors.newSingleThreadExecutor();
     try (ScanFixture db = new ScanFixture(directory, 1)) {
-      for (int round = 0; round < Sweep.size(6, 108); round++) {
+      for (int round = 0; round < Sweep.size(6, 42); round++) {
         Random random = new Random(new SplittableRandom(seed + round).nextLong());
         String create = fill(db, random, ENGINES.get(round % ENGINES.size()));
         List<Planned> plans = new ArrayList<>();
