@@ -53,6 +53,7 @@
     <zookeeper.version>3.9.5</zookeeper.version>
     <!-- The one that ZooKeeper brings. -->
     <netty.version>4.1.130.Final</netty.version>
+    <calcite.version>1.42.0</calcite.version>
     <curator.version>5.9.0</curator.version>
     <errorprone.version>2.42.0</errorprone.version>
     <gjf.version>1.28.0</gjf.version>
@@ -496,6 +497,21 @@
         <groupId>com.tngtech.archunit</groupId>
         <artifactId>archunit-junit5</artifactId>
         <version>1.5.0</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.calcite</groupId>
+        <artifactId>calcite-core</artifactId>
+        <version>${calcite.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.calcite</groupId>
+        <artifactId>calcite-linq4j</artifactId>
+        <version>${calcite.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.calcite.avatica</groupId>
+        <artifactId>avatica-core</artifactId>
+        <version>1.29.0</version>
       </dependency>
       <dependency>
         <groupId>org.duckdb</groupId>

@@ -12,8 +12,7 @@
 
   <properties>
     <module.name>io.coppice.calcite</module.name>
-    <!-- Calcite's generated code depends on Janino's version: run this module's tests when either changes. -->
-    <calcite.version>1.42.0</calcite.version>
+    <!-- The one that Calcite was built with; PushdownTest checks it. -->
     <janino.version>3.1.12</janino.version>
   </properties>
 
@@ -49,17 +48,14 @@
     <dependency>
       <groupId>org.apache.calcite</groupId>
       <artifactId>calcite-core</artifactId>
-      <version>${calcite.version}</version>
     </dependency>
     <dependency>
       <groupId>org.apache.calcite</groupId>
       <artifactId>calcite-linq4j</artifactId>
-      <version>${calcite.version}</version>
     </dependency>
     <dependency>
       <groupId>org.apache.calcite.avatica</groupId>
       <artifactId>avatica-core</artifactId>
-      <version>1.29.0</version>
     </dependency>
     <dependency>
       <groupId>org.codehaus.janino</groupId>

@@ -1,20 +1,20 @@
 package io.coppice.calcite;
 
+import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.parts.table.ColumnDefinition;
-import org.apache.calcite.schema.ColumnStrategy;
-import org.apache.calcite.sql2rel.InitializerContext;
 import java.util.List;
-import org.apache.calcite.sql2rel.NullInitializerExpressionFactory;
-import org.apache.calcite.sql.type.OperandTypes;
-import org.apache.calcite.rel.type.RelDataType;
 import org.apache.calcite.plan.RelOptTable;
-import org.apache.calcite.sql.type.ReturnTypes;
+import org.apache.calcite.rel.type.RelDataType;
 import org.apache.calcite.rex.RexCall;
 import org.apache.calcite.rex.RexNode;
+import org.apache.calcite.schema.ColumnStrategy;
 import org.apache.calcite.sql.SqlBasicFunction;
 import org.apache.calcite.sql.SqlOperator;
+import org.apache.calcite.sql.type.OperandTypes;
+import org.apache.calcite.sql.type.ReturnTypes;
+import org.apache.calcite.sql2rel.InitializerContext;
+import org.apache.calcite.sql2rel.NullInitializerExpressionFactory;
 
-import io.coppice.language.statement.Column.DefaultKind;
 /** Marks the columns that an INSERT leaves out, so that the engine computes their defaults. */
 final class ColumnDefaults extends NullInitializerExpressionFactory {
   /** Not deterministic, so that Calcite does not try to evaluate it. */
@@ -34,7 +34,9 @@ final class ColumnDefaults extends NullInitializerExpressionFactory {
 
   @Override
   public ColumnStrategy generationStrategy(RelOptTable table, int column) {
-    return columns.get(column).defaultKind() == DefaultKind.DEFAULT ? ColumnStrategy.DEFAULT : ColumnStrategy.STORED;
+    return columns.get(column).defaultKind() == DefaultKind.DEFAULT
+        ? ColumnStrategy.DEFAULT
+        : ColumnStrategy.STORED;
   }
 
   @Override

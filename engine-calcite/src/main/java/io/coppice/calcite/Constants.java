@@ -1,32 +1,35 @@
 package io.coppice.calcite;
 
-import java.math.BigDecimal;
+import io.coppice.engine.scan.Filter.Operator;
 import io.coppice.language.type.DataType;
-import org.apache.calcite.util.DateString;
+import io.coppice.language.type.PlainType;
+import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
-import org.apache.calcite.util.NlsString;
+import java.time.ZoneOffset;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.regex.Pattern;
-import io.coppice.language.type.PlainType;
 import org.apache.calcite.rel.type.RelDataType;
 import org.apache.calcite.rex.RexLiteral;
 import org.apache.calcite.sql.type.SqlTypeName;
 import org.apache.calcite.sql.type.SqlTypeUtil;
+import org.apache.calcite.util.DateString;
+import org.apache.calcite.util.NlsString;
 import org.apache.calcite.util.TimestampString;
-import java.util.UUID;
-import java.time.ZoneOffset;
 
-import io.coppice.engine.scan.Filter.Operator;
 /** Calcite's constants as the values of filters. Each method is empty for what is not pushed. */
 final class Constants {
-  private static final Pattern UUID_TEXT = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
+  private static final Pattern UUID_TEXT =
+      Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
 
   private Constants() {}
 
   static Optional<Object> of(RexLiteral literal) {
-    return literal.isNull() ? Optional.empty() : ofEndpoint(literal.getValueAs(Comparable.class), literal.getType());
+    return literal.isNull()
+        ? Optional.empty()
+        : ofEndpoint(literal.getValueAs(Comparable.class), literal.getType());
   }
 
   /** A value as a literal or a search argument holds it. Timestamps count as UTC. */
@@ -38,22 +41,29 @@ final class Constants {
     } else if (value instanceof TimestampString time) {
       return Optional.of(Instant.ofEpochMilli(time.getMillisSinceEpoch()));
     }
-    return value instanceof Number || value instanceof Boolean ? ofNumber(value, type) : Optional.empty();
+    return value instanceof Number || value instanceof Boolean
+        ? ofNumber(value, type)
+        : Optional.empty();
   }
 
   /** A value as a statement's parameter holds it. */
   static Optional<Object> ofParameter(Object value, RelDataType type) {
     if (SqlTypeUtil.isDatetime(type)) {
       if (type.getSqlTypeName() == SqlTypeName.DATE) {
-        return value instanceof Integer days ? Optional.of(LocalDate.ofEpochDay(days)) : Optional.empty();
+        return value instanceof Integer days
+            ? Optional.of(LocalDate.ofEpochDay(days))
+            : Optional.empty();
       }
-      return value instanceof Long millis ? Optional.of(Instant.ofEpochMilli(millis)) : Optional.empty();
+      return value instanceof Long millis
+          ? Optional.of(Instant.ofEpochMilli(millis))
+          : Optional.empty();
     }
     if (SqlTypeUtil.isCharacter(type)) {
       return value instanceof String ? Optional.of(value) : Optional.empty();
     }
     // Calcite converts a number to the parameter's type, so only one that it keeps is pushed.
-    return ofNumber(value, type).filter(number -> !SqlTypeUtil.isExactNumeric(type) || fits(value, type));
+    return ofNumber(value, type)
+        .filter(number -> !SqlTypeUtil.isExactNumeric(type) || fits(value, type));
   }
 
   private static boolean fits(Object value, RelDataType type) {
@@ -76,7 +86,9 @@ final class Constants {
 
   private static Optional<Object> ofNumber(Object value, RelDataType type) {
     if (!(value instanceof Number number)) {
-      return value instanceof Boolean && SqlTypeUtil.isBoolean(type) ? Optional.of(value) : Optional.empty();
+      return value instanceof Boolean && SqlTypeUtil.isBoolean(type)
+          ? Optional.of(value)
+          : Optional.empty();
     }
     if (type.getSqlTypeName() == SqlTypeName.REAL) {
       return Optional.of(number.floatValue());
@@ -94,25 +106,33 @@ final class Constants {
     boolean fits;
     if (value instanceof String text) {
       if (type == PlainType.UUID) {
-        return UUID_TEXT.matcher(text).matches() ? Optional.of(UUID.fromString(text)) : Optional.empty();
+        return UUID_TEXT.matcher(text).matches()
+            ? Optional.of(UUID.fromString(text))
+            : Optional.empty();
       }
       // Java orders by UTF-16 and Coppice by bytes. Against ASCII they agree.
       fits =
-          (type == PlainType.STRING || type instanceof DataType.FixedStringType || type instanceof DataType.EnumType)
+          (type == PlainType.STRING
+                  || type instanceof DataType.FixedStringType
+                  || type instanceof DataType.EnumType)
               && (!ordering || text.chars().allMatch(c -> c < 0x80));
     } else if (value instanceof LocalDate) {
       fits = isDate(type);
     } else if (value instanceof Instant) {
       fits = isTimestamp(type);
     } else {
-      fits = value instanceof Boolean ? type == PlainType.BOOL : type.text().matches("(U?Int|Float|Decimal\\()\\d.*");
+      fits =
+          value instanceof Boolean
+              ? type == PlainType.BOOL
+              : type.text().matches("(U?Int|Float|Decimal\\()\\d.*");
     }
     return fits ? Optional.of(value) : Optional.empty();
   }
 
   /** A date or timestamp, moved and in the form that a filter takes for a column. */
   static Optional<Object> moved(Object value, Duration by, DataType declared) {
-    Object instant = value instanceof LocalDate day ? day.atStartOfDay().toInstant(ZoneOffset.UTC) : value;
+    Object instant =
+        value instanceof LocalDate day ? day.atStartOfDay().toInstant(ZoneOffset.UTC) : value;
     if (!(instant instanceof Instant time)) {
       return Optional.empty();
     }

@@ -1,21 +1,19 @@
 package io.coppice.calcite;
 
-import org.apache.calcite.avatica.AvaticaConnection;
-import org.apache.calcite.jdbc.CalciteConnection;
-import org.apache.calcite.config.CalciteConnectionConfigImpl;
-import org.apache.calcite.jdbc.CalciteFactory;
-import org.apache.calcite.avatica.ConnectStringParser;
 import io.coppice.engine.Engine;
-import org.apache.calcite.jdbc.JavaTypeFactoryImpl;
-import java.util.Properties;
-import org.apache.calcite.rel.type.RelDataTypeSystem;
-import java.sql.SQLException;
-import java.nio.charset.StandardCharsets;
-
 import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Properties;
+import org.apache.calcite.avatica.AvaticaConnection;
+import org.apache.calcite.avatica.ConnectStringParser;
+import org.apache.calcite.config.CalciteConnectionConfigImpl;
+import org.apache.calcite.jdbc.CalciteConnection;
+import org.apache.calcite.jdbc.CalciteFactory;
 import org.apache.calcite.jdbc.Driver;
-import org.apache.calcite.schema.Schema;
+import org.apache.calcite.jdbc.JavaTypeFactoryImpl;
+import org.apache.calcite.rel.type.RelDataTypeSystem;
 
 /**
  * Calcite's JDBC driver, set up for Coppice. Its URLs begin with {@code jdbc:calcite-coppice:} and
@@ -40,10 +38,17 @@ public final class CoppiceCalciteDriver extends Driver {
     super(CoppicePrepare::new);
   }
 
-  /** A connection on which each database of an engine is a schema, and {@code default} is current. */
+  /**
+   * A connection on which each database of an engine is a schema, and {@code default} is current.
+   */
   public static Connection connect(Engine engine) throws SQLException {
-    CalciteConnection connection = new CoppiceCalciteDriver().connect(PREFIX, new Properties()).unwrap(CalciteConnection.class);
-    engine.databases().forEach(name -> connection.getRootSchema().add(name, CoppiceSchema.of(engine, name)));
+    CalciteConnection connection =
+        new CoppiceCalciteDriver()
+            .connect(PREFIX, new Properties())
+            .unwrap(CalciteConnection.class);
+    engine
+        .databases()
+        .forEach(name -> connection.getRootSchema().add(name, CoppiceSchema.of(engine, name)));
     connection.setSchema("default");
     return connection;
   }
@@ -63,7 +68,8 @@ public final class CoppiceCalciteDriver extends Driver {
       properties.setProperty("unquotedCasing", "UNCHANGED");
     }
     RelDataTypeSystem system =
-        new CalciteConnectionConfigImpl(properties).typeSystem(RelDataTypeSystem.class, new CoppiceTypeSystem());
+        new CalciteConnectionConfigImpl(properties)
+            .typeSystem(RelDataTypeSystem.class, new CoppiceTypeSystem());
     JavaTypeFactoryImpl types =
         new JavaTypeFactoryImpl(system) {
           @Override
@@ -71,7 +77,8 @@ public final class CoppiceCalciteDriver extends Driver {
             return StandardCharsets.UTF_8;
           }
         };
-    AvaticaConnection connection = ((CalciteFactory) factory).newConnection(this, factory, url, properties, null, types);
+    AvaticaConnection connection =
+        ((CalciteFactory) factory).newConnection(this, factory, url, properties, null, types);
     handler.onConnectionInit(connection);
     return connection;
   }

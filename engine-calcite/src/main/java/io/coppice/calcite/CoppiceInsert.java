@@ -1,41 +1,45 @@
 package io.coppice.calcite;
 
-import java.util.ArrayList;
-import org.apache.calcite.linq4j.tree.BlockBuilder;
 import io.coppice.parts.table.ColumnDefinition;
-import org.apache.calcite.plan.Convention;
-import org.apache.calcite.rel.convert.ConverterRule;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
 import org.apache.calcite.adapter.enumerable.EnumerableConvention;
 import org.apache.calcite.adapter.enumerable.EnumerableRel;
 import org.apache.calcite.adapter.enumerable.EnumerableRelImplementor;
-import org.apache.calcite.linq4j.tree.Expressions;
 import org.apache.calcite.adapter.enumerable.JavaRowFormat;
-import java.util.List;
-import org.apache.calcite.rel.logical.LogicalProject;
 import org.apache.calcite.adapter.enumerable.PhysTypeImpl;
-import org.apache.calcite.prepare.Prepare;
-import org.apache.calcite.rel.core.Project;
-import org.apache.calcite.rel.type.RelDataType;
-import org.apache.calcite.rel.RelNode;
+import org.apache.calcite.linq4j.tree.BlockBuilder;
+import org.apache.calcite.linq4j.tree.Expression;
+import org.apache.calcite.linq4j.tree.Expressions;
+import org.apache.calcite.plan.Convention;
 import org.apache.calcite.plan.RelOptPlanner;
 import org.apache.calcite.plan.RelOptRule;
 import org.apache.calcite.plan.RelOptTable;
-import org.apache.calcite.sql2rel.RelStructuredTypeFlattener;
 import org.apache.calcite.plan.RelTraitSet;
+import org.apache.calcite.prepare.Prepare;
+import org.apache.calcite.rel.RelNode;
 import org.apache.calcite.rel.RelWriter;
+import org.apache.calcite.rel.convert.ConverterRule;
+import org.apache.calcite.rel.core.Project;
+import org.apache.calcite.rel.core.TableModify;
+import org.apache.calcite.rel.logical.LogicalProject;
+import org.apache.calcite.rel.type.RelDataType;
 import org.apache.calcite.rex.RexBuilder;
 import org.apache.calcite.rex.RexNode;
-import java.util.Set;
 import org.apache.calcite.sql.type.SqlTypeUtil;
-import org.apache.calcite.rel.core.TableModify;
+import org.apache.calcite.sql2rel.RelStructuredTypeFlattener;
 
-import org.apache.calcite.linq4j.tree.Expression;
 /** An INSERT, whose input has only the columns that the statement gives. */
 final class CoppiceInsert extends TableModify
     implements EnumerableRel, RelStructuredTypeFlattener.SelfFlatteningRel {
   private static final RelOptRule TO_ENUMERABLE =
       ConverterRule.Config.INSTANCE
-          .withConversion(CoppiceInsert.class, Convention.NONE, EnumerableConvention.INSTANCE, "InsertIntoCoppice")
+          .withConversion(
+              CoppiceInsert.class,
+              Convention.NONE,
+              EnumerableConvention.INSTANCE,
+              "InsertIntoCoppice")
           .withRuleFactory(ToEnumerable::new)
           .toRule();
 
@@ -58,7 +62,9 @@ final class CoppiceInsert extends TableModify
     RexBuilder rex = rows.getCluster().getRexBuilder();
     RelNode input = rows instanceof Project project ? project.getInput() : rows;
     List<? extends RexNode> all =
-        rows instanceof Project project ? project.getProjects() : rex.identityProjects(rows.getRowType());
+        rows instanceof Project project
+            ? project.getProjects()
+            : rex.identityProjects(rows.getRowType());
     List<ColumnDefinition> columns = new ArrayList<>();
     List<RexNode> values = new ArrayList<>();
     for (int i = 0; i < all.size(); i++) {
@@ -66,14 +72,17 @@ final class CoppiceInsert extends TableModify
       if (!ColumnDefaults.isLeftOut(value)) {
         // Only its type tells whether a number is days, a wall-clock time or an instant.
         RelDataType type = table.getRowType().getFieldList().get(i).getType();
-        boolean converts = SqlTypeUtil.isDatetime(type) && type.getSqlTypeName() != value.getType().getSqlTypeName();
+        boolean converts =
+            SqlTypeUtil.isDatetime(type)
+                && type.getSqlTypeName() != value.getType().getSqlTypeName();
         values.add(converts ? rex.makeCast(type, value, true, false) : value);
         columns.add(table.unwrapOrThrow(CoppiceTable.class).columns().get(i));
       }
     }
     List<String> names = columns.stream().map(ColumnDefinition::name).toList();
     RelNode given = LogicalProject.create(input, List.of(), values, names, Set.of());
-    return new CoppiceInsert(rows.getCluster().traitSetOf(Convention.NONE), table, catalog, given, columns);
+    return new CoppiceInsert(
+        rows.getCluster().traitSetOf(Convention.NONE), table, catalog, given, columns);
   }
 
   @Override
@@ -88,7 +97,8 @@ final class CoppiceInsert extends TableModify
 
   @Override
   public RelWriter explainTerms(RelWriter writer) {
-    return super.explainTerms(writer).item("columns", columns.stream().map(ColumnDefinition::name).toList());
+    return super.explainTerms(writer)
+        .item("columns", columns.stream().map(ColumnDefinition::name).toList());
   }
 
   @Override
@@ -105,11 +115,14 @@ final class CoppiceInsert extends TableModify
   public Result implement(EnumerableRelImplementor implementor, Prefer prefer) {
     BlockBuilder block = new BlockBuilder();
     Result input = implementor.visitChild(this, 0, (EnumerableRel) getInput(), Prefer.ARRAY);
-    Expression rows = input.physType.convertTo(block.append("rows", input.block), JavaRowFormat.ARRAY);
-    RowSink sink = new RowSink(table.unwrapOrThrow(CoppiceTable.class), columns, implementor.getTypeFactory());
+    Expression rows =
+        input.physType.convertTo(block.append("rows", input.block), JavaRowFormat.ARRAY);
+    RowSink sink =
+        new RowSink(table.unwrapOrThrow(CoppiceTable.class), columns, implementor.getTypeFactory());
     block.add(Expressions.return_(null, GeneratedCalls.call(implementor, sink, rows)));
     return implementor.result(
-        PhysTypeImpl.of(implementor.getTypeFactory(), getRowType(), JavaRowFormat.ARRAY), block.toBlock());
+        PhysTypeImpl.of(implementor.getTypeFactory(), getRowType(), JavaRowFormat.ARRAY),
+        block.toBlock());
   }
 
   private static final class ToEnumerable extends ConverterRule {

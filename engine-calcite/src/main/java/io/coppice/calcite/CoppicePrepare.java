@@ -1,30 +1,31 @@
 package io.coppice.calcite;
 
-import org.apache.calcite.runtime.Bindable;
-import org.apache.calcite.prepare.CalciteCatalogReader;
-import org.apache.calcite.jdbc.CalcitePrepare;
-import org.apache.calcite.prepare.CalcitePrepareImpl;
-import org.apache.calcite.plan.Context;
+import java.lang.reflect.Type;
+import java.util.List;
 import org.apache.calcite.adapter.enumerable.EnumerableConvention;
 import org.apache.calcite.adapter.enumerable.EnumerableRel;
-import java.util.List;
-import org.apache.calcite.rel.RelCollation;
+import org.apache.calcite.avatica.Meta;
+import org.apache.calcite.jdbc.CalcitePrepare;
+import org.apache.calcite.plan.Context;
 import org.apache.calcite.plan.RelOptCluster;
 import org.apache.calcite.plan.RelOptPlanner;
 import org.apache.calcite.plan.RelOptUtil;
+import org.apache.calcite.prepare.CalciteCatalogReader;
+import org.apache.calcite.prepare.CalcitePrepareImpl;
+import org.apache.calcite.rel.RelCollation;
 import org.apache.calcite.rel.RelRoot;
 import org.apache.calcite.rex.RexBuilder;
-
-import java.lang.reflect.Type;
-import org.apache.calcite.avatica.Meta;
+import org.apache.calcite.runtime.Bindable;
 import org.apache.calcite.tools.Program;
+
 /** Prepares the statements of a {@link CoppiceCalciteDriver} connection. */
 final class CoppicePrepare extends CalcitePrepareImpl {
   @Override
   protected CalcitePreparingStmt getPreparingStmt(
       Context context, Type elementType, CalciteCatalogReader catalog, RelOptPlanner planner) {
     RelOptCluster cluster = createCluster(planner, new RexBuilder(context.getTypeFactory()));
-    EnumerableRel.Prefer prefer = elementType == Object[].class ? EnumerableRel.Prefer.ARRAY : EnumerableRel.Prefer.CUSTOM;
+    EnumerableRel.Prefer prefer =
+        elementType == Object[].class ? EnumerableRel.Prefer.ARRAY : EnumerableRel.Prefer.CUSTOM;
     return new Preparing(this, context, catalog, prefer, cluster);
   }
 
@@ -36,8 +37,15 @@ final class CoppicePrepare extends CalcitePrepareImpl {
         EnumerableRel.Prefer prefer,
         RelOptCluster cluster) {
       super(
-          prepare, context, catalog, context.getTypeFactory(), context.getRootSchema(), prefer, cluster,
-          EnumerableConvention.INSTANCE, prepare.createConvertletTable());
+          prepare,
+          context,
+          catalog,
+          context.getTypeFactory(),
+          context.getRootSchema(),
+          prefer,
+          cluster,
+          EnumerableConvention.INSTANCE,
+          prepare.createConvertletTable());
     }
 
     @Override
@@ -50,8 +58,10 @@ final class CoppicePrepare extends CalcitePrepareImpl {
       if (!(root.rel instanceof EnumerableScan scan) || !root.isRefTrivial()) {
         return super.implement(root);
       }
-      List<RelCollation> collations = root.collation.getFieldCollations().isEmpty() ? List.of() : List.of(root.collation);
-      return new PreparedResultImpl(scan.getRowType(), parameterRowType, fieldOrigins, collations, scan, null, false) {
+      List<RelCollation> collations =
+          root.collation.getFieldCollations().isEmpty() ? List.of() : List.of(root.collation);
+      return new PreparedResultImpl(
+          scan.getRowType(), parameterRowType, fieldOrigins, collations, scan, null, false) {
         @Override
         public String getCode() {
           return RelOptUtil.toString(scan);

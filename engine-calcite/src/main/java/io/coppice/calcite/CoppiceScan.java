@@ -1,41 +1,29 @@
 package io.coppice.calcite;
 
-import org.apache.calcite.plan.Convention;
-
-import org.apache.calcite.linq4j.AbstractEnumerable;
-import java.util.ArrayList;
+import io.coppice.engine.scan.SortColumn;
 import io.coppice.parts.table.ColumnDefinition;
-import org.apache.calcite.DataContext;
-import org.apache.calcite.linq4j.Enumerable;
-import org.apache.calcite.adapter.enumerable.EnumerableConvention;
-import org.apache.calcite.adapter.enumerable.EnumerableRel;
-import org.apache.calcite.adapter.enumerable.EnumerableRelImplementor;
-import org.apache.calcite.linq4j.Enumerator;
-import org.apache.calcite.adapter.enumerable.JavaRowFormat;
+import java.util.ArrayList;
 import java.util.List;
-import org.apache.calcite.adapter.enumerable.PhysTypeImpl;
-import org.apache.calcite.rel.RelCollation;
-import org.apache.calcite.rel.RelCollationTraitDef;
-import org.apache.calcite.rel.RelCollations;
-import org.apache.calcite.rel.type.RelDataType;
-import org.apache.calcite.rel.type.RelDataTypeFactory;
-import org.apache.calcite.rel.RelFieldCollation;
-import org.apache.calcite.rel.metadata.RelMdUtil;
-import org.apache.calcite.rel.metadata.RelMetadataQuery;
+import org.apache.calcite.plan.Convention;
 import org.apache.calcite.plan.RelOptCluster;
 import org.apache.calcite.plan.RelOptCost;
 import org.apache.calcite.plan.RelOptPlanner;
 import org.apache.calcite.plan.RelOptTable;
 import org.apache.calcite.plan.RelTraitSet;
+import org.apache.calcite.rel.RelCollation;
+import org.apache.calcite.rel.RelCollationTraitDef;
+import org.apache.calcite.rel.RelCollations;
+import org.apache.calcite.rel.RelFieldCollation;
 import org.apache.calcite.rel.RelWriter;
+import org.apache.calcite.rel.core.TableScan;
 import org.apache.calcite.rel.externalize.RelWriterImpl;
-import io.coppice.engine.scan.SortColumn;
+import org.apache.calcite.rel.metadata.RelMdUtil;
+import org.apache.calcite.rel.metadata.RelMetadataQuery;
+import org.apache.calcite.rel.type.RelDataType;
+import org.apache.calcite.rel.type.RelDataTypeFactory;
 import org.apache.calcite.sql.SqlExplainLevel;
 import org.apache.calcite.sql.type.SqlTypeName;
-import java.util.function.Function;
-import org.apache.calcite.linq4j.tree.Blocks;
 
-import org.apache.calcite.rel.core.TableScan;
 /**
  * A planned scan in a Calcite plan. {@link PushdownRules} move work into it while it is logical,
  * because a rule does not see an input of another convention than its parent asks for.
@@ -57,7 +45,9 @@ sealed class CoppiceScan extends TableScan permits EnumerableScan {
     RelTraitSet traits =
         cluster
             .traitSetOf(Convention.NONE)
-            .replaceIf(RelCollationTraitDef.INSTANCE, () -> request.sorted() ? keyOrder(request) : RelCollations.EMPTY);
+            .replaceIf(
+                RelCollationTraitDef.INSTANCE,
+                () -> request.sorted() ? keyOrder(request) : RelCollations.EMPTY);
     return new CoppiceScan(cluster, traits, table, request);
   }
 
@@ -68,8 +58,6 @@ sealed class CoppiceScan extends TableScan permits EnumerableScan {
   CoppiceScan with(ScanRequest other) {
     return of(getCluster(), table, other);
   }
-
-  
 
   /** The order that its fields have when it is sorted. */
   RelCollation keyOrder() {
@@ -83,12 +71,16 @@ sealed class CoppiceScan extends TableScan permits EnumerableScan {
     for (SortColumn key : request.table().scan().sortingKey()) {
       int field = names.indexOf(key.name());
       // Calcite orders strings, enums, UUIDs and floats differently.
-      if (field < 0 || !columns.get(field).type().bare().text().matches("Bool|U?Int\\d+|Decimal.*|Date.*")) {
+      if (field < 0
+          || !columns.get(field).type().bare().text().matches("Bool|U?Int\\d+|Decimal.*|Date.*")) {
         break;
       }
       order.add(
           new RelFieldCollation(
-              field, key.descending() ? RelFieldCollation.Direction.DESCENDING : RelFieldCollation.Direction.ASCENDING));
+              field,
+              key.descending()
+                  ? RelFieldCollation.Direction.DESCENDING
+                  : RelFieldCollation.Direction.ASCENDING));
     }
     return RelCollations.of(order);
   }
@@ -109,7 +101,10 @@ sealed class CoppiceScan extends TableScan permits EnumerableScan {
     List<String> exact = texts(all, true);
     List<String> pruning = texts(all, false);
     return super.explainTerms(writer)
-        .itemIf("columns", request.columns().stream().map(ColumnDefinition::name).toList(), !request.counting())
+        .itemIf(
+            "columns",
+            request.columns().stream().map(ColumnDefinition::name).toList(),
+            !request.counting())
         .itemIf("filters", exact, !exact.isEmpty())
         .itemIf("pruning", pruning, !pruning.isEmpty())
         .itemIf("sorted", true, request.sorted())
@@ -119,7 +114,8 @@ sealed class CoppiceScan extends TableScan permits EnumerableScan {
         .itemIf(
             "conditions",
             all.stream().map(ScanRequest.Pushed::condition).toList(),
-            writer.getDetailLevel() != SqlExplainLevel.EXPPLAN_ATTRIBUTES || !(writer instanceof RelWriterImpl));
+            writer.getDetailLevel() != SqlExplainLevel.EXPPLAN_ATTRIBUTES
+                || !(writer instanceof RelWriterImpl));
   }
 
   private static List<String> texts(List<ScanRequest.Pushed> all, boolean exact) {
@@ -141,13 +137,16 @@ sealed class CoppiceScan extends TableScan permits EnumerableScan {
       guessed *= pushed.translation().exact() ? RelMdUtil.guessSelectivity(pushed.condition()) : 1;
     }
     long pruned =
-        request.table().rowsAfterPruning(
-            request.conditions().stream()
-                .map(ScanRequest.Pushed::translation)
-                .filter(one -> !one.parameters())
-                .map(Translation::filter)
-                .toList());
-    return Math.max(1, Math.min(guessed, (double) Math.min(pruned, request.limit().orElse(Long.MAX_VALUE))));
+        request
+            .table()
+            .rowsAfterPruning(
+                request.conditions().stream()
+                    .map(ScanRequest.Pushed::translation)
+                    .filter(one -> !one.parameters())
+                    .map(Translation::filter)
+                    .toList());
+    return Math.max(
+        1, Math.min(guessed, (double) Math.min(pruned, request.limit().orElse(Long.MAX_VALUE))));
   }
 
   @Override
@@ -160,8 +159,12 @@ sealed class CoppiceScan extends TableScan permits EnumerableScan {
   public RelOptCost computeSelfCost(RelOptPlanner planner, RelMetadataQuery metadata) {
     double width = (request.fields().size() + 1.0) / (request.table().columns().size() + 1);
     double work =
-        passingRows() * width * Math.pow(CONDITION_FACTOR, request.conditions().size() + (request.limit().isPresent() ? 1 : 0)) * (request.sorted() ? MERGE_FACTOR : 1);
+        passingRows()
+            * width
+            * Math.pow(
+                CONDITION_FACTOR,
+                request.conditions().size() + (request.limit().isPresent() ? 1 : 0))
+            * (request.sorted() ? MERGE_FACTOR : 1);
     return planner.getCostFactory().makeCost(work, work, 0);
   }
-
 }

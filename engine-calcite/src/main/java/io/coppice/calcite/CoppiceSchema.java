@@ -1,15 +1,15 @@
 package io.coppice.calcite;
 
-import org.apache.calcite.schema.impl.AbstractSchema;
 import io.coppice.engine.Engine;
+import io.coppice.engine.scan.ScanCatalog;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import io.coppice.engine.scan.ScanCatalog;
-import java.io.UncheckedIOException;
-
 import org.apache.calcite.schema.Table;
+import org.apache.calcite.schema.impl.AbstractSchema;
+
 /**
  * The MergeTree tables of one Coppice database as a Calcite schema. Each statement sees the tables
  * and columns of its moment.
@@ -48,7 +48,9 @@ public final class CoppiceSchema extends AbstractSchema {
   protected Map<String, Table> getTableMap() {
     Map<String, Table> tables = new LinkedHashMap<>();
     try {
-      database.tables().forEach(name -> tables.put(name, new CoppiceTable(database, name, finalRows)));
+      database
+          .tables()
+          .forEach(name -> tables.put(name, new CoppiceTable(database, name, finalRows)));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -1,19 +1,19 @@
 package io.coppice.calcite;
 
-import io.coppice.language.statement.BackupLocation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.scan.ScanCatalog;
+import io.coppice.language.statement.BackupLocation;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import org.apache.calcite.model.ModelHandler;
 import java.util.Optional;
-import java.nio.file.Path;
-import io.coppice.engine.scan.ScanCatalog;
+import java.util.Set;
+import java.util.TreeSet;
+import org.apache.calcite.model.ModelHandler;
 import org.apache.calcite.schema.Schema;
 import org.apache.calcite.schema.SchemaFactory;
 import org.apache.calcite.schema.SchemaPlus;
-import java.util.Set;
-import java.util.TreeSet;
 
 /**
  * Makes a {@link CoppiceSchema} from a Calcite model or from the {@code schema.*} properties of a
@@ -29,7 +29,8 @@ import java.util.TreeSet;
  * </ul>
  */
 public final class CoppiceSchemaFactory implements SchemaFactory {
-  private static final List<String> OF_DIRECTORY = List.of("directory", "database", "final", "writable", "lease");
+  private static final List<String> OF_DIRECTORY =
+      List.of("directory", "database", "final", "writable", "lease");
   private static final List<String> OF_BACKUP = List.of("backup", "database", "final", "shard");
 
   /** Calcite makes the factory by its class name. */
@@ -53,7 +54,8 @@ public final class CoppiceSchemaFactory implements SchemaFactory {
           OF_BACKUP);
     }
     Object base = operand.getOrDefault(ModelHandler.ExtraOperand.BASE_DIRECTORY.camelName, "");
-    Path path = Path.of(base.toString()).resolve(operand.get(known.get(0)).toString()).toAbsolutePath();
+    Path path =
+        Path.of(base.toString()).resolve(operand.get(known.get(0)).toString()).toAbsolutePath();
     String database = operand.getOrDefault("database", "default").toString();
     ScanCatalog unleased =
         backup
@@ -76,10 +78,12 @@ public final class CoppiceSchemaFactory implements SchemaFactory {
     return Boolean.parseBoolean(value(operand, name, String.valueOf(otherwise), "true|false"));
   }
 
-  private static String value(Map<String, Object> operand, String name, String otherwise, String form) {
+  private static String value(
+      Map<String, Object> operand, String name, String otherwise, String form) {
     String text = String.valueOf(operand.getOrDefault(name, otherwise));
     if (!text.matches(form)) {
-      throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "the operand %s is '%s', expected %s", name, text, form);
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS, "the operand %s is '%s', expected %s", name, text, form);
     }
     return text;
   }

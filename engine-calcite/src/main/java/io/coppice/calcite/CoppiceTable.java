@@ -1,42 +1,40 @@
 package io.coppice.calcite;
 
-import org.apache.calcite.adapter.java.AbstractQueryableTable;
-import org.apache.calcite.rel.metadata.BuiltInMetadata;
-import java.util.Collection;
-import io.coppice.parts.table.ColumnDefinition;
-import java.util.concurrent.ConcurrentHashMap;
+import com.google.common.base.Suppliers;
+import com.google.common.collect.ImmutableList;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.scan.Filter;
+import io.coppice.engine.scan.ScanPlan;
+import io.coppice.engine.scan.TableScan;
+import io.coppice.parts.table.ColumnDefinition;
 import java.io.IOException;
-import com.google.common.collect.ImmutableList;
-import org.apache.calcite.sql2rel.InitializerExpressionFactory;
+import java.io.UncheckedIOException;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import org.apache.calcite.schema.ModifiableTable;
-import org.apache.calcite.prepare.Prepare;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.apache.calcite.adapter.java.AbstractQueryableTable;
 import org.apache.calcite.linq4j.QueryProvider;
 import org.apache.calcite.linq4j.Queryable;
-import org.apache.calcite.rel.RelCollation;
-import org.apache.calcite.rel.type.RelDataType;
-import org.apache.calcite.rel.type.RelDataTypeFactory;
-import org.apache.calcite.rel.metadata.RelMetadataQuery;
-import org.apache.calcite.rel.RelNode;
 import org.apache.calcite.plan.RelOptCluster;
 import org.apache.calcite.plan.RelOptTable;
+import org.apache.calcite.prepare.Prepare;
+import org.apache.calcite.rel.RelCollation;
+import org.apache.calcite.rel.RelNode;
+import org.apache.calcite.rel.core.TableModify;
+import org.apache.calcite.rel.metadata.BuiltInMetadata;
+import org.apache.calcite.rel.metadata.RelMetadataQuery;
+import org.apache.calcite.rel.type.RelDataType;
+import org.apache.calcite.rel.type.RelDataTypeFactory;
 import org.apache.calcite.rex.RexNode;
-import io.coppice.engine.scan.ScanPlan;
+import org.apache.calcite.schema.ModifiableTable;
 import org.apache.calcite.schema.SchemaPlus;
 import org.apache.calcite.schema.Statistic;
-import java.util.function.Supplier;
-import org.apache.calcite.rel.core.TableModify;
 import org.apache.calcite.schema.TranslatableTable;
-import java.io.UncheckedIOException;
+import org.apache.calcite.sql2rel.InitializerExpressionFactory;
 
-import io.coppice.engine.scan.TableScan;
-import io.coppice.engine.scan.Filter;
-import org.apache.calcite.schema.Statistics;
-import org.apache.calcite.linq4j.tree.Expression;
-import com.google.common.base.Suppliers;
 /** A MergeTree table as one statement sees it. Its definition is read when it is first needed. */
 final class CoppiceTable extends AbstractQueryableTable
     implements TranslatableTable, ModifiableTable, BuiltInMetadata.Collation.Handler {
@@ -88,7 +86,8 @@ final class CoppiceTable extends AbstractQueryableTable
   @Override
   public RelDataType getRowType(RelDataTypeFactory types) {
     RelDataTypeFactory.Builder row = types.builder();
-    columns().forEach(column -> row.add(column.name(), TypeMapping.of(column.type(), types).type()));
+    columns()
+        .forEach(column -> row.add(column.name(), TypeMapping.of(column.type(), types).type()));
     return row.build();
   }
 
@@ -126,7 +125,9 @@ final class CoppiceTable extends AbstractQueryableTable
 
   @Override
   public <T> Queryable<T> asQueryable(QueryProvider provider, SchemaPlus schema, String tableName) {
-    throw new EngineException(ErrorCode.NOT_IMPLEMENTED, "table " + name + " is read by SQL or RelBuilder, not as a Queryable");
+    throw new EngineException(
+        ErrorCode.NOT_IMPLEMENTED,
+        "table " + name + " is read by SQL or RelBuilder, not as a Queryable");
   }
 
   @Override
@@ -137,7 +138,9 @@ final class CoppiceTable extends AbstractQueryableTable
   EngineException onlyInsert() {
     return new EngineException(
         ErrorCode.NOT_IMPLEMENTED,
-        "Calcite can only INSERT into table " + name + "; update and delete rows with Coppice's own SQL");
+        "Calcite can only INSERT into table "
+            + name
+            + "; update and delete rows with Coppice's own SQL");
   }
 
   @Override

@@ -7,8 +7,8 @@ import org.apache.calcite.sql.type.SqlTypeName;
 import org.apache.calcite.sql.type.SqlTypeUtil;
 
 /**
- * A type system in which all of Coppice's numbers fit. Calcite's own has decimals of 19 digits, sums
- * integers in their own type and averages without more fractional digits.
+ * A type system in which all of Coppice's numbers fit. Calcite's own has decimals of 19 digits,
+ * sums integers in their own type and averages without more fractional digits.
  *
  * <p>A URL names it as {@code typeSystem=io.coppice.calcite.CoppiceTypeSystem}.
  */
@@ -35,7 +35,8 @@ public final class CoppiceTypeSystem extends RelDataTypeSystemImpl {
   @Override
   public RelDataType deriveSumType(RelDataTypeFactory types, RelDataType argument) {
     return SqlTypeUtil.isIntType(argument)
-        ? types.createTypeWithNullability(types.createSqlType(SqlTypeName.BIGINT), argument.isNullable())
+        ? types.createTypeWithNullability(
+            types.createSqlType(SqlTypeName.BIGINT), argument.isNullable())
         : super.deriveSumType(types, argument);
   }
 
@@ -46,7 +47,8 @@ public final class CoppiceTypeSystem extends RelDataTypeSystemImpl {
     }
     int more = Math.min(AVERAGE_DIGITS, MOST_DIGITS - argument.getPrecision());
     return types.createTypeWithNullability(
-        types.createSqlType(SqlTypeName.DECIMAL, argument.getPrecision() + more, argument.getScale() + more),
+        types.createSqlType(
+            SqlTypeName.DECIMAL, argument.getPrecision() + more, argument.getScale() + more),
         argument.isNullable());
   }
 }

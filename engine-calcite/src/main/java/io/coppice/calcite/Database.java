@@ -1,10 +1,10 @@
 package io.coppice.calcite;
 
-import org.apache.arrow.memory.BufferAllocator;
+import io.coppice.engine.scan.TableScan;
 import java.io.IOException;
 import java.util.List;
+import org.apache.arrow.memory.BufferAllocator;
 
-import io.coppice.engine.scan.TableScan;
 /** The MergeTree tables behind a schema. Thread-safe. */
 interface Database {
   List<String> tables() throws IOException;

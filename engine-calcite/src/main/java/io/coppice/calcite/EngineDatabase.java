@@ -1,13 +1,13 @@
 package io.coppice.calcite;
 
-import org.apache.arrow.memory.BufferAllocator;
-import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.Engine;
+import io.coppice.engine.catalog.Catalog;
+import io.coppice.engine.scan.TableScan;
+import io.coppice.language.statement.TableName;
 import java.io.IOException;
 import java.util.List;
-import io.coppice.language.statement.TableName;
+import org.apache.arrow.memory.BufferAllocator;
 
-import io.coppice.engine.scan.TableScan;
 /** A database of an engine that the application has open. */
 record EngineDatabase(Engine engine, String name) implements Database {
   EngineDatabase {

@@ -1,22 +1,25 @@
 package io.coppice.calcite;
 
-import org.apache.calcite.linq4j.AbstractEnumerable;
+import java.util.function.Function;
 import org.apache.calcite.DataContext;
-import org.apache.calcite.linq4j.Enumerable;
 import org.apache.calcite.adapter.enumerable.EnumerableConvention;
 import org.apache.calcite.adapter.enumerable.EnumerableRel;
 import org.apache.calcite.adapter.enumerable.EnumerableRelImplementor;
-import org.apache.calcite.linq4j.Enumerator;
 import org.apache.calcite.adapter.enumerable.JavaRowFormat;
 import org.apache.calcite.adapter.enumerable.PhysTypeImpl;
-
-import java.util.function.Function;
+import org.apache.calcite.linq4j.AbstractEnumerable;
+import org.apache.calcite.linq4j.Enumerable;
+import org.apache.calcite.linq4j.Enumerator;
 import org.apache.calcite.linq4j.tree.Blocks;
 
 /** A scan that is executed. Nothing more is pushed into it. */
 final class EnumerableScan extends CoppiceScan implements EnumerableRel {
   EnumerableScan(CoppiceScan logical) {
-    super(logical.getCluster(), logical.getTraitSet().replace(EnumerableConvention.INSTANCE), logical.getTable(), logical.request());
+    super(
+        logical.getCluster(),
+        logical.getTraitSet().replace(EnumerableConvention.INSTANCE),
+        logical.getTable(),
+        logical.request());
   }
 
   @Override

@@ -1,20 +1,20 @@
 package io.coppice.calcite;
 
-import org.apache.arrow.memory.BufferAllocator;
-import java.util.concurrent.ConcurrentHashMap;
-import io.coppice.engine.Engine;
-import io.coppice.engine.EngineConfig;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.engine.scan.ScanCatalog;
+import io.coppice.engine.scan.TableScan;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.nio.file.Path;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
-import io.coppice.engine.scan.ScanCatalog;
 
-import io.coppice.engine.scan.TableScan;
 /**
  * A database in a data directory or a backup. Calcite never closes a schema, so nothing stays open:
  * an INSERT opens the engine, writes, runs the merges that are due, and closes it.

@@ -1,16 +1,20 @@
 package io.coppice.calcite;
 
-import java.util.ArrayList;
 import com.google.common.collect.BoundType;
-import io.coppice.parts.table.ColumnDefinition;
-import org.apache.calcite.DataContext;
-import java.time.Duration;
+import com.google.common.collect.Range;
 import io.coppice.engine.scan.Exactness;
+import io.coppice.engine.scan.Filter;
+import io.coppice.engine.scan.Filter.Operator;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.table.ColumnDefinition;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import io.coppice.language.type.PlainType;
-import com.google.common.collect.Range;
+import java.util.Set;
+import java.util.function.Function;
+import org.apache.calcite.DataContext;
 import org.apache.calcite.rel.type.RelDataType;
 import org.apache.calcite.rex.RexCall;
 import org.apache.calcite.rex.RexDynamicParam;
@@ -18,19 +22,15 @@ import org.apache.calcite.rex.RexInputRef;
 import org.apache.calcite.rex.RexLiteral;
 import org.apache.calcite.rex.RexNode;
 import org.apache.calcite.rex.RexUnknownAs;
-import org.apache.calcite.util.Sarg;
-import java.util.Set;
 import org.apache.calcite.sql.SqlKind;
 import org.apache.calcite.sql.fun.SqlStdOperatorTable;
 import org.apache.calcite.sql.type.SqlTypeName;
 import org.apache.calcite.sql.type.SqlTypeUtil;
-import java.util.function.Function;
+import org.apache.calcite.util.Sarg;
 
-import io.coppice.engine.scan.Filter;
-import io.coppice.engine.scan.Filter.Operator;
 /**
- * Translates Calcite's conditions into filters. A translation may pass more rows than its condition,
- * never fewer, and is empty if nothing of the condition can be used.
+ * Translates Calcite's conditions into filters. A translation may pass more rows than its
+ * condition, never fewer, and is empty if nothing of the condition can be used.
  */
 final class FilterTranslator {
   /** More than a cast between dates and timestamps can move a value: a day and a zone's offset. */
@@ -63,7 +63,9 @@ final class FilterTranslator {
    */
   private record Side(RexNode node, int shifts) {
     static Side of(RexNode node) {
-      if (node.getKind() == SqlKind.CAST && node instanceof RexCall cast && cast.operands.size() == 1) {
+      if (node.getKind() == SqlKind.CAST
+          && node instanceof RexCall cast
+          && cast.operands.size() == 1) {
         RelDataType from = cast.operands.get(0).getType();
         Side inner = of(cast.operands.get(0));
         if (keepsValues(from, node.getType())) {
@@ -79,7 +81,9 @@ final class FilterTranslator {
 
   private static boolean isTime(RelDataType type) {
     SqlTypeName name = type.getSqlTypeName();
-    return name == SqlTypeName.DATE || name == SqlTypeName.TIMESTAMP || name == SqlTypeName.TIMESTAMP_WITH_LOCAL_TIME_ZONE;
+    return name == SqlTypeName.DATE
+        || name == SqlTypeName.TIMESTAMP
+        || name == SqlTypeName.TIMESTAMP_WITH_LOCAL_TIME_ZONE;
   }
 
   private static boolean keepsValues(RelDataType from, RelDataType to) {
@@ -89,13 +93,18 @@ final class FilterTranslator {
           && to.getPrecision() - to.getScale() >= from.getPrecision() - from.getScale();
     }
     if (SqlTypeUtil.isCharacter(from) && to.getSqlTypeName() == SqlTypeName.VARCHAR) {
-      return from.getSqlTypeName() == SqlTypeName.VARCHAR && to.getPrecision() == RelDataType.PRECISION_NOT_SPECIFIED;
+      return from.getSqlTypeName() == SqlTypeName.VARCHAR
+          && to.getPrecision() == RelDataType.PRECISION_NOT_SPECIFIED;
     }
-    return isTime(from) && from.getSqlTypeName() == to.getSqlTypeName() && to.getPrecision() >= from.getPrecision();
+    return isTime(from)
+        && from.getSqlTypeName() == to.getSqlTypeName()
+        && to.getPrecision() >= from.getPrecision();
   }
 
   private Optional<ColumnDefinition> column(Side side) {
-    return side.node() instanceof RexInputRef field ? Optional.of(table.columns().get(field.getIndex())) : Optional.empty();
+    return side.node() instanceof RexInputRef field
+        ? Optional.of(table.columns().get(field.getIndex()))
+        : Optional.empty();
   }
 
   Optional<Translation> translate(RexNode condition) {
@@ -113,10 +122,12 @@ final class FilterTranslator {
           Translation.joined(
               (call.getKind() == SqlKind.AND) != negated,
               operands.stream().map(operand -> translate(operand, negated)).toList());
-      case IS_NULL, IS_NOT_NULL -> isNull(Side.of(operands.get(0)), (call.getKind() == SqlKind.IS_NULL) != negated);
+      case IS_NULL, IS_NOT_NULL ->
+          isNull(Side.of(operands.get(0)), (call.getKind() == SqlKind.IS_NULL) != negated);
       case LIKE -> like(call, negated);
       case SEARCH -> search(operands.get(0), (RexLiteral) operands.get(1), negated);
-      case EQUALS, NOT_EQUALS, LESS_THAN, LESS_THAN_OR_EQUAL, GREATER_THAN, GREATER_THAN_OR_EQUAL -> comparison(call, negated);
+      case EQUALS, NOT_EQUALS, LESS_THAN, LESS_THAN_OR_EQUAL, GREATER_THAN, GREATER_THAN_OR_EQUAL ->
+          comparison(call, negated);
       default -> Optional.empty();
     };
   }
@@ -124,7 +135,9 @@ final class FilterTranslator {
   private Optional<Translation> isNull(Side side, boolean wanted) {
     return column(side)
         .filter(column -> side.shifts() == 0 && column.type().bare() != PlainType.NOTHING)
-        .flatMap(column -> applied(wanted ? Filter.isNull(column.name()) : Filter.isNotNull(column.name())));
+        .flatMap(
+            column ->
+                applied(wanted ? Filter.isNull(column.name()) : Filter.isNotNull(column.name())));
   }
 
   private Optional<Translation> comparison(RexCall call, boolean negated) {
@@ -137,7 +150,9 @@ final class FilterTranslator {
     Side constant = Side.of(right);
     RelDataType type = constant.node().getType();
     // The opposite comparison leaves out NaN, which passes the negated one.
-    if (column(side).isEmpty() || !comparable(left.getType(), right.getType()) || (negated && SqlTypeUtil.isApproximateNumeric(type))) {
+    if (column(side).isEmpty()
+        || !comparable(left.getType(), right.getType())
+        || (negated && SqlTypeUtil.isApproximateNumeric(type))) {
       return Optional.empty();
     }
     int shifts = constant.shifts() + shifts(left.getType(), right.getType());
@@ -166,7 +181,8 @@ final class FilterTranslator {
     return isTime(one) && one.getSqlTypeName() != other.getSqlTypeName() ? 1 : 0;
   }
 
-  private Optional<Translation> compare(Side side, Operator operator, Object value, int moreShifts) {
+  private Optional<Translation> compare(
+      Side side, Operator operator, Object value, int moreShifts) {
     int shifts = side.shifts() + moreShifts;
     return column(side)
         .flatMap(
@@ -174,14 +190,21 @@ final class FilterTranslator {
                 shifts > 0
                     ? near(column, operator, value, CAST_MARGIN.multipliedBy(shifts))
                     : Constants.forColumn(value, column.type(), operator)
-                        .flatMap(fitted -> applied(new Filter.Comparison(column.name(), operator, fitted))));
+                        .flatMap(
+                            fitted ->
+                                applied(new Filter.Comparison(column.name(), operator, fitted))));
   }
 
   /** A comparison in another zone or unit. It only prunes; Calcite decides which rows pass. */
-  private Optional<Translation> near(ColumnDefinition column, Operator operator, Object value, Duration margin) {
+  private Optional<Translation> near(
+      ColumnDefinition column, Operator operator, Object value, Duration margin) {
     Function<Duration, Optional<Object>> moved = by -> Constants.moved(value, by, column.type());
-    Optional<Translation> from = moved.apply(margin.negated()).flatMap(bound -> applied(Filter.atLeast(column.name(), bound)));
-    Optional<Translation> to = moved.apply(margin).flatMap(bound -> applied(Filter.atMost(column.name(), bound)));
+    Optional<Translation> from =
+        moved
+            .apply(margin.negated())
+            .flatMap(bound -> applied(Filter.atLeast(column.name(), bound)));
+    Optional<Translation> to =
+        moved.apply(margin).flatMap(bound -> applied(Filter.atMost(column.name(), bound)));
     Optional<Translation> kept =
         switch (operator) {
           case EQUAL -> Translation.joined(true, List.of(from, to));
@@ -219,7 +242,8 @@ final class FilterTranslator {
       return Optional.empty();
     }
     // NaN is in no range, and so in the complement of each.
-    if (SqlTypeUtil.isApproximateNumeric(type) && (negated || sarg.isComplementedPoints() || sarg.isAll())) {
+    if (SqlTypeUtil.isApproximateNumeric(type)
+        && (negated || sarg.isComplementedPoints() || sarg.isAll())) {
       return Optional.empty();
     }
     int shifts = shifts(operand.getType(), type);
@@ -246,18 +270,26 @@ final class FilterTranslator {
           .ifPresent(values::add);
     }
     Filter in = Filter.in(column.name(), values);
-    return values.size() < points.size() || values.isEmpty() ? Optional.empty() : applied(negated ? Filter.not(in) : in);
+    return values.size() < points.size() || values.isEmpty()
+        ? Optional.empty()
+        : applied(negated ? Filter.not(in) : in);
   }
 
   private Optional<Translation> range(Side side, Range<?> range, RelDataType type, int shifts) {
     List<Optional<Translation>> bounds = new ArrayList<>();
     if (range.hasLowerBound()) {
-      Operator operator = range.lowerBoundType() == BoundType.OPEN ? Operator.GREATER : Operator.AT_LEAST;
-      bounds.add(Constants.ofEndpoint(range.lowerEndpoint(), type).flatMap(value -> compare(side, operator, value, shifts)));
+      Operator operator =
+          range.lowerBoundType() == BoundType.OPEN ? Operator.GREATER : Operator.AT_LEAST;
+      bounds.add(
+          Constants.ofEndpoint(range.lowerEndpoint(), type)
+              .flatMap(value -> compare(side, operator, value, shifts)));
     }
     if (range.hasUpperBound()) {
-      Operator operator = range.upperBoundType() == BoundType.OPEN ? Operator.LESS : Operator.AT_MOST;
-      bounds.add(Constants.ofEndpoint(range.upperEndpoint(), type).flatMap(value -> compare(side, operator, value, shifts)));
+      Operator operator =
+          range.upperBoundType() == BoundType.OPEN ? Operator.LESS : Operator.AT_MOST;
+      bounds.add(
+          Constants.ofEndpoint(range.upperEndpoint(), type)
+              .flatMap(value -> compare(side, operator, value, shifts)));
     }
     return bounds.isEmpty() ? isNull(side, false) : Translation.joined(true, bounds);
   }

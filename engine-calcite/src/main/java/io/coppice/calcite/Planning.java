@@ -1,30 +1,30 @@
 package io.coppice.calcite;
 
-import org.apache.calcite.rel.rules.CoreRules;
-import org.apache.calcite.rel.metadata.DefaultRelMetadataProvider;
-import org.apache.calcite.plan.hep.HepMatchOrder;
-import org.apache.calcite.plan.hep.HepProgram;
-import org.apache.calcite.rel.rules.JoinPushThroughJoinRule;
 import java.util.List;
-import org.apache.calcite.rel.logical.LogicalFilter;
-import org.apache.calcite.tools.Programs;
-import org.apache.calcite.rel.RelHomogeneousShuttle;
-import org.apache.calcite.rel.metadata.RelMetadataProvider;
-import org.apache.calcite.rel.RelNode;
 import org.apache.calcite.plan.RelOptLattice;
 import org.apache.calcite.plan.RelOptMaterialization;
 import org.apache.calcite.plan.RelOptPlanner;
 import org.apache.calcite.plan.RelOptRule;
 import org.apache.calcite.plan.RelTraitSet;
+import org.apache.calcite.plan.hep.HepMatchOrder;
+import org.apache.calcite.plan.hep.HepProgram;
+import org.apache.calcite.rel.RelHomogeneousShuttle;
+import org.apache.calcite.rel.RelNode;
+import org.apache.calcite.rel.logical.LogicalFilter;
+import org.apache.calcite.rel.metadata.DefaultRelMetadataProvider;
+import org.apache.calcite.rel.metadata.RelMetadataProvider;
+import org.apache.calcite.rel.rules.CoreRules;
+import org.apache.calcite.rel.rules.JoinPushThroughJoinRule;
 import org.apache.calcite.rex.RexBuilder;
 import org.apache.calcite.rex.RexNode;
 import org.apache.calcite.rex.RexUtil;
-
 import org.apache.calcite.tools.Program;
+import org.apache.calcite.tools.Programs;
+
 /**
- * The planner of a {@link CoppiceCalciteDriver} connection. Calcite's standard one searches all join
- * orders together with all other rules, which takes very long for many tables. This one rewrites in
- * steps, and searches only among the physical operators.
+ * The planner of a {@link CoppiceCalciteDriver} connection. Calcite's standard one searches all
+ * join orders together with all other rules, which takes very long for many tables. This one
+ * rewrites in steps, and searches only among the physical operators.
  */
 final class Planning {
   private static final RelMetadataProvider METADATA = DefaultRelMetadataProvider.INSTANCE;
@@ -60,7 +60,13 @@ final class Planning {
               true,
               METADATA),
           Programs.trim(),
-          rewrite(List.of(CoreRules.PROJECT_MERGE, PushdownRules.FILTER, PushdownRules.PROJECT, PushdownRules.COUNT, PushdownRules.LIMIT)),
+          rewrite(
+              List.of(
+                  CoreRules.PROJECT_MERGE,
+                  PushdownRules.FILTER,
+                  PushdownRules.PROJECT,
+                  PushdownRules.COUNT,
+                  PushdownRules.LIMIT)),
           Planning::chooseOperators);
 
   private Planning() {}
@@ -69,7 +75,9 @@ final class Planning {
     return Programs.of(HepProgram.builder().addRuleCollection(rules).build(), true, METADATA);
   }
 
-  /** Makes {@code a AND (b OR c)} of {@code (a AND b) OR (a AND c)}, so that a join sees {@code a}. */
+  /**
+   * Makes {@code a AND (b OR c)} of {@code (a AND b) OR (a AND c)}, so that a join sees {@code a}.
+   */
   private static RelNode factorDisjunctions(
       RelOptPlanner planner,
       RelNode plan,
@@ -85,7 +93,8 @@ final class Planning {
               return visited;
             }
             RexBuilder rex = filter.getCluster().getRexBuilder();
-            RexNode factored = RexUtil.flatten(rex, RexUtil.pullFactors(rex, filter.getCondition()));
+            RexNode factored =
+                RexUtil.flatten(rex, RexUtil.pullFactors(rex, filter.getCondition()));
             return filter.copy(filter.getTraitSet(), filter.getInput(), factored);
           }
         });
@@ -97,9 +106,12 @@ final class Planning {
       RelTraitSet traits,
       List<RelOptMaterialization> materializations,
       List<RelOptLattice> lattices) {
-    if (plan instanceof CoppiceScan scan && new EnumerableScan(scan).getTraitSet().satisfies(traits)) { return new EnumerableScan(scan);
+    if (plan instanceof CoppiceScan scan
+        && new EnumerableScan(scan).getTraitSet().satisfies(traits)) {
+      return new EnumerableScan(scan);
     }
     JOIN_SEARCH.forEach(planner::removeRule);
-    return Programs.standard(METADATA, false).run(planner, plan, traits, materializations, lattices);
+    return Programs.standard(METADATA, false)
+        .run(planner, plan, traits, materializations, lattices);
   }
 }

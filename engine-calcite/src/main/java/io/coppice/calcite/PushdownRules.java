@@ -1,62 +1,79 @@
 package io.coppice.calcite;
 
-import org.apache.calcite.plan.Convention;
-
-import org.apache.calcite.rel.core.AggregateCall;
-import java.util.ArrayList;
 import java.math.BigDecimal;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.IntUnaryOperator;
+import org.apache.calcite.plan.Convention;
+import org.apache.calcite.plan.RelOptRule;
+import org.apache.calcite.plan.RelOptRuleCall;
+import org.apache.calcite.plan.RelOptUtil;
+import org.apache.calcite.plan.RelRule;
+import org.apache.calcite.rel.RelCollation;
+import org.apache.calcite.rel.RelNode;
+import org.apache.calcite.rel.core.AggregateCall;
+import org.apache.calcite.rel.core.RelFactories;
 import org.apache.calcite.rel.logical.LogicalAggregate;
 import org.apache.calcite.rel.logical.LogicalFilter;
 import org.apache.calcite.rel.logical.LogicalProject;
 import org.apache.calcite.rel.logical.LogicalSort;
 import org.apache.calcite.rel.logical.LogicalTableModify;
-import java.util.Optional;
-import org.apache.calcite.tools.RelBuilderFactory;
-import org.apache.calcite.rel.RelCollation;
-import org.apache.calcite.rel.core.RelFactories;
-import org.apache.calcite.rel.RelNode;
-import org.apache.calcite.plan.RelOptRule;
-import org.apache.calcite.plan.RelOptRuleCall;
-import org.apache.calcite.plan.RelOptUtil;
-import org.apache.calcite.plan.RelRule;
 import org.apache.calcite.rex.RexInputRef;
 import org.apache.calcite.rex.RexLiteral;
 import org.apache.calcite.rex.RexNode;
 import org.apache.calcite.rex.RexShuttle;
 import org.apache.calcite.rex.RexUtil;
 import org.apache.calcite.sql.SqlKind;
-import java.util.function.IntUnaryOperator;
+import org.apache.calcite.tools.RelBuilderFactory;
 
-import java.util.function.Consumer;
-/** The rules that move filters, projections, limits, counts and sorts into a {@link CoppiceScan}. */
+/**
+ * The rules that move filters, projections, limits, counts and sorts into a {@link CoppiceScan}.
+ */
 final class PushdownRules {
-  static final RelOptRule FILTER = over(LogicalFilter.class, "CoppiceFilter", PushdownRules::filter);
-  static final RelOptRule PROJECT = over(LogicalProject.class, "CoppiceProject", PushdownRules::project);
+  static final RelOptRule FILTER =
+      over(LogicalFilter.class, "CoppiceFilter", PushdownRules::filter);
+  static final RelOptRule PROJECT =
+      over(LogicalProject.class, "CoppiceProject", PushdownRules::project);
   static final RelOptRule LIMIT = over(LogicalSort.class, "CoppiceLimit", PushdownRules::limit);
-  static final RelOptRule COUNT = over(LogicalAggregate.class, "CoppiceCount", PushdownRules::count);
+  static final RelOptRule COUNT =
+      over(LogicalAggregate.class, "CoppiceCount", PushdownRules::count);
 
-  private static final RelOptRule SORTED = rule("CoppiceSorted", PushdownRules::openScan, PushdownRules::sorted);
+  private static final RelOptRule SORTED =
+      rule("CoppiceSorted", PushdownRules::openScan, PushdownRules::sorted);
   private static final RelOptRule TO_ENUMERABLE =
-      rule("ScanToEnumerable", operand -> operand.operand(CoppiceScan.class).trait(Convention.NONE).noInputs(),
-      call -> call.transformTo(new EnumerableScan(call.rel(0))));
+      rule(
+          "ScanToEnumerable",
+          operand -> operand.operand(CoppiceScan.class).trait(Convention.NONE).noInputs(),
+          call -> call.transformTo(new EnumerableScan(call.rel(0))));
   private static final RelOptRule ONLY_INSERT =
-      rule("OnlyInsertIntoCoppice", operand -> operand.operand(LogicalTableModify.class).anyInputs(), PushdownRules::refuse);
+      rule(
+          "OnlyInsertIntoCoppice",
+          operand -> operand.operand(LogicalTableModify.class).anyInputs(),
+          PushdownRules::refuse);
 
-  static final List<RelOptRule> ALL = List.of(FILTER, PROJECT, LIMIT, COUNT, SORTED, TO_ENUMERABLE, ONLY_INSERT);
+  static final List<RelOptRule> ALL =
+      List.of(FILTER, PROJECT, LIMIT, COUNT, SORTED, TO_ENUMERABLE, ONLY_INSERT);
 
   private PushdownRules() {}
 
   private static RelRule.Done openScan(RelRule.OperandBuilder operand) {
-    return operand.operand(CoppiceScan.class).trait(Convention.NONE).predicate(scan -> scan.request().open()).noInputs();
+    return operand
+        .operand(CoppiceScan.class)
+        .trait(Convention.NONE)
+        .predicate(scan -> scan.request().open())
+        .noInputs();
   }
 
-  private static RelOptRule over(Class<? extends RelNode> parent, String name, Consumer<RelOptRuleCall> action) {
+  private static RelOptRule over(
+      Class<? extends RelNode> parent, String name, Consumer<RelOptRuleCall> action) {
     return rule(name, operand -> operand.operand(parent).oneInput(PushdownRules::openScan), action);
   }
 
-  private static RelOptRule rule(String name, RelRule.OperandTransform operands, Consumer<RelOptRuleCall> action) {
+  private static RelOptRule rule(
+      String name, RelRule.OperandTransform operands, Consumer<RelOptRuleCall> action) {
     return new RuleConfig(name, operands, RelFactories.LOGICAL_BUILDER, action).toRule();
   }
 
@@ -73,7 +90,8 @@ final class PushdownRules {
       RexNode overTable = renumbered(condition, request.fields()::get);
       Optional<Translation> translation = translator.translate(overTable);
       // An equal translation may come from a condition that other rules have rewritten.
-      if (translation.isPresent() && pushed.stream().noneMatch(one -> one.translation().equals(translation.get()))) {
+      if (translation.isPresent()
+          && pushed.stream().noneMatch(one -> one.translation().equals(translation.get()))) {
         pushed.add(new ScanRequest.Pushed(overTable, translation.get()));
       }
       if (translation.filter(Translation::exact).isEmpty()) {
@@ -84,7 +102,8 @@ final class PushdownRules {
       pushed.sort(Comparator.comparing(one -> one.condition().toString()));
       RelNode narrowed = scan.with(request.withConditions(pushed));
       RexNode rest = RexUtil.composeConjunction(scan.getCluster().getRexBuilder(), residual);
-      call.transformTo(residual.isEmpty() ? narrowed : filter.copy(filter.getTraitSet(), narrowed, rest));
+      call.transformTo(
+          residual.isEmpty() ? narrowed : filter.copy(filter.getTraitSet(), narrowed, rest));
     }
   }
 
@@ -98,11 +117,16 @@ final class PushdownRules {
       return;
     }
     List<Integer> plain =
-        values.stream().filter(RexInputRef.class::isInstance).map(value -> ((RexInputRef) value).getIndex()).distinct().toList();
+        values.stream()
+            .filter(RexInputRef.class::isInstance)
+            .map(value -> ((RexInputRef) value).getIndex())
+            .distinct()
+            .toList();
     boolean absorbed = plain.size() == values.size();
     List<Integer> used = absorbed ? plain : RelOptUtil.InputFinder.bits(values, null).asList();
     List<Integer> fields = scan.request().fields();
-    RelNode narrowed = scan.with(scan.request().withFields(used.stream().map(fields::get).toList()));
+    RelNode narrowed =
+        scan.with(scan.request().withFields(used.stream().map(fields::get).toList()));
     if (absorbed) {
       call.transformTo(narrowed);
     } else if (used.size() < fields.size()) {
@@ -131,14 +155,17 @@ final class PushdownRules {
     if (rows.scale() == 0 && rows.toBigInteger().bitLength() < Long.SIZE) {
       boolean sorted = !sort.getCollation().getFieldCollations().isEmpty();
       RelNode limited = scan.with(scan.request().withSorted(sorted).withLimit(rows.longValue()));
-      call.transformTo(sort.offset == null ? limited : sort.copy(sort.getTraitSet(), List.of(limited)));
+      call.transformTo(
+          sort.offset == null ? limited : sort.copy(sort.getTraitSet(), List.of(limited)));
     }
   }
 
   private static void count(RelOptRuleCall call) {
     LogicalAggregate aggregate = call.rel(0);
     CoppiceScan scan = call.rel(1);
-    if (aggregate.getGroupCount() > 0 || aggregate.getGroupSets().size() != 1 || aggregate.getAggCallList().size() != 1) {
+    if (aggregate.getGroupCount() > 0
+        || aggregate.getGroupSets().size() != 1
+        || aggregate.getAggCallList().size() != 1) {
       return;
     }
     AggregateCall only = aggregate.getAggCallList().get(0);

@@ -1,22 +1,22 @@
 package io.coppice.calcite;
 
+import io.coppice.engine.TableInsert;
+import io.coppice.parts.row.RowBuffer;
 import io.coppice.parts.table.ArrowMapping;
-import org.apache.arrow.memory.BufferAllocator;
 import io.coppice.parts.table.ColumnDefinition;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.function.Function;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.Schema;
 import org.apache.calcite.linq4j.Enumerable;
 import org.apache.calcite.linq4j.Enumerator;
-import java.io.IOException;
 import org.apache.calcite.linq4j.Linq4j;
-import java.util.List;
 import org.apache.calcite.rel.type.RelDataTypeFactory;
-import io.coppice.parts.row.RowBuffer;
-import io.coppice.engine.TableInsert;
-import java.io.UncheckedIOException;
-import org.apache.arrow.vector.VectorSchemaRoot;
-import java.time.ZoneOffset;
 
-import java.util.function.Function;
-import org.apache.arrow.vector.types.pojo.Schema;
 /** Writes the rows of an INSERT. They become visible together, and not at all if one is refused. */
 record RowSink(CoppiceTable table, List<ColumnDefinition> columns, RelDataTypeFactory types)
     implements Function<Enumerable<Object>, Enumerable<Object>> {
@@ -31,22 +31,32 @@ record RowSink(CoppiceTable table, List<ColumnDefinition> columns, RelDataTypeFa
   public Enumerable<Object> apply(Enumerable<Object> rows) {
     try {
       return Linq4j.singletonEnumerable(
-          table.database().write(table.name(), (target, allocator) -> {
-            try (TableInsert insert = target.insert()) {
-              insert.ofColumns(columns.stream().map(ColumnDefinition::name).toList());
-              long count = copy(rows, insert, allocator);
-              insert.finish();
-              return count;
-            }
-          }));
+          table
+              .database()
+              .write(
+                  table.name(),
+                  (target, allocator) -> {
+                    try (TableInsert insert = target.insert()) {
+                      insert.ofColumns(columns.stream().map(ColumnDefinition::name).toList());
+                      long count = copy(rows, insert, allocator);
+                      insert.finish();
+                      return count;
+                    }
+                  }));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  private long copy(Enumerable<Object> rows, TableInsert insert, BufferAllocator allocator) throws IOException {
-    List<TypeMapping> mappings = columns.stream().map(column -> TypeMapping.of(column.type(), types)).toList();
-    Schema schema = new Schema(columns.stream().map(column -> ArrowMapping.field(column.name(), column.type())).toList());
+  private long copy(Enumerable<Object> rows, TableInsert insert, BufferAllocator allocator)
+      throws IOException {
+    List<TypeMapping> mappings =
+        columns.stream().map(column -> TypeMapping.of(column.type(), types)).toList();
+    Schema schema =
+        new Schema(
+            columns.stream()
+                .map(column -> ArrowMapping.field(column.name(), column.type()))
+                .toList());
     RowBuffer buffer = new RowBuffer(schema, ZoneOffset.UTC);
     long count = 0;
     try (Enumerator<Object> each = rows.enumerator()) {
@@ -65,7 +75,8 @@ record RowSink(CoppiceTable table, List<ColumnDefinition> columns, RelDataTypeFa
     return count;
   }
 
-  private static void flush(RowBuffer buffer, TableInsert insert, BufferAllocator allocator) throws IOException {
+  private static void flush(RowBuffer buffer, TableInsert insert, BufferAllocator allocator)
+      throws IOException {
     if (buffer.rowCount() > 0) {
       try (VectorSchemaRoot batch = buffer.toBatch(allocator)) {
         insert.add(batch);

@@ -1,24 +1,23 @@
 package io.coppice.calcite;
 
-import java.util.ArrayDeque;
-import java.util.concurrent.atomic.AtomicBoolean;
-import io.coppice.parts.scan.BatchStream;
 import io.coppice.base.error.Closing;
-import org.apache.calcite.DataContext;
-import java.util.Deque;
 import io.coppice.base.error.EngineException;
-import org.apache.calcite.linq4j.Enumerator;
 import io.coppice.base.error.ErrorCode;
-import org.apache.calcite.runtime.FlatLists;
+import io.coppice.engine.scan.ScanPlan;
+import io.coppice.parts.row.RowCursor;
+import io.coppice.parts.scan.BatchStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.calcite.DataContext;
+import org.apache.calcite.linq4j.Enumerator;
 import org.apache.calcite.rel.type.RelDataTypeFactory;
-import io.coppice.parts.row.RowCursor;
-import io.coppice.engine.scan.ScanPlan;
-import java.io.UncheckedIOException;
+import org.apache.calcite.runtime.FlatLists;
 
-import io.coppice.engine.scan.TableScan;
 /**
  * The rows of one snapshot: arrays, or bare values if there is one column. The snapshot is taken
  * for the first row, and released after the last one or a failure. Confined to one thread.
@@ -36,8 +35,13 @@ final class ScanEnumerator implements Enumerator<Object> {
   ScanEnumerator(ScanRequest request, RelDataTypeFactory types, DataContext context) {
     this.request = request;
     this.context = context;
-    this.mappings = request.columns().stream().map(column -> TypeMapping.of(column.type(), types)).toArray(TypeMapping[]::new);
-    this.cancelled = Objects.requireNonNullElseGet(DataContext.Variable.CANCEL_FLAG.get(context), AtomicBoolean::new);
+    this.mappings =
+        request.columns().stream()
+            .map(column -> TypeMapping.of(column.type(), types))
+            .toArray(TypeMapping[]::new);
+    this.cancelled =
+        Objects.requireNonNullElseGet(
+            DataContext.Variable.CANCEL_FLAG.get(context), AtomicBoolean::new);
   }
 
   @Override
@@ -96,7 +100,8 @@ final class ScanEnumerator implements Enumerator<Object> {
       return false;
     }
     if (mappings.length <= 1) {
-      current = mappings.length == 0 ? FlatLists.COMPARABLE_EMPTY_LIST : mappings[0].read(cursor.get(0));
+      current =
+          mappings.length == 0 ? FlatLists.COMPARABLE_EMPTY_LIST : mappings[0].read(cursor.get(0));
       return true;
     }
     Object[] row = new Object[mappings.length];
@@ -110,7 +115,8 @@ final class ScanEnumerator implements Enumerator<Object> {
   private void checkCancelled() {
     if (cancelled.get()) {
       throw new EngineException(
-          ErrorCode.QUERY_WAS_CANCELLED, "the scan of table " + request.table().name() + " was cancelled");
+          ErrorCode.QUERY_WAS_CANCELLED,
+          "the scan of table " + request.table().name() + " was cancelled");
     }
   }
 

@@ -1,14 +1,14 @@
 package io.coppice.calcite;
 
+import io.coppice.engine.scan.TableScan;
 import io.coppice.parts.table.ColumnDefinition;
-import org.apache.calcite.DataContext;
-import java.util.stream.IntStream;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.IntStream;
+import org.apache.calcite.DataContext;
 import org.apache.calcite.rex.RexNode;
 
-import io.coppice.engine.scan.TableScan;
 /**
  * What has been pushed into a scan.
  *
@@ -67,7 +67,9 @@ record ScanRequest(
     FilterTranslator translator = new FilterTranslator(table, Optional.of(context));
     for (Pushed pushed : conditions) {
       Optional<Translation> bound =
-          pushed.translation().parameters() ? translator.translate(pushed.condition()) : Optional.of(pushed.translation());
+          pushed.translation().parameters()
+              ? translator.translate(pushed.condition())
+              : Optional.of(pushed.translation());
       scan = bound.isPresent() ? scan.filter(bound.get().filter()) : scan;
     }
     return scan.sorted(sorted).limit(limit.orElse(Long.MAX_VALUE));

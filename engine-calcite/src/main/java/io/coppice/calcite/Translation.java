@@ -1,9 +1,9 @@
 package io.coppice.calcite;
 
+import io.coppice.engine.scan.Filter;
 import java.util.List;
 import java.util.Optional;
 
-import io.coppice.engine.scan.Filter;
 /**
  * A filter that every row passes for which a Calcite condition is true.
  *
@@ -15,7 +15,9 @@ record Translation(Filter filter, boolean exact, boolean parameters) {
     return new Translation(filter, false, parameters);
   }
 
-  /** The conjunction of conditions if {@code all}, else their disjunction. Empty ones are unknown. */
+  /**
+   * The conjunction of conditions if {@code all}, else their disjunction. Empty ones are unknown.
+   */
   static Optional<Translation> joined(boolean all, List<Optional<Translation>> parts) {
     List<Translation> known = parts.stream().flatMap(Optional::stream).toList();
     boolean complete = known.size() == parts.size();

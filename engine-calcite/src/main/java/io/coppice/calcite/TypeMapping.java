@@ -1,37 +1,36 @@
 package io.coppice.calcite;
 
-import org.apache.calcite.sql.type.SqlTypeUtil;
-
-import java.math.BigDecimal;
-import java.math.BigInteger;
-import io.coppice.language.type.DataType;
-import java.time.format.DateTimeFormatter;
-import java.time.Duration;
+import com.google.common.net.InetAddresses;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.math.RoundingMode;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.time.Instant;
-import java.util.LinkedHashMap;
-import java.util.List;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import io.coppice.language.type.PlainType;
+import java.util.UUID;
+import java.util.function.UnaryOperator;
+import org.apache.calcite.avatica.util.ByteString;
 import org.apache.calcite.rel.type.RelDataType;
 import org.apache.calcite.rel.type.RelDataTypeFactory;
 import org.apache.calcite.rel.type.RelDataTypeSystem;
-import java.math.RoundingMode;
 import org.apache.calcite.sql.type.SqlTypeName;
-import java.util.UUID;
-import java.time.ZoneId;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeParseException;
+import org.apache.calcite.sql.type.SqlTypeUtil;
 
-import java.util.function.UnaryOperator;
-import com.google.common.net.InetAddresses;
-import org.apache.calcite.avatica.util.ByteString;
 /**
  * How a ClickHouse type appears in Calcite. No value loses anything: a type that Calcite cannot
  * hold becomes a wider one or text.
@@ -40,7 +39,7 @@ import org.apache.calcite.avatica.util.ByteString;
  * @param writing the other way
  */
 record TypeMapping(RelDataType type, UnaryOperator<Object> reading, UnaryOperator<Object> writing) {
-  private static final UnaryOperator<Object> SAME = value -> value;
+  private static final UnaryOperator<Object> SAME = UnaryOperator.identity();
 
   /** Calcite's timestamps are milliseconds. */
   private static final int MOST_TIMESTAMP_SCALE = 3;
@@ -56,7 +55,8 @@ record TypeMapping(RelDataType type, UnaryOperator<Object> reading, UnaryOperato
   static TypeMapping of(DataType declared, RelDataTypeFactory types) {
     TypeMapping bare = ofBare(declared.bare(), types);
     boolean nullable = declared.storage().nullable() || declared.bare() == PlainType.NOTHING;
-    return new TypeMapping(types.createTypeWithNullability(bare.type, nullable), bare.reading, bare.writing);
+    return new TypeMapping(
+        types.createTypeWithNullability(bare.type, nullable), bare.reading, bare.writing);
   }
 
   private static TypeMapping ofBare(DataType type, RelDataTypeFactory types) {
@@ -75,7 +75,8 @@ record TypeMapping(RelDataType type, UnaryOperator<Object> reading, UnaryOperato
     } else if (type instanceof DataType.MapType map) {
       return map(of(map.key(), types), of(map.value(), types), types);
     } else if (type instanceof DataType.TupleType tuple) {
-      List<DataType> elements = tuple.elements().stream().map(DataType.Element::type).distinct().toList();
+      List<DataType> elements =
+          tuple.elements().stream().map(DataType.Element::type).distinct().toList();
       return list(of(elements.size() == 1 ? elements.get(0) : PlainType.NOTHING, types), types);
     } else if (type instanceof DataType.AggregateType) {
       return new TypeMapping(
@@ -83,7 +84,9 @@ record TypeMapping(RelDataType type, UnaryOperator<Object> reading, UnaryOperato
           value -> new ByteString((byte[]) value),
           value -> value instanceof ByteString bytes ? bytes.getBytes() : value);
     }
-    return same(types.createSqlType(type instanceof DataType.IntervalType ? SqlTypeName.BIGINT : SqlTypeName.VARCHAR));
+    return same(
+        types.createSqlType(
+            type instanceof DataType.IntervalType ? SqlTypeName.BIGINT : SqlTypeName.VARCHAR));
   }
 
   private static TypeMapping ofPlain(PlainType type, RelDataTypeFactory types) {
@@ -96,7 +99,8 @@ record TypeMapping(RelDataType type, UnaryOperator<Object> reading, UnaryOperato
       case UINT32, INT64 -> same(types.createSqlType(SqlTypeName.BIGINT));
       case UINT64, INT128, UINT128, INT256, UINT256 ->
           new TypeMapping(
-              decimal(BigInteger.ONE.shiftLeft(8 * type.widthBytes()).toString().length(), 0, types),
+              decimal(
+                  BigInteger.ONE.shiftLeft(8 * type.widthBytes()).toString().length(), 0, types),
               value -> new BigDecimal((BigInteger) value),
               SAME);
       case FLOAT32, BFLOAT16 -> same(types.createSqlType(SqlTypeName.REAL));
@@ -124,7 +128,9 @@ record TypeMapping(RelDataType type, UnaryOperator<Object> reading, UnaryOperato
     return scale > system.getMaxScale(SqlTypeName.DECIMAL)
         ? types.createSqlType(SqlTypeName.ANY)
         : types.createSqlType(
-            SqlTypeName.DECIMAL, Math.min(precision, system.getMaxPrecision(SqlTypeName.DECIMAL)), scale);
+            SqlTypeName.DECIMAL,
+            Math.min(precision, system.getMaxPrecision(SqlTypeName.DECIMAL)),
+            scale);
   }
 
   /** Wall-clock times repeat where clocks go back, so a column with a zone keeps its instants. */
@@ -138,9 +144,11 @@ record TypeMapping(RelDataType type, UnaryOperator<Object> reading, UnaryOperato
           value -> format.format((Instant) value),
           value -> value instanceof String text ? utc(text) : value);
     }
-    boolean utc = zone.map(name -> ZoneId.of(name).normalized().equals(ZoneOffset.UTC)).orElse(true);
+    boolean utc =
+        zone.map(name -> ZoneId.of(name).normalized().equals(ZoneOffset.UTC)).orElse(true);
     return new TypeMapping(
-        types.createSqlType(utc ? SqlTypeName.TIMESTAMP : SqlTypeName.TIMESTAMP_WITH_LOCAL_TIME_ZONE, scale),
+        types.createSqlType(
+            utc ? SqlTypeName.TIMESTAMP : SqlTypeName.TIMESTAMP_WITH_LOCAL_TIME_ZONE, scale),
         value -> ((Instant) value).toEpochMilli(),
         value -> value instanceof Long millis ? Instant.ofEpochMilli(millis) : value);
   }
@@ -150,7 +158,9 @@ record TypeMapping(RelDataType type, UnaryOperator<Object> reading, UnaryOperato
       return LocalDateTime.parse(text.replace(' ', 'T')).toInstant(ZoneOffset.UTC);
     } catch (DateTimeParseException e) {
       throw new EngineException(
-          ErrorCode.CANNOT_PARSE_DATETIME, "'" + text + "' is not like 2026-01-31 23:59:59.123456", e);
+          ErrorCode.CANNOT_PARSE_DATETIME,
+          "'" + text + "' is not like 2026-01-31 23:59:59.123456",
+          e);
     }
   }
 
@@ -158,10 +168,13 @@ record TypeMapping(RelDataType type, UnaryOperator<Object> reading, UnaryOperato
   private static TypeMapping seconds(int scale, RelDataTypeFactory types) {
     return new TypeMapping(
         decimal(7 + scale, scale, types),
-        value -> BigDecimal.valueOf(((Duration) value).toNanos(), 9).setScale(scale, RoundingMode.UNNECESSARY),
+        value ->
+            BigDecimal.valueOf(((Duration) value).toNanos(), 9)
+                .setScale(scale, RoundingMode.UNNECESSARY),
         value ->
             value instanceof Number number
-                ? Duration.ofNanos(new BigDecimal(number.toString()).movePointRight(9).longValueExact())
+                ? Duration.ofNanos(
+                    new BigDecimal(number.toString()).movePointRight(9).longValueExact())
                 : value);
   }
 
@@ -170,16 +183,25 @@ record TypeMapping(RelDataType type, UnaryOperator<Object> reading, UnaryOperato
     String text = InetAddresses.toAddrString(address);
     // ClickHouse prints an IPv4 address within an IPv6 one in dotted form.
     return text.matches("::ffff:\\p{XDigit}+:\\p{XDigit}+")
-        ? "::ffff:" + (bytes[12] & 255) + "." + (bytes[13] & 255) + "." + (bytes[14] & 255) + "." + (bytes[15] & 255)
+        ? "::ffff:"
+            + (bytes[12] & 255)
+            + "."
+            + (bytes[13] & 255)
+            + "."
+            + (bytes[14] & 255)
+            + "."
+            + (bytes[15] & 255)
         : text;
   }
 
   private static TypeMapping list(TypeMapping element, RelDataTypeFactory types) {
     // Avatica's Array.getArray() fails on dates and timestamps that are NOT NULL.
     boolean nullable = element.type.isNullable() || SqlTypeUtil.isDatetime(element.type);
-    return new TypeMapping(types.createArrayType(types.createTypeWithNullability(element.type, nullable), -1),
+    return new TypeMapping(
+        types.createArrayType(types.createTypeWithNullability(element.type, nullable), -1),
         value -> ((List<?>) value).stream().map(element::read).toList(),
-        value -> value instanceof List<?> list ? list.stream().map(element::write).toList() : value);
+        value ->
+            value instanceof List<?> list ? list.stream().map(element::write).toList() : value);
   }
 
   private static TypeMapping map(TypeMapping key, TypeMapping entry, RelDataTypeFactory types) {

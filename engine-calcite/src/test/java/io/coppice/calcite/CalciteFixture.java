@@ -1,29 +1,28 @@
 package io.coppice.calcite;
 
-import java.util.ArrayList;
-import org.apache.calcite.jdbc.CalciteConnection;
-import java.sql.Connection;
-import java.util.function.Consumer;
-import java.sql.DriverManager;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
-import java.io.IOException;
-import java.util.stream.IntStream;
-import java.util.List;
-import java.util.Map;
-import java.nio.file.Path;
-import java.util.regex.Pattern;
-import java.util.Properties;
-import org.apache.calcite.plan.RelOptPlanner;
-import java.sql.ResultSet;
 import io.coppice.parts.row.RowCursor;
-import java.sql.SQLException;
-import java.util.StringJoiner;
-
-import java.sql.Statement;
 import io.coppice.query.Session;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Properties;
+import java.util.StringJoiner;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.apache.calcite.jdbc.CalciteConnection;
+import org.apache.calcite.plan.RelOptPlanner;
 import org.apache.calcite.runtime.Hook;
+
 /** An engine, its own SQL, and Calcite connections to it. */
 final class CalciteFixture implements AutoCloseable {
   final Engine engine;
@@ -35,7 +34,9 @@ final class CalciteFixture implements AutoCloseable {
   }
 
   CalciteFixture(Path directory) {
-    engine = Engine.open(EngineConfig.at(directory).withDurability(Durability.FAST).withBackgroundThreads(0));
+    engine =
+        Engine.open(
+            EngineConfig.at(directory).withDurability(Durability.FAST).withBackgroundThreads(0));
   }
 
   void coppice(String... statements) throws IOException {
@@ -60,13 +61,16 @@ final class CalciteFixture implements AutoCloseable {
 
   static Connection connect(Way way, CoppiceSchema schema, String zone) throws SQLException {
     Properties properties = new Properties();
-    
+
     properties.setProperty("timeZone", zone);
     properties.setProperty("fun", "postgresql");
-    
+
     Connection connection =
         DriverManager.getConnection(
-            way == Way.COPPICE_DRIVER ? "jdbc:calcite-coppice:" : "jdbc:calcite:unquotedCasing=UNCHANGED;typeSystem=io.coppice.calcite.CoppiceTypeSystem", properties);
+            way == Way.COPPICE_DRIVER
+                ? "jdbc:calcite-coppice:"
+                : "jdbc:calcite:unquotedCasing=UNCHANGED;typeSystem=io.coppice.calcite.CoppiceTypeSystem",
+            properties);
     connection.unwrap(CalciteConnection.class).getRootSchema().add("db", schema);
     connection.setSchema("db");
     return connection;
@@ -105,7 +109,8 @@ final class CalciteFixture implements AutoCloseable {
 
   /** Until it is closed, Calcite's own driver pushes nothing down on this thread. */
   static Hook.Closeable withoutPushdown() {
-    Consumer<RelOptPlanner> exclude = planner -> planner.setRuleDescExclusionFilter(Pattern.compile("Coppice.*"));
+    Consumer<RelOptPlanner> exclude =
+        planner -> planner.setRuleDescExclusionFilter(Pattern.compile("Coppice.*"));
     return Hook.PLANNER.addThread(exclude);
   }
 

@@ -1,44 +1,40 @@
 package io.coppice.calcite;
 
-import java.util.stream.IntStream;
-import org.junit.jupiter.api.Test;
-
-import java.util.Set;
-import java.io.BufferedWriter;
-
 import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.api.AfterAll;
-import io.coppice.engine.Appender;
-import org.junit.jupiter.api.BeforeAll;
-import java.math.BigDecimal;
-import java.util.stream.Collectors;
-import java.sql.Connection;
-import java.sql.DriverManager;
-import java.nio.file.Files;
-import java.io.IOException;
-import java.io.InputStream;
-import java.util.List;
-import java.time.LocalDate;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.nio.file.Path;
-import java.sql.SQLException;
-import java.nio.charset.StandardCharsets;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
+import static org.assertj.core.api.Assertions.within;
 
-import java.sql.Statement;
 import io.coppice.calcite.CalciteFixture.Way;
+import io.coppice.engine.Appender;
 import io.trino.tpch.TpchColumn;
 import io.trino.tpch.TpchEntity;
 import io.trino.tpch.TpchTable;
-import static org.assertj.core.api.Assertions.within;
+import java.io.BufferedWriter;
+import java.io.IOException;
+import java.io.InputStream;
+import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.LocalDate;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+
 /** The 22 queries of TPC-H at scale 0.01, against DuckDB over the same rows. */
 @Tag("slow")
 class CalciteTpchTest {
   private static final double SCALE = 0.01;
-
-  
 
   @TempDir static Path directory;
   private static CalciteFixture db;
@@ -63,16 +59,20 @@ class CalciteTpchTest {
     String name = table.getTableName();
     List<TpchColumn<E>> columns = table.getColumns();
     String list =
-        columns.stream().map(c -> c.getColumnName() + " " + type(c)).collect(Collectors.joining(", "));
+        columns.stream()
+            .map(c -> c.getColumnName() + " " + type(c))
+            .collect(Collectors.joining(", "));
     db.coppice(
-        "CREATE TABLE %s (%s) ENGINE = MergeTree ORDER BY %s".formatted(name, list, columns.get(0).getColumnName()));
+        "CREATE TABLE %s (%s) ENGINE = MergeTree ORDER BY %s"
+            .formatted(name, list, columns.get(0).getColumnName()));
     Path file = directory.resolve(name + ".tbl");
     try (Appender appender = db.engine.table(name).appender();
         BufferedWriter text = Files.newBufferedWriter(file)) {
       for (E row : table.createGenerator(SCALE, 1, 1)) {
         List<Object> values = columns.stream().map(column -> value(column, row)).toList();
         appender.append(values.toArray());
-        text.write(values.stream().map(Object::toString).collect(Collectors.joining("|", "", "\n")));
+        text.write(
+            values.stream().map(Object::toString).collect(Collectors.joining("|", "", "\n")));
       }
     }
     try (Statement statement = duckdb.createStatement()) {
@@ -109,7 +109,9 @@ class CalciteTpchTest {
           .replaceAll("(?s)CREATE OR REPLACE VIEW (\\w+) AS(.*?);", "WITH $1 AS ($2)")
           .replaceAll("(?i)decimal '([\\d.]+)'", "$1")
           .replaceAll("\\bvalue\\b", "\"value\"")
-          .replaceAll("date\\(('.*?')\\)", "DATE $1").replace(";", "");
+          .replaceAll("date\\(('.*?')\\)", "DATE $1")
+          .replace("substr(", "substring(")
+          .replace(";", "");
     }
   }
 
@@ -145,7 +147,9 @@ class CalciteTpchTest {
     assertThat(ours).as(where).hasSameSizeAs(theirs);
     for (int i = 0; i < ours.length; i++) {
       if (theirs[i].matches("-?\\d+\\.\\d+")) {
-        assertThat(new BigDecimal(ours[i])).as(where).isCloseTo(new BigDecimal(theirs[i]), within(new BigDecimal("1e-6")));
+        assertThat(new BigDecimal(ours[i]))
+            .as(where)
+            .isCloseTo(new BigDecimal(theirs[i]), within(new BigDecimal("1e-6")));
       } else {
         assertThat(ours[i]).as(where).isEqualTo(theirs[i]);
       }
@@ -157,12 +161,19 @@ class CalciteTpchTest {
   void plansShowThePushdown(Way way) throws Exception {
     try (Connection calcite = db.connect(way)) {
       assertThat(CalciteFixture.plan(calcite, query(6)))
-          .contains("columns=[[l_extendedprice, l_discount]]", "l_shipdate < '1995-01-01'", "l_quantity < 24")
+          .contains(
+              "columns=[[l_extendedprice, l_discount]]",
+              "l_shipdate < '1995-01-01'",
+              "l_quantity < 24")
           .doesNotContain("condition");
       assertThat(CalciteFixture.plan(calcite, query(3)))
-          .contains("c_mktsegment = 'BUILDING'", "o_orderdate < '1995-03-15'", "l_shipdate > '1995-03-15'")
+          .contains(
+              "c_mktsegment = 'BUILDING'",
+              "o_orderdate < '1995-03-15'",
+              "l_shipdate > '1995-03-15'")
           .doesNotContain("_comment");
-      assertThat(CalciteFixture.plan(calcite, query(13))).contains("NOT o_comment LIKE '%special%requests%'");
+      assertThat(CalciteFixture.plan(calcite, query(13)))
+          .contains("NOT o_comment LIKE '%special%requests%'");
     }
   }
 }

@@ -1,38 +1,39 @@
 package io.coppice.calcite;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import org.junit.jupiter.api.AfterAll;
-import java.util.ArrayList;
-import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.BeforeAll;
-import org.apache.arrow.memory.BufferAllocator;
-import java.sql.Connection;
-import java.util.function.Consumer;
-import java.nio.file.Files;
-import java.io.IOException;
-import java.util.stream.IntStream;
-import java.util.List;
-import java.util.regex.Matcher;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.nio.file.Path;
-import java.util.regex.Pattern;
-import org.apache.calcite.rel.RelNode;
-import org.apache.calcite.plan.RelOptUtil;
-import org.apache.calcite.rel.RelRoot;
-import java.sql.ResultSet;
-import java.sql.SQLException;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
-
 import static io.coppice.calcite.CalciteFixture.plan;
 import static io.coppice.calcite.CalciteFixture.rows;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.coppice.calcite.CalciteFixture.Way;
 import io.coppice.engine.scan.TableScan;
-import org.junit.jupiter.params.provider.EnumSource;
-import org.apache.calcite.runtime.Hook;
-import java.sql.Statement;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
 import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.calcite.plan.RelOptUtil;
+import org.apache.calcite.rel.RelNode;
+import org.apache.calcite.rel.RelRoot;
+import org.apache.calcite.runtime.Hook;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
 class PushdownTest {
   private static final String SCAN = "CoppiceScan(table=[[db, t]], ";
 
@@ -82,10 +83,12 @@ class PushdownTest {
   @EnumSource
   void aQueryScansOnceAndMayFilterOnColumnsThatItDoesNotSelect(Way way) throws SQLException {
     AtomicInteger reads = new AtomicInteger();
-    CoppiceSchema schema = new CoppiceSchema(new Counting(new EngineDatabase(db.engine, "default"), reads), false);
+    CoppiceSchema schema =
+        new CoppiceSchema(new Counting(new EngineDatabase(db.engine, "default"), reads), false);
     try (Connection calcite = CalciteFixture.connect(way, schema, "UTC")) {
       String exact = "SELECT b, k FROM t WHERE a = 3 AND k < 10";
-      assertThat(plan(calcite, exact)).isEqualTo(SCAN + "columns=[[b, k]], filters=[[k < 10, a = 3]])");
+      assertThat(plan(calcite, exact))
+          .isEqualTo(SCAN + "columns=[[b, k]], filters=[[k < 10, a = 3]])");
       assertThat(rows(calcite, exact)).containsExactly("b3|3");
       assertThat(reads).hasValue(1);
       String mixed = "SELECT b, b FROM t WHERE MOD(a, 7) = 6 AND c < 5e0";
@@ -105,7 +108,11 @@ class PushdownTest {
       assertThat(plan(calcite, sql)).endsWith(SCAN + "columns=[[a, b]], filters=[[k = 17]])");
       assertThat(rows(calcite, sql)).containsExactly("B17|15");
       assertThat(rows(calcite, "SELECT 'x' FROM t WHERE k < 2")).containsExactly("x", "x");
-      assertThat(rows(calcite, "SELECT (SELECT max(u.k) FROM t u WHERE u.a = t.a) FROM t WHERE b = 'b17'")).containsExactly("997");
+      assertThat(
+              rows(
+                  calcite,
+                  "SELECT (SELECT max(u.k) FROM t u WHERE u.a = t.a) FROM t WHERE b = 'b17'"))
+          .containsExactly("997");
     }
   }
 
@@ -113,13 +120,15 @@ class PushdownTest {
   @EnumSource
   void limitsAndCountsGoIntoTheScan(Way way) throws SQLException {
     try (Connection calcite = db.connect(way)) {
-      assertThat(plan(calcite, "SELECT b FROM t LIMIT 3")).isEqualTo(SCAN + "columns=[[b]], limit=[3])");
+      assertThat(plan(calcite, "SELECT b FROM t LIMIT 3"))
+          .isEqualTo(SCAN + "columns=[[b]], limit=[3])");
       assertThat(rows(calcite, "SELECT b FROM t LIMIT 3")).hasSize(3);
       assertThat(plan(calcite, "SELECT count(*) FROM t")).isEqualTo(SCAN + "count=[true])");
       String some = "SELECT count(*) FROM t WHERE a IN (1, 2)";
       assertThat(plan(calcite, some)).isEqualTo(SCAN + "filters=[[a IN (1, 2)]], count=[true])");
       assertThat(rows(calcite, some)).containsExactly("200");
-      assertThat(rows(calcite, "SELECT count(*) FROM (SELECT * FROM t LIMIT 7) WHERE k >= 0")).containsExactly("7");
+      assertThat(rows(calcite, "SELECT count(*) FROM (SELECT * FROM t LIMIT 7) WHERE k >= 0"))
+          .containsExactly("7");
       // A condition that Calcite applies must see all rows.
       assertThat(rows(calcite, "SELECT k FROM t WHERE MOD(k, 400) = 0 LIMIT 3")).hasSize(3);
       assertThat(rows(calcite, "SELECT count(*) FROM t WHERE c <= 1e0")).containsExactly("3");
@@ -132,14 +141,17 @@ class PushdownTest {
     try (Connection calcite = db.connect(way)) {
       String all = "SELECT k FROM t ORDER BY k";
       assertThat(plan(calcite, all)).isEqualTo(SCAN + "columns=[[k]], sorted=[true])");
-      assertThat(rows(calcite, all)).isEqualTo(IntStream.range(0, 1000).mapToObj(String::valueOf).toList());
+      assertThat(rows(calcite, all))
+          .isEqualTo(IntStream.range(0, 1000).mapToObj(String::valueOf).toList());
       String page = "SELECT b, k FROM t ORDER BY k LIMIT 2 OFFSET 5";
       assertThat(plan(calcite, page)).contains("sorted=[true], limit=[7]").doesNotContain("Sort");
       assertThat(rows(calcite, page)).containsExactly("b5|5", "b6|6");
       assertThat(rows(calcite, "SELECT b FROM t ORDER BY k LIMIT 2")).containsExactly("b0", "b1");
-      assertThat(rows(calcite, "SELECT k FROM t ORDER BY k DESC LIMIT 2")).containsExactly("999", "998");
+      assertThat(rows(calcite, "SELECT k FROM t ORDER BY k DESC LIMIT 2"))
+          .containsExactly("999", "998");
       assertThat(rows(calcite, "SELECT k FROM t ORDER BY a, k LIMIT 2")).containsExactly("0", "10");
-      assertThat(rows(calcite, "SELECT count(*), sum(x.a) FROM t x JOIN t y ON x.k = y.k")).containsExactly("1000|4500");
+      assertThat(rows(calcite, "SELECT count(*), sum(x.a) FROM t x JOIN t y ON x.k = y.k"))
+          .containsExactly("1000|4500");
     }
   }
 
@@ -161,7 +173,8 @@ class PushdownTest {
       for (int k : new int[] {5, 998}) {
         select.setInt(1, k);
         select.setString(2, k == 5 ? null : "b1");
-        assertThat(rows(select.executeQuery())).containsExactlyInAnyOrderElementsOf(k == 5 ? List.of("b5") : List.of("b1", "b998"));
+        assertThat(rows(select.executeQuery()))
+            .containsExactlyInAnyOrderElementsOf(k == 5 ? List.of("b5") : List.of("b1", "b998"));
       }
       List<String> plans = new ArrayList<>();
       Consumer<RelRoot> record = root -> plans.add(RelOptUtil.toString(root.rel));
@@ -192,9 +205,11 @@ class PushdownTest {
   void theCompilerIsTheOneThatThisCalciteWasBuiltWith() throws Exception {
     Path calcite = jarOf(RelNode.class);
     String pom = Files.readString(Path.of(calcite.toString().replaceFirst("jar$", "pom")));
-    Matcher janino = Pattern.compile("<artifactId>janino</artifactId>\\s*<version>(.*?)<").matcher(pom);
+    Matcher janino =
+        Pattern.compile("<artifactId>janino</artifactId>\\s*<version>(.*?)<").matcher(pom);
     assertThat(janino.find()).isTrue();
-    for (String name : List.of("org.codehaus.janino.Scanner", "org.codehaus.commons.compiler.Location")) {
+    for (String name :
+        List.of("org.codehaus.janino.Scanner", "org.codehaus.commons.compiler.Location")) {
       assertThat(jarOf(Class.forName(name)).toString()).endsWith("-" + janino.group(1) + ".jar");
     }
   }

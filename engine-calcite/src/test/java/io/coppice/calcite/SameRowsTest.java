@@ -1,26 +1,26 @@
 package io.coppice.calcite;
 
+import static io.coppice.calcite.CalciteFixture.plan;
+import static io.coppice.calcite.CalciteFixture.rows;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.calcite.CalciteFixture.Way;
+import io.coppice.fixtures.Sweep;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
-
-import static org.assertj.core.api.Assertions.assertThat;
-import java.sql.Connection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.nio.file.Path;
 import java.util.Random;
-import java.sql.SQLException;
 import java.util.function.Supplier;
-import io.coppice.fixtures.Sweep;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
-
-import static io.coppice.calcite.CalciteFixture.plan;
-import static io.coppice.calcite.CalciteFixture.rows;
-import io.coppice.calcite.CalciteFixture.Way;
 import org.apache.calcite.runtime.Hook;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 /** Conditions on awkward values pass the same rows with and without pushdown. */
 @Tag("sweep")
 class SameRowsTest {
@@ -62,12 +62,20 @@ class SameRowsTest {
 
   @Test
   void numbersAndStrings() throws Exception {
-    List<String> numbers = List.of("0", "-1", "1", "2.5", "200", "300", "0.1", "-0.001", "1e0", "0e0");
+    List<String> numbers =
+        List.of("0", "-1", "1", "2.5", "200", "300", "0.1", "-0.001", "1e0", "0e0");
     List<String> texts = List.of("''", "'a'", "'a '", "'ab'", "'z'", "'é'", "'a\\b'");
     Map<String, List<String>> values = new LinkedHashMap<>();
-    List.of("u", "big", "d", "f", "g", "CAST(d AS INTEGER)").forEach(column -> values.put(column, numbers));
-    List.of("s", "e", "fixed", "CAST(s AS VARCHAR(1))").forEach(column -> values.put(column, texts));
-    values.put("guid", List.of("'00000000-0000-0001-0000-000000000000'", "'00000000-0000-0000-0000-00000000000A'", "'0'"));
+    List.of("u", "big", "d", "f", "g", "CAST(d AS INTEGER)")
+        .forEach(column -> values.put(column, numbers));
+    List.of("s", "e", "fixed", "CAST(s AS VARCHAR(1))")
+        .forEach(column -> values.put(column, texts));
+    values.put(
+        "guid",
+        List.of(
+            "'00000000-0000-0001-0000-000000000000'",
+            "'00000000-0000-0000-0000-00000000000A'",
+            "'0'"));
     values.put("flag", List.of("TRUE", "FALSE"));
     Random random = random();
     try (CalciteFixture db = new CalciteFixture(directory);
@@ -87,24 +95,39 @@ class SameRowsTest {
             (6, 2, 2, 200, -inf, 2.5, 'a\\nb', 'z', 'z', '00000000-0000-0000-0000-000000000001', false),
             (7, 3, 3, -1, 1, 0, 'a\\xffb', 'a', 'zz', '00000000-0000-0000-0000-000000000001', false),
             (8, 3, 3, 1, 0, -1, '😀', 'a', 'zz', '00000000-0000-0000-0000-000000000001', true)""");
-      List<String> likes = List.of("'a%'", "'a_b'", "'%\\%'", "'_'", "'a%b'", "'%'", "'a!%' ESCAPE '!'");
+      List<String> likes =
+          List.of("'a%'", "'a_b'", "'%\\%'", "'_'", "'a%b'", "'%'", "'a!%' ESCAPE '!'");
       List<String> operands = List.copyOf(values.keySet());
       Supplier<String> leaf =
           () -> {
             String operand = any(random, operands);
             return random.nextInt(8) == 0
-                ? any(random, List.of("s LIKE ", "s NOT LIKE ", "e LIKE ", "s ILIKE ")) + any(random, likes)
+                ? any(random, List.of("s LIKE ", "s NOT LIKE ", "e LIKE ", "s ILIKE "))
+                    + any(random, likes)
                 : comparison(random, operand, values.get(operand));
           };
       for (int i = 0; i < Sweep.size(15, 300); i++) {
-        String form = any(random, List.of("%s", "%s", "NOT (%s)", "%s AND %s", "%s OR %s", "NOT (%s AND %s)", "NOT (%s OR %s)"));
+        String form =
+            any(
+                random,
+                List.of(
+                    "%s",
+                    "%s",
+                    "NOT (%s)",
+                    "%s AND %s",
+                    "%s OR %s",
+                    "NOT (%s AND %s)",
+                    "NOT (%s OR %s)"));
         assertSameRows(calcite, form.formatted(leaf.get(), leaf.get()));
       }
     }
   }
 
   private static boolean skipped(String time, String zone) {
-    return ZoneId.of(zone).getRules().getValidOffsets(LocalDateTime.parse(time.replace(' ', 'T'))).isEmpty();
+    return ZoneId.of(zone)
+        .getRules()
+        .getValidOffsets(LocalDateTime.parse(time.replace(' ', 'T')))
+        .isEmpty();
   }
 
   /** The hours around the clock changes of 2024 in Berlin and on Lord Howe Island. */
@@ -121,27 +144,52 @@ class SameRowsTest {
             toDateTime(['2024-03-28', '2024-04-03', '2024-10-03', '2024-10-24'][number % 4 + 1]) + intDiv(number, 4) * 1800 AS x
           FROM numbers(1200))""");
       List<String> operands =
-          List.of("CAST(plain AS TIMESTAMP WITH LOCAL TIME ZONE)", "zoned", "plain", "d", "CAST(zoned AS TIMESTAMP)", "CAST(zoned AS DATE)", "CAST(fine AS TIMESTAMP)",
-               "CAST(d AS TIMESTAMP)");
+          List.of(
+              "CAST(plain AS TIMESTAMP WITH LOCAL TIME ZONE)",
+              "zoned",
+              "plain",
+              "d",
+              "CAST(zoned AS TIMESTAMP)",
+              "CAST(zoned AS DATE)",
+              "CAST(fine AS TIMESTAMP)",
+              "CAST(d AS TIMESTAMP)");
       List<String> times =
-          List.of("2024-03-31 01:00:00", "2024-03-31 02:30:00", "2024-04-07 01:30:00", "2024-10-06 02:00:00", "2024-10-27 01:00:00", "2024-10-27 02:30:00");
-      for (String zone : List.of("UTC", "Europe/Berlin", "Australia/Lord_Howe", "Pacific/Kiritimati")) {
-        try (Connection calcite = CalciteFixture.connect(Way.CALCITE_DRIVER, CoppiceSchema.of(db.engine, "default"), zone)) {
+          List.of(
+              "2024-03-31 01:00:00",
+              "2024-03-31 02:30:00",
+              "2024-04-07 01:30:00",
+              "2024-10-06 02:00:00",
+              "2024-10-27 01:00:00",
+              "2024-10-27 02:30:00");
+      for (String zone :
+          List.of("UTC", "Europe/Berlin", "Australia/Lord_Howe", "Pacific/Kiritimati")) {
+        try (Connection calcite =
+            CalciteFixture.connect(
+                Way.CALCITE_DRIVER, CoppiceSchema.of(db.engine, "default"), zone)) {
           for (int i = 0; i < Sweep.size(2, 30); i++) {
             // Calcite refuses to make an instant of a time that clocks skip.
-String operand = any(random, zone.equals("UTC") ? operands : operands.subList(1, operands.size()));
-String form =
+            String operand =
+                any(random, zone.equals("UTC") ? operands : operands.subList(1, operands.size()));
+            String form =
                 operand.equals("d") || operand.endsWith("DATE)")
                     ? "DATE '%.10s'"
                     : operand.equals("zoned") || operand.endsWith("ZONE)")
                         ? "CAST(TIMESTAMP '%s' AS TIMESTAMP WITH LOCAL TIME ZONE)"
                         : "TIMESTAMP '%s'";
-            List<String> values = times.stream().filter(time -> !form.startsWith("CAST") || !skipped(time, zone)).map(form::formatted).toList();
-assertSameRows(calcite, comparison(random, operand, values));
+            List<String> values =
+                times.stream()
+                    .filter(time -> !form.startsWith("CAST") || !skipped(time, zone))
+                    .map(form::formatted)
+                    .toList();
+            assertSameRows(calcite, comparison(random, operand, values));
           }
-          String wallClock = "SELECT id FROM t WHERE CAST(zoned AS TIMESTAMP) = TIMESTAMP '2024-10-27 02:30:00'";
-          assertThat(plan(calcite, wallClock)).contains("$condition", "pruning=[[(zoned >= '2024-10-25T02:30:00Z' AND");
-          assertThat(rows(calcite, wallClock)).as(zone).hasSize(zone.equals("Europe/Berlin") ? 2 : 1);
+          String wallClock =
+              "SELECT id FROM t WHERE CAST(zoned AS TIMESTAMP) = TIMESTAMP '2024-10-27 02:30:00'";
+          assertThat(plan(calcite, wallClock))
+              .contains("$condition", "pruning=[[(zoned >= '2024-10-25T02:30:00Z' AND");
+          assertThat(rows(calcite, wallClock))
+              .as(zone)
+              .hasSize(zone.equals("Europe/Berlin") ? 2 : 1);
         }
       }
     }

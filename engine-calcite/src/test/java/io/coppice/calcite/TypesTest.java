@@ -1,36 +1,36 @@
 package io.coppice.calcite;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.api.AfterAll;
-import io.coppice.engine.Appender;
-import org.junit.jupiter.api.BeforeAll;
-import java.math.BigDecimal;
-import java.math.BigInteger;
-import java.util.Calendar;
-import java.sql.Connection;
-import java.time.Duration;
-import io.coppice.fixtures.EdgeValues;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.time.Instant;
-import java.util.List;
-import java.time.LocalDate;
-import java.util.Locale;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.nio.file.Path;
-import java.sql.ResultSet;
-import java.sql.SQLException;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
-import java.util.TimeZone;
-import java.util.UUID;
-
 import static io.coppice.calcite.CalciteFixture.rows;
 import static io.coppice.calcite.CalciteFixture.update;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.coppice.calcite.CalciteFixture.Way;
-import org.junit.jupiter.params.provider.EnumSource;
+import io.coppice.engine.Appender;
+import io.coppice.fixtures.EdgeValues;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
 import java.sql.Statement;
-import java.sql.PreparedStatement;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.util.Calendar;
+import java.util.List;
+import java.util.Locale;
+import java.util.TimeZone;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
 /** Every type with its edge values, out through Calcite and in again. */
 class TypesTest {
   private static final int ROWS = 6;
@@ -62,9 +62,12 @@ class TypesTest {
   void insertSelectCopiesEveryValue(Way way) throws Exception {
     db.coppice(EdgeValues.createTable(way.name()));
     try (Connection calcite = connect(way)) {
-      assertThat(update(calcite, "INSERT INTO " + way + " SELECT * FROM edges WHERE MOD(id, 9) < 8")).isEqualTo(ROWS);
+      assertThat(
+              update(calcite, "INSERT INTO " + way + " SELECT * FROM edges WHERE MOD(id, 9) < 8"))
+          .isEqualTo(ROWS);
     }
-    assertThat(db.coppiceRows("SELECT * FROM " + way + " ORDER BY id")).isEqualTo(EdgeValues.rows(ROWS));
+    assertThat(db.coppiceRows("SELECT * FROM " + way + " ORDER BY id"))
+        .isEqualTo(EdgeValues.rows(ROWS));
   }
 
   @ParameterizedTest
@@ -83,22 +86,29 @@ class TypesTest {
     }
   }
 
-  private static void assertValue(ResultSet result, int column, Object value, String type) throws SQLException {
+  private static void assertValue(ResultSet result, int column, Object value, String type)
+      throws SQLException {
     Calendar utc = Calendar.getInstance(TimeZone.getTimeZone("UTC"), Locale.ROOT);
     if (value instanceof Instant time && type.equals("DateTime64(9)")) {
-      assertThat(result.getString(column)).isEqualTo(time.toString().replace('T', ' ').replace("Z", ""));
+      assertThat(result.getString(column))
+          .isEqualTo(time.toString().replace('T', ' ').replace("Z", ""));
     } else if (value instanceof Instant time) {
       assertThat(result.getTimestamp(column, utc).toInstant()).as(type).isEqualTo(time);
     } else if (value instanceof BigInteger whole) {
       assertThat(result.getBigDecimal(column)).as(type).isEqualTo(new BigDecimal(whole));
     } else if (value instanceof Duration time) {
-      assertThat(result.getBigDecimal(column)).as(type).isEqualByComparingTo(BigDecimal.valueOf(time.toNanos(), 9));
+      assertThat(result.getBigDecimal(column))
+          .as(type)
+          .isEqualByComparingTo(BigDecimal.valueOf(time.toNanos(), 9));
     } else if (value instanceof LocalDate || value instanceof UUID) {
       assertThat(result.getString(column)).as(type).isEqualTo(value.toString());
     } else if (value instanceof InetAddress) {
-      assertThat(result.getString(column)).isIn("0.0.0.0", "255.2.3.254", "::ffff:1.2.3.4", "ff01:203:405:607:809:a0b:c0d:efe");
+      assertThat(result.getString(column))
+          .isIn("0.0.0.0", "255.2.3.254", "::ffff:1.2.3.4", "ff01:203:405:607:809:a0b:c0d:efe");
     } else if (value instanceof List<?> list) {
-      assertThat(java.lang.reflect.Array.getLength(result.getArray(column).getArray())).as(type).isEqualTo(list.size());
+      assertThat(java.lang.reflect.Array.getLength(result.getArray(column).getArray()))
+          .as(type)
+          .isEqualTo(list.size());
     } else {
       assertThat(result.getObject(column)).as(type).isEqualTo(value);
     }

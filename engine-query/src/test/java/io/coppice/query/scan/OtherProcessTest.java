@@ -1,25 +1,25 @@
 package io.coppice.query.scan;
 
-import org.junit.jupiter.api.Tag;
-
 import static org.assertj.core.api.Assertions.assertThat;
-import java.util.ArrayList;
-import org.apache.arrow.memory.BufferAllocator;
-import java.nio.file.Files;
+
 import io.coppice.engine.scan.LinkedParts;
-import java.util.List;
-import java.io.ObjectInputStream;
-import java.io.ObjectOutputStream;
-import java.nio.file.Path;
-import org.apache.arrow.memory.RootAllocator;
 import io.coppice.engine.scan.ScanCatalog;
 import io.coppice.engine.scan.ScanPlan;
-import java.nio.charset.StandardCharsets;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
-
 import io.coppice.engine.scan.Split;
 import io.coppice.fixtures.ForkedJvm;
+import java.io.ObjectInputStream;
+import java.io.ObjectOutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.memory.RootAllocator;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 /** Planning and reading in processes that have no engine. */
 class OtherProcessTest {
   @TempDir Path directory;
@@ -29,13 +29,15 @@ class OtherProcessTest {
     private Other() {}
 
     public static void main(String[] arguments) throws Exception {
-      try (ObjectInputStream in = new ObjectInputStream(Files.newInputStream(Path.of(arguments[0])));
+      try (ObjectInputStream in =
+              new ObjectInputStream(Files.newInputStream(Path.of(arguments[0])));
           BufferAllocator allocator = new RootAllocator()) {
         List<String> rows = new ArrayList<>();
         for (Split split : (Split[]) in.readObject()) {
           rows.addAll(ScanFixture.rows(split.open(allocator)));
         }
-        try (ScanPlan plan = ScanCatalog.ofDirectory(Path.of(arguments[1])).newScan("default", "t").plan()) {
+        try (ScanPlan plan =
+            ScanCatalog.ofDirectory(Path.of(arguments[1])).newScan("default", "t").plan()) {
           System.out.println("result " + rows + " " + plan.estimatedRows());
           System.in.read();
         }
@@ -44,8 +46,8 @@ class OtherProcessTest {
   }
 
   @Test
-@Tag("slow")
-void anotherProcessReadsSplitsAndItsLeaseEndsWhenItIsKilled() throws Exception {
+  @Tag("slow")
+  void anotherProcessReadsSplitsAndItsLeaseEndsWhenItIsKilled() throws Exception {
     Path data = directory.resolve("data");
     Path file = directory.resolve("splits");
     try (ScanFixture db = new ScanFixture(data, 0)) {
@@ -61,7 +63,13 @@ void anotherProcessReadsSplitsAndItsLeaseEndsWhenItIsKilled() throws Exception {
         Process other = ForkedJvm.start(Other.class, 128, 64, file.toString(), data.toString());
         try {
           List<String> printed = new ArrayList<>();
-          assertThat(other.inputReader(StandardCharsets.UTF_8).lines().filter(printed::add).filter(line -> line.startsWith("result")).findFirst())
+          assertThat(
+                  other
+                      .inputReader(StandardCharsets.UTF_8)
+                      .lines()
+                      .filter(printed::add)
+                      .filter(line -> line.startsWith("result"))
+                      .findFirst())
               .as("%s", printed)
               .hasValue("result [null|32, 3|13, 2|20, 1|1] 6");
           LinkedParts.removeAbandoned(data);
