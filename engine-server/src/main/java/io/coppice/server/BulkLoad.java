@@ -8,6 +8,8 @@ import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.InsertResult;
+import io.coppice.engine.InsertSettings;
+import io.coppice.engine.PartImport;
 import io.coppice.engine.Replication;
 import io.coppice.engine.ReplicationConfig;
 import io.coppice.language.expression.Expression;
@@ -25,6 +27,7 @@ import io.coppice.replicated.exchange.PartStream;
 import io.coppice.replicated.exchange.PartTransport;
 import io.coppice.replicated.health.Membership;
 import io.coppice.replicated.insert.LoadIds;
+import io.coppice.replicated.insert.ReplicatedInsert;
 import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.ReplicaSettings;
@@ -83,6 +86,7 @@ public final class BulkLoad implements AutoCloseable {
   private final Session session;
   private final Replication.Place place;
   private final Path scratch;
+  private final int copies;
 
   /** The settings that may decide which rows a block has. */
   private final SortedMap<String, String> shaping;
@@ -153,6 +157,7 @@ public final class BulkLoad implements AutoCloseable {
                         .withTransport(new OneWay(replication.network().transport()))));
     session = new Session(engine);
     this.scratch = scratch;
+    copies = target.copies();
     shaping = new TreeMap<>(target.settings());
     shaping.keySet().removeIf(LIMITS.asMatchPredicate());
     shaping.remove(COMPATIBILITY);
@@ -310,6 +315,64 @@ public final class BulkLoad implements AutoCloseable {
     }
   }
 
+  /**
+   * Begins a load of parts that other processes build. The caller ends it with {@link #commit} and
+   * closes it. Of the target's settings only {@code compatibility} applies.
+   */
+  public PartImport importParts(Duration quorumTimeout) {
+    ReplicatedInsert quorum = ReplicatedInsert.DEFAULT.withQuorum(copies + 1, quorumTimeout);
+    return engine.table(TABLE).importParts(InsertSettings.DEFAULT.withReplicated(quorum));
+  }
+
+  /**
+   * Loads the parts of {@link #importParts}, and returns when the replicas have them.
+   *
+   * @param id names the load: those parts are left out that it has brought within a week
+   * @throws EngineException as an INSERT with a quorum does; BAD_ARGUMENTS if that load had other
+   *     parts, so that nobody can tell which rows are missing
+   */
+  public InsertResult commit(PartImport parts, Optional<String> id) throws IOException {
+    if (id.isEmpty()) {
+      return parts.commit();
+    }
+    String load = digest(id.get()) + "-";
+    String token = load + digest(parts.contents().toString());
+    Coordinator zookeeper = place.ensemble().session();
+    String loads = place.paths().of(TablePaths.LOADS);
+    for (String other : zookeeper.children(loads)) {
+      if (other.startsWith(load) && !other.equals(token)) {
+        settle(other, false);
+        if (!zookeeper.children(loads + "/" + other).isEmpty()) {
+          throw EngineException.of(
+              ErrorCode.BAD_ARGUMENTS,
+              "an earlier load with the id '%s' has brought other parts, and nothing was loaded now; drop its partitions to repeat it, or choose another id to add these rows",
+              id.get());
+        }
+      }
+    }
+    settle(token, false);
+    return parts.commit(token);
+  }
+
+  private void settle(String token, boolean reload) {
+    awaitCleared(
+        ErrorCode.UNKNOWN_STATUS_OF_INSERT,
+        "load again when the queues of the replicas are empty",
+        () -> ids().settle(token, reload));
+  }
+
+  private static String digest(String text) {
+    return HexFormat.of().formatHex(sha256().digest(text.getBytes(StandardCharsets.UTF_8)), 0, 16);
+  }
+
+  private static MessageDigest sha256() {
+    try {
+      return MessageDigest.getInstance("SHA-256");
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JVM has it", e);
+    }
+  }
+
   private LoadIds ids() {
     return new LoadIds(place.ensemble().session(), place.paths(), peer -> !loader(peer.host()));
   }
@@ -317,10 +380,7 @@ public final class BulkLoad implements AutoCloseable {
   private InsertResult insert(Path file, DataFormat format, boolean reload) throws IOException {
     String token = token(file, format);
     if (!shaping.getOrDefault("insert_deduplicate", "1").matches("0|false")) {
-      awaitCleared(
-          ErrorCode.UNKNOWN_STATUS_OF_INSERT,
-          "load again when the queues of the replicas are empty",
-          () -> ids().settle(token, reload));
+      settle(token, reload);
     }
     session.execute(new SetSettings(Map.of(TOKEN, new Literal.StringLiteral(token)))).close();
     try (QueryResult result =
@@ -337,12 +397,7 @@ public final class BulkLoad implements AutoCloseable {
    * decides which rows a block has. The parts' own bytes would not do: a default may be now().
    */
   private String token(Path file, DataFormat format) throws IOException {
-    MessageDigest digest;
-    try {
-      digest = MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JVM has it", e);
-    }
+    MessageDigest digest = sha256();
     List<String> columns =
         engine.table(TABLE).definition().columns().stream()
             .map(column -> column.name() + " " + column.type().text())

@@ -468,6 +468,25 @@ final class PartitionCommands {
         });
   }
 
+  /**
+   * As the other {@link #adopt}, beside the table's rows or in their place; gives the new names.
+   */
+  List<PartName> adopt(TableState table, Map<PartName, String> parts, boolean replacing)
+      throws IOException {
+    List<PartName> names = new ArrayList<>();
+    change(
+        List.of(table),
+        change -> {
+          for (Part part : withRows(table, name -> replacing)) {
+            change.drop(table, part);
+          }
+          for (Map.Entry<PartName, String> part : parts.entrySet()) {
+            names.add(change.attach(table, part.getValue(), part.getKey()));
+          }
+        });
+    return names;
+  }
+
   private void dropDetached(TableState table, PartitionId partition, Map<String, Literal> settings)
       throws IOException {
     Literal allowed = settings.get("allow_drop_detached");

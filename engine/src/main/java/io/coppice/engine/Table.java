@@ -156,6 +156,11 @@ public final class Table {
     return storage.insert(settings);
   }
 
+  /** Begins an insert of parts that other processes build, which the caller closes. */
+  public PartImport importParts(InsertSettings settings) {
+    return new PartImport(storage, settings);
+  }
+
   /**
    * Inserts the rows of a batch, which is borrowed for the call, together with those of other such
    * inserts: many small ones make few parts.

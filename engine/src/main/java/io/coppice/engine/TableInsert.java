@@ -51,7 +51,27 @@ public final class TableInsert implements StorageInsert {
    *
    * @param parts how each is called in the table, null for a duplicate
    */
-  record Committed(List<PartName> parts, int roundTrips) {}
+  record Committed(List<PartName> parts, int roundTrips) {
+    /** Sums up what became of these parts, and adds it to the statistics. */
+    InsertResult counted(List<WrittenPart> written, EngineStatistics statistics) {
+      List<PartName> taken = new ArrayList<>();
+      long rows = 0;
+      long bytes = 0;
+      long duplicateRows = 0;
+      for (int i = 0; i < written.size(); i++) {
+        if (parts.get(i) == null) {
+          duplicateRows += written.get(i).rowCount();
+          continue;
+        }
+        taken.add(parts.get(i));
+        rows += written.get(i).rowCount();
+        bytes += written.get(i).sizeBytes();
+      }
+      statistics.count(Event.INSERTED_ROWS, rows);
+      statistics.count(Event.INSERTED_BYTES, bytes);
+      return new InsertResult(rows, taken, bytes, duplicateRows, roundTrips);
+    }
+  }
 
   /**
    * @param directory of the table
@@ -121,23 +141,7 @@ public final class TableInsert implements StorageInsert {
         commit.run(
             written,
             new Blocks(deduplicated ? blockIds(written) : List.of(), builder.blocks(), token));
-    List<PartName> parts = committed.parts();
-    List<PartName> taken = new ArrayList<>();
-    long rows = 0;
-    long bytes = 0;
-    long duplicateRows = 0;
-    for (int i = 0; i < written.size(); i++) {
-      if (parts.get(i) == null) {
-        duplicateRows += written.get(i).rowCount();
-        continue;
-      }
-      taken.add(parts.get(i));
-      rows += written.get(i).rowCount();
-      bytes += written.get(i).sizeBytes();
-    }
-    statistics.count(Event.INSERTED_ROWS, rows);
-    statistics.count(Event.INSERTED_BYTES, bytes);
-    return new InsertResult(rows, taken, bytes, duplicateRows, committed.roundTrips());
+    return committed.counted(written, statistics);
   }
 
   /** What ClickHouse calls the blocks of parts: the same rows or token, the same id. */

@@ -1,0 +1,287 @@
+package io.coppice.engine;
+
+import io.coppice.base.check.Check;
+import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.LocalDisk;
+import io.coppice.base.disk.WritableFile;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.hash.Hash128;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.LoadedPart;
+import io.coppice.parts.set.PartSetSettings;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableSettings;
+import io.coppice.parts.write.PartBuilder;
+import io.coppice.parts.write.WrittenPart;
+import io.coppice.replicated.znode.PartHeader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * An insert whose parts other processes sort and compress.
+ *
+ * <pre>{@code
+ * try (PartImport parts = table.importParts(InsertSettings.DEFAULT)) {
+ *   PartRecipe recipe = parts.recipe();   // elsewhere: PartBuilder.open(recipe.definition(), …)
+ *   parts.add(directoryOfAPart);
+ *   parts.commit();
+ * }
+ * }</pre>
+ *
+ * <p>Confined to one thread; whoever began it closes it. Closing without a commit leaves nothing
+ * behind.
+ */
+public final class PartImport implements AutoCloseable {
+  private static final int COPY_BYTES = 1 << 20;
+
+  private final AbstractMergeTreeStorage storage;
+  private final TableState table;
+  private final TableState.Present begun;
+  private final InsertSettings settings;
+  private final String temporary;
+  private final List<WrittenPart> parts = new ArrayList<>();
+  private final List<String> contents = new ArrayList<>();
+  private boolean ended;
+
+  PartImport(AbstractMergeTreeStorage storage, InsertSettings settings) {
+    storage.inserts().admit(settings);
+    storage.inserts().waitForParts(settings);
+    this.storage = storage;
+    this.table = storage.state();
+    this.begun = table.present();
+    this.settings = settings;
+    this.temporary = table.temporary();
+  }
+
+  /** How the parts are to be built, so that the table and all its replicas read them. */
+  public PartRecipe recipe() {
+    TableSettings own = begun.definition().settings();
+    Map<String, Literal> all = new LinkedHashMap<>();
+    if (own.adaptive() || own.profile() != TableSettings.Profile.CLASSIC) {
+      storage.replicated().ifPresent(r -> all.putAll(r.protocol().partForms().settings()));
+    }
+    if (own.fsyncAfterInsert()) {
+      all.put("fsync_after_insert", Literal.IntegerLiteral.of(1));
+    }
+    if (own.fsyncPartDirectory()) {
+      all.put("fsync_part_directory", Literal.IntegerLiteral.of(1));
+    }
+    if (!all.isEmpty()) {
+      all.putAll(TableSettings.usable(begun.entry().create().settings(), own.profile()));
+    }
+    Map<String, String> texts = new LinkedHashMap<>();
+    all.forEach((name, value) -> texts.put(name, value.text()));
+    return new PartRecipe(PartRecipe.VERSION, table.create().text(), own.profile(), texts);
+  }
+
+  /**
+   * Takes a part that was built by the {@link #recipe}, by hard links or else by a copy. Its
+   * metadata, the sizes of its files and its columns are checked; its rows are trusted.
+   *
+   * @param directory named as the builder named it. The caller may delete it afterwards, but must
+   *     not change its files
+   * @return its number of rows
+   */
+  public long add(Path directory) throws IOException {
+    Check.argument(!ended, "the import has ended");
+    PartName built = PartitionCommands.partName(table, directory.getFileName().toString());
+    long number = parts.size() + 1L;
+    PartName name = new PartName(built.partition(), number, number, 0, 0, built.days());
+    Disk source = new LocalDisk(directory);
+    LoadedPart part =
+        LoadedPart.open(
+            source,
+            built.text(),
+            PartSetSettings.of(begun.definition()).hints(),
+            table.allocator());
+    requireColumns(part);
+    String content = PartHeader.of(source).blockId(name.partition());
+    boolean taken = false;
+    try {
+      take(directory, part, path(name));
+      taken = true;
+    } finally {
+      if (!taken) {
+        table.directory().deleteRecursively(path(name));
+      }
+    }
+    contents.add(content);
+    parts.add(
+        new WrittenPart(
+            name, part.rowCount(), part.compact(), part.granuleCount(), part.sizeBytes()));
+    return part.rowCount();
+  }
+
+  private void requireColumns(LoadedPart part) {
+    Map<String, DataType> wanted = new LinkedHashMap<>();
+    for (ColumnDefinition column : begun.definition().storedColumns()) {
+      wanted.put(column.name(), column.type());
+    }
+    if (!wanted.equals(part.columns())) {
+      throw EngineException.of(
+          ErrorCode.INCOMPATIBLE_COLUMNS,
+          "part %s has other columns or types than table %s; build it by the import's recipe",
+          part.name(),
+          table.name().text());
+    }
+  }
+
+  private String path(PartName part) {
+    return temporary + "_" + part.text();
+  }
+
+  private void take(Path from, LoadedPart part, String to) throws IOException {
+    table.directory().createDirectories(to);
+    Disk own = table.directory().within(to);
+    TableSettings durability = begun.definition().settings();
+    for (String file : part.files().keySet()) {
+      if (!linked(from.resolve(file), own, file)) {
+        copy(from.resolve(file), own, file, durability.fsyncAfterInsert());
+      }
+    }
+    if (durability.fsyncPartDirectory()) {
+      own.syncDirectory("");
+      table.directory().syncDirectory("");
+    }
+  }
+
+  private static boolean linked(Path from, Disk to, String file) throws IOException {
+    if (!(to instanceof LocalDisk local)) {
+      return false;
+    }
+    try {
+      Files.createLink(local.root().resolve(file), from);
+      return true;
+    } catch (FileSystemException | UnsupportedOperationException e) {
+      return false; // another file system or owner; the copy reports what else may be wrong
+    }
+  }
+
+  private static void copy(Path from, Disk to, String file, boolean sync) throws IOException {
+    try (InputStream in = Files.newInputStream(from);
+        WritableFile out = to.create(file)) {
+      for (byte[] bytes = in.readNBytes(COPY_BYTES);
+          bytes.length > 0;
+          bytes = in.readNBytes(COPY_BYTES)) {
+        out.write(ByteBuffer.wrap(bytes));
+      }
+      if (sync) {
+        out.sync();
+      }
+    }
+  }
+
+  /** For each part so far, a text that is equal for parts with equal bytes. */
+  public List<String> contents() {
+    return List.copyOf(contents);
+  }
+
+  /**
+   * Adds the parts to the table, without deduplication. A table that is not replicated gets all or
+   * none, also after a crash. A replicated one gets them one by one.
+   *
+   * @throws EngineException ABORTED if the table was altered since the import began
+   */
+  public InsertResult commit() throws IOException {
+    return storage instanceof MergeTreeStorage local
+        ? adopt(local, false)
+        : replicate(Optional.empty());
+  }
+
+  /**
+   * Commits to a replicated table, which skips the parts that it got at the same position under
+   * this token before.
+   */
+  public InsertResult commit(String token) throws IOException {
+    Check.argument(storage.replicated().isPresent(), "only a replicated table takes a token");
+    return replicate(Optional.of(token));
+  }
+
+  /**
+   * Replaces all rows of the table by the parts, in one step.
+   *
+   * @throws EngineException NOT_IMPLEMENTED for a replicated table
+   */
+  public InsertResult replaceAll() throws IOException {
+    if (storage instanceof MergeTreeStorage local) {
+      return adopt(local, true);
+    }
+    throw EngineException.of(
+        ErrorCode.NOT_IMPLEMENTED,
+        "imported parts can't replace the rows of the replicated table %s; truncate it first",
+        table.name().text());
+  }
+
+  private void end() {
+    Check.argument(!ended, "the import has ended");
+    ended = true;
+    storage.inserts().admit(settings);
+    if (!table.entry().create().equals(begun.entry().create())) {
+      throw EngineException.of(
+          ErrorCode.ABORTED,
+          "table %s was altered while parts were built for it; nothing was inserted, insert again",
+          table.name().text());
+    }
+  }
+
+  private InsertResult adopt(MergeTreeStorage local, boolean replacing) throws IOException {
+    Map<PartName, String> directories = new LinkedHashMap<>();
+    parts.forEach(part -> directories.put(part.name(), path(part.name())));
+    List<PartName> names = new ArrayList<>();
+    table.exclusively(
+        () -> {
+          end();
+          names.addAll(local.partitionCommands.adopt(table, directories, replacing));
+        });
+    if (replacing) {
+      local.deleteDropped();
+    }
+    local.start();
+    return result(new TableInsert.Committed(names, 0));
+  }
+
+  private InsertResult replicate(Optional<String> token) throws IOException {
+    List<PartBuilder.Block> blocks = new ArrayList<>();
+    List<String> ids = new ArrayList<>();
+    for (WrittenPart part : token.isPresent() ? parts : List.<WrittenPart>of()) {
+      PartBuilder.Block block = new PartBuilder.Block(blocks.size(), new Hash128(0, 0));
+      blocks.add(block);
+      ids.add(TableInsert.blockId(part.name().partition(), block, token));
+    }
+    table.begin();
+    try {
+      end();
+      return result(
+          storage
+              .commit(temporary, begun, settings)
+              .run(parts, new TableInsert.Blocks(ids, blocks, token)));
+    } finally {
+      table.end();
+    }
+  }
+
+  private InsertResult result(TableInsert.Committed committed) {
+    return committed.counted(parts, table.resources().statistics());
+  }
+
+  @Override
+  public void close() throws IOException {
+    ended = true;
+    for (WrittenPart part : parts) {
+      table.directory().deleteRecursively(path(part.name()));
+    }
+    parts.clear();
+  }
+}

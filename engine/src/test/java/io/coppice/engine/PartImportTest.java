@@ -1,0 +1,127 @@
+package io.coppice.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.LocalDisk;
+import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.Parser;
+import io.coppice.parts.row.RowBuffer;
+import io.coppice.parts.row.RowCursor;
+import io.coppice.parts.write.PartBuilder;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.apache.arrow.vector.VectorSchemaRoot;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Parts that were built elsewhere go into a table. */
+class PartImportTest {
+  private static final String COLUMNS = "CREATE TABLE t (day Date, id Int64) ENGINE = MergeTree";
+  private static final String CREATE = COLUMNS + " ORDER BY id";
+
+  @TempDir Path directory;
+
+  private Engine open() {
+    return Engine.open(EngineConfig.at(directory.resolve("data")).withBackgroundThreads(0));
+  }
+
+  private Path build(Engine engine, PartImport parts, long id) throws IOException {
+    Path place = Files.createTempDirectory(directory, "built");
+    RowBuffer rows = new RowBuffer(engine.table("t").schema(), ZoneOffset.UTC);
+    rows.add(LocalDate.of(2020, 1, 30)).add(id).endRow();
+    try (VectorSchemaRoot batch = rows.toBatch(engine.allocator());
+        PartBuilder builder =
+            PartBuilder.open(
+                parts.recipe().definition(), new LocalDisk(place), engine.allocator())) {
+      builder.add(batch);
+      return place.resolve(builder.finish().get(0).name().text());
+    }
+  }
+
+  private static List<Long> ids(Engine engine) throws IOException {
+    List<Long> ids = new ArrayList<>();
+    try (RowCursor rows = RowCursor.of(engine.table("t").scan().open(engine.allocator()))) {
+      while (rows.next()) {
+        ids.add(rows.getLong("id"));
+      }
+    }
+    return ids;
+  }
+
+  private void appendAndReplace(Engine engine, Table table) throws IOException {
+    try (PartImport parts = table.importParts(InsertSettings.DEFAULT)) {
+      assertThat(parts.recipe().definition().settings()).isEqualTo(table.definition().settings());
+      parts.add(build(engine, parts, 1));
+      parts.add(build(engine, parts, 2));
+      assertThat(ids(engine)).isEmpty();
+      assertThat(parts.commit().rows()).isEqualTo(2);
+    }
+    assertThat(ids(engine)).containsExactly(1L, 2L);
+    try (PartImport parts = table.importParts(InsertSettings.DEFAULT)) {
+      parts.add(build(engine, parts, 3));
+      parts.replaceAll();
+    }
+    assertThat(ids(engine)).containsExactly(3L);
+  }
+
+  @Test
+  void linkedPartsAreAppendedOrReplaceTheRows() throws IOException {
+    try (Engine engine = open()) {
+      appendAndReplace(engine, engine.createTable(CREATE + " SETTINGS index_granularity = 7"));
+    }
+    try (Engine engine = open()) {
+      assertThat(ids(engine)).containsExactly(3L);
+    }
+  }
+
+  @Test
+  void partsAreCopiedToAnotherDisk() throws IOException {
+    try (Engine engine = Engine.open(EngineConfig.on(new SimDisk(1)).withBackgroundThreads(0))) {
+      appendAndReplace(engine, engine.createTable(CREATE));
+    }
+  }
+
+  @Test
+  void aTableOfTheOldSyntaxTakesPartsNamedByDays() throws IOException {
+    try (Engine engine = open()) {
+      appendAndReplace(
+          engine,
+          engine.createTable(
+              Parser.createTable(COLUMNS + "(day, id, 1024)"),
+              Map.of("allow_deprecated_syntax_for_merge_tree", Literal.IntegerLiteral.of(1))));
+    }
+  }
+
+  @Test
+  void damagedAndOutdatedPartsAreRefusedAndLeaveNothing() throws IOException {
+    try (Engine engine = open()) {
+      Table table = engine.createTable(CREATE);
+      Path old;
+      try (PartImport parts = table.importParts(InsertSettings.DEFAULT)) {
+        Path damaged = build(engine, parts, 1);
+        Files.write(damaged.resolve("data.bin"), new byte[3]);
+        assertThatThrownBy(() -> parts.add(damaged)).hasMessageContaining("data.bin");
+        old = build(engine, parts, 2);
+        parts.add(old);
+        engine.alterTable("ALTER TABLE t RENAME COLUMN day TO night");
+        assertThatThrownBy(parts::commit).hasMessageContaining("was altered");
+      }
+      try (PartImport parts = table.importParts(InsertSettings.DEFAULT)) {
+        assertThatThrownBy(() -> parts.add(old)).hasMessageContaining("other columns");
+      }
+      assertThat(ids(engine)).isEmpty();
+      assertThat(table.directory().list(""))
+          .map(Disk.Entry::name)
+          .noneMatch(name -> name.startsWith("tmp"));
+    }
+  }
+}
