@@ -784,10 +784,18 @@
       </properties>
     </profile>
     <profile>
-      <!-- The benchmarks. They need JMH and DuckDB, which other builds need not download. -->
+      <!-- The benchmarks. They need JMH, DuckDB and Spark, which other builds need not download. -->
       <id>bench</id>
       <modules>
         <module>bench</module>
+        <module>engine-spark</module>
+      </modules>
+    </profile>
+    <profile>
+      <!-- The connector for Spark, whose jars other builds need not download. -->
+      <id>spark</id>
+      <modules>
+        <module>engine-spark</module>
       </modules>
     </profile>
     <profile>

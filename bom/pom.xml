@@ -118,6 +118,11 @@
       </dependency>
       <dependency>
         <groupId>io.coppice</groupId>
+        <artifactId>engine-spark</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.coppice</groupId>
         <artifactId>engine</artifactId>
         <version>${project.version}</version>
       </dependency>

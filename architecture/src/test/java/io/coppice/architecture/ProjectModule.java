@@ -24,10 +24,10 @@ record ProjectModule(Path directory) {
     }
   }
 
-  /** The modules that are compiled before this one: all but the benchmarks and the examples. */
+  /** The modules that are compiled before this one: all but the examples and those of profiles. */
   static List<ProjectModule> built() {
     return all().stream()
-        .filter(module -> !List.of("bench", "examples").contains(module.name()))
+        .filter(module -> !List.of("bench", "engine-spark", "examples").contains(module.name()))
         .toList();
   }
 

@@ -1,0 +1,370 @@
+package io.coppice.spark;
+
+import io.coppice.base.bytes.Memory;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.text.ByteText;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.column.Vectors;
+import io.coppice.parts.value.TextBytes;
+import io.coppice.parts.value.ValuePrinter;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.nio.ByteBuffer;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.spark.sql.types.DataTypes;
+import org.apache.spark.sql.types.Decimal;
+import org.apache.spark.sql.vectorized.ColumnVector;
+import org.apache.spark.sql.vectorized.ColumnarArray;
+import org.apache.spark.sql.vectorized.ColumnarMap;
+import org.apache.spark.unsafe.types.UTF8String;
+
+/**
+ * Shows the vectors of one ClickHouse type as Spark columns of its {@link SparkTypes type}, without
+ * a copy. Each layout has a class of its own, so that Spark's generated loops inline its getter.
+ * Spark asks only for rows of the batch, so no bounds are checked.
+ */
+final class ColumnViews {
+  private static final ValuePrinter.Look ISO_TIMES =
+      new ValuePrinter.Look(
+          ZoneOffset.UTC,
+          "NULL",
+          "NULL",
+          (byte) ',',
+          "true",
+          "false",
+          "iso",
+          Set.of(),
+          tuple -> Optional.empty());
+
+  private final DataType type;
+  private final org.apache.spark.sql.types.DataType spark;
+
+  private ColumnViews(DataType type) {
+    this.type = type;
+    this.spark = SparkTypes.of(type);
+  }
+
+  /** What makes the view of each batch. It is confined to one thread. */
+  static Function<FieldVector, ColumnVector> of(DataType type) {
+    return new ColumnViews(type.bare()).view();
+  }
+
+  private Function<FieldVector, ColumnVector> view() {
+    if (type instanceof DataType.EnumType names) {
+      return names(names);
+    } else if (type instanceof DataType.FixedStringType) {
+      return this::fixedStrings;
+    } else if (type == PlainType.STRING || type instanceof DataType.AggregateType) {
+      return this::strings;
+    } else if (spark.equals(DataTypes.StringType)) {
+      return printed();
+    } else if (type instanceof PlainType plain) {
+      return plain(plain);
+    } else if (type instanceof DataType.DecimalType decimal) {
+      return decimal.precision() <= Decimal.MAX_LONG_DIGITS()
+          ? this::smallDecimals
+          : this::largeDecimals;
+    } else if (type instanceof DataType.DateTimeType) {
+      return vector -> unsignedInts(vector, 1_000_000);
+    } else if (type instanceof DataType.DateTime64Type time) {
+      return micros(time.scale());
+    } else if (type instanceof DataType.Time64Type time) {
+      return micros(time.scale());
+    } else if (type instanceof DataType.ArrayType array) {
+      return arrays(of(array.element()));
+    } else if (type instanceof DataType.MapType map) {
+      return maps(of(map.key()), of(map.value()));
+    } else if (type instanceof DataType.TupleType tuple) {
+      return tuples(tuple.elements().stream().map(element -> of(element.type())).toList());
+    }
+    return this::asStored; // an interval
+  }
+
+  private Function<FieldVector, ColumnVector> plain(PlainType plain) {
+    return switch (plain) {
+      case UINT8, UINT16, BFLOAT16 -> this::widened;
+      case UINT32 -> vector -> unsignedInts(vector, 1);
+      case UINT64 -> this::unsignedLongs;
+      case TIME -> this::seconds;
+      case NOTHING -> vector -> new BorrowedVector(spark, vector);
+      default -> this::asStored;
+    };
+  }
+
+  /** Types whose bytes are Spark's. */
+  private ColumnVector asStored(FieldVector vector) {
+    long data = Vectors.data(vector);
+    return new BorrowedVector(spark, vector) {
+      @Override
+      public boolean getBoolean(int row) {
+        return bit(data, row);
+      }
+
+      @Override
+      public byte getByte(int row) {
+        return Memory.getByte(data + row);
+      }
+
+      @Override
+      public short getShort(int row) {
+        return Memory.getShort(data + 2L * row);
+      }
+
+      @Override
+      public int getInt(int row) {
+        return Memory.getInt(data + 4L * row);
+      }
+
+      @Override
+      public long getLong(int row) {
+        return Memory.getLong(data + 8L * row);
+      }
+
+      @Override
+      public float getFloat(int row) {
+        return Float.intBitsToFloat(getInt(row));
+      }
+
+      @Override
+      public double getDouble(int row) {
+        return Double.longBitsToDouble(getLong(row));
+      }
+    };
+  }
+
+  /** UInt8 as short, UInt16 as int and BFloat16 as float. */
+  private ColumnVector widened(FieldVector vector) {
+    long data = Vectors.data(vector);
+    return new BorrowedVector(spark, vector) {
+      @Override
+      public short getShort(int row) {
+        return (short) (Memory.getByte(data + row) & 0xFF);
+      }
+
+      @Override
+      public int getInt(int row) {
+        return Memory.getShort(data + 2L * row) & 0xFFFF;
+      }
+
+      @Override
+      public float getFloat(int row) {
+        return Float.intBitsToFloat(getInt(row) << 16);
+      }
+    };
+  }
+
+  private ColumnVector unsignedInts(FieldVector vector, long factor) {
+    long data = Vectors.data(vector);
+    return new BorrowedVector(spark, vector) {
+      @Override
+      public long getLong(int row) {
+        return Integer.toUnsignedLong(Memory.getInt(data + 4L * row)) * factor;
+      }
+    };
+  }
+
+  private ColumnVector seconds(FieldVector vector) {
+    long data = Vectors.data(vector);
+    return new BorrowedVector(spark, vector) {
+      @Override
+      public long getLong(int row) {
+        return Memory.getInt(data + 4L * row) * 1_000_000L;
+      }
+    };
+  }
+
+  private Function<FieldVector, ColumnVector> micros(int scale) {
+    long factor = BigInteger.TEN.pow(SparkTypes.MICROS_SCALE - scale).longValue();
+    return vector -> {
+      long data = Vectors.data(vector);
+      return new BorrowedVector(spark, vector) {
+        @Override
+        public long getLong(int row) {
+          return Math.multiplyExact(Memory.getLong(data + 8L * row), factor);
+        }
+      };
+    };
+  }
+
+  private ColumnVector unsignedLongs(FieldVector vector) {
+    long data = Vectors.data(vector);
+    return new BorrowedVector(spark, vector) {
+      @Override
+      public Decimal getDecimal(int row, int precision, int scale) {
+        return isNullAt(row) ? null : decimal(0, Memory.getLong(data + 8L * row), precision, scale);
+      }
+    };
+  }
+
+  private ColumnVector smallDecimals(FieldVector vector) {
+    long data = Vectors.data(vector);
+    return new BorrowedVector(spark, vector) {
+      @Override
+      public Decimal getDecimal(int row, int precision, int scale) {
+        return isNullAt(row)
+            ? null
+            : Decimal.createUnsafe(Memory.getLong(data + 16L * row), precision, scale);
+      }
+    };
+  }
+
+  private ColumnVector largeDecimals(FieldVector vector) {
+    long data = Vectors.data(vector);
+    return new BorrowedVector(spark, vector) {
+      @Override
+      public Decimal getDecimal(int row, int precision, int scale) {
+        long at = data + 16L * row;
+        return isNullAt(row)
+            ? null
+            : decimal(Memory.getLong(at + 8), Memory.getLong(at), precision, scale);
+      }
+    };
+  }
+
+  private static Decimal decimal(long high, long low, int precision, int scale) {
+    if (high == low >> 63) {
+      return Decimal.apply(low, precision, scale);
+    }
+    BigInteger unscaled =
+        new BigInteger(ByteBuffer.allocate(16).putLong(high).putLong(low).array());
+    return Decimal.apply(new BigDecimal(unscaled, scale), precision, scale);
+  }
+
+  private ColumnVector strings(FieldVector vector) {
+    long data = Vectors.data(vector);
+    long offsets = Vectors.offsets(vector);
+    return new BorrowedVector(spark, vector) {
+      @Override
+      public UTF8String getUTF8String(int row) {
+        int start = start(offsets, row);
+        return isNullAt(row)
+            ? null
+            : UTF8String.fromAddress(null, data + start, start(offsets, row + 1) - start);
+      }
+
+      @Override
+      public byte[] getBinary(int row) {
+        return isNullAt(row) ? null : getUTF8String(row).getBytes();
+      }
+    };
+  }
+
+  private static int start(long offsets, int row) {
+    return Memory.getInt(offsets + 4L * row);
+  }
+
+  private ColumnVector fixedStrings(FieldVector vector) {
+    long data = Vectors.data(vector);
+    int width = type.widthBytes();
+    return new BorrowedVector(spark, vector) {
+      @Override
+      public UTF8String getUTF8String(int row) {
+        return isNullAt(row)
+            ? null
+            : UTF8String.fromAddress(null, data + (long) width * row, width);
+      }
+    };
+  }
+
+  private Function<FieldVector, ColumnVector> names(DataType.EnumType enumeration) {
+    boolean narrow = enumeration.widthBytes() == 1;
+    int mask = narrow ? 0xFF : 0xFFFF;
+    UTF8String[] names = new UTF8String[mask + 1];
+    for (DataType.EnumType.Entry entry : enumeration.entries()) {
+      names[entry.value() & mask] = UTF8String.fromBytes(ByteText.bytes(entry.name()));
+    }
+    return vector -> {
+      long data = Vectors.data(vector);
+      return new BorrowedVector(spark, vector) {
+        @Override
+        public UTF8String getUTF8String(int row) {
+          if (isNullAt(row)) {
+            return null;
+          }
+          int number = narrow ? Memory.getByte(data + row) : Memory.getShort(data + 2L * row);
+          if (names[number & mask] == null) {
+            throw EngineException.of(
+                ErrorCode.UNKNOWN_ELEMENT_OF_ENUM,
+                "column %s has the number %d, which its enum lacks",
+                vector.getName(),
+                number);
+          }
+          return names[number & mask];
+        }
+      };
+    };
+  }
+
+  /** Types that Spark lacks, as their text. */
+  private Function<FieldVector, ColumnVector> printed() {
+    ValuePrinter printer = ValuePrinter.of(type, ValuePrinter.Style.PLAIN, ISO_TIMES);
+    TextBytes text = new TextBytes();
+    return vector ->
+        new BorrowedVector(spark, vector) {
+          @Override
+          public UTF8String getUTF8String(int row) {
+            if (isNullAt(row)) {
+              return null;
+            }
+            text.clear();
+            printer.append(vector, row, text);
+            return UTF8String.fromBytes(text.toByteArray());
+          }
+        };
+  }
+
+  private Function<FieldVector, ColumnVector> arrays(Function<FieldVector, ColumnVector> element) {
+    return vector -> {
+      long offsets = Vectors.offsets(vector);
+      ColumnVector elements = element.apply(vector.getChildrenFromFields().get(0));
+      return new BorrowedVector(spark, vector) {
+        @Override
+        public ColumnarArray getArray(int row) {
+          int start = start(offsets, row);
+          return new ColumnarArray(elements, start, start(offsets, row + 1) - start);
+        }
+      };
+    };
+  }
+
+  private Function<FieldVector, ColumnVector> maps(
+      Function<FieldVector, ColumnVector> key, Function<FieldVector, ColumnVector> value) {
+    return vector -> {
+      long offsets = Vectors.offsets(vector);
+      List<FieldVector> pair = vector.getChildrenFromFields().get(0).getChildrenFromFields();
+      ColumnVector keys = key.apply(pair.get(0));
+      ColumnVector values = value.apply(pair.get(1));
+      return new BorrowedVector(spark, vector) {
+        @Override
+        public ColumnarMap getMap(int row) {
+          int start = start(offsets, row);
+          return new ColumnarMap(keys, values, start, start(offsets, row + 1) - start);
+        }
+      };
+    };
+  }
+
+  private Function<FieldVector, ColumnVector> tuples(
+      List<Function<FieldVector, ColumnVector>> elements) {
+    return vector -> {
+      List<ColumnVector> children = new ArrayList<>();
+      for (FieldVector child : vector.getChildrenFromFields()) {
+        children.add(elements.get(children.size()).apply(child));
+      }
+      return new BorrowedVector(spark, vector) {
+        @Override
+        public ColumnVector getChild(int index) {
+          return children.get(index);
+        }
+      };
+    };
+  }
+}

@@ -1,0 +1,168 @@
+package io.coppice.spark;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.Engine;
+import io.coppice.engine.scan.ScanCatalog;
+import io.coppice.engine.scan.TableScan;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.statement.Backup;
+import io.coppice.language.statement.BackupLocation;
+import io.coppice.language.statement.TableName;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** The options of a read, a write or a catalog, by names of any case. Immutable. */
+record Options(Map<String, String> values) {
+  private static final List<String> READING =
+      List.of("path", "table", "backup", "shard", "final", "lease", "splitBytes");
+  private static final List<String> WRITING =
+      List.of("create", "staging", "blockRows", "maxPartitionsPerBlock");
+
+  /** Those that only a load into a replicated table takes. */
+  static final List<String> LOADING =
+      List.of(
+          "tablePath",
+          "zookeeper",
+          "config",
+          "interserverHost",
+          "interserverPort",
+          "replica",
+          "quorum",
+          "quorumTimeoutMillis",
+          "loadId");
+
+  private static final List<String> ALL =
+      Stream.of(READING, WRITING, LOADING).flatMap(List::stream).toList();
+
+  /** What Spark's own catalog notes about a table of {@code CREATE TABLE … USING coppice}. */
+  private static final Pattern OF_SPARK =
+      Pattern.compile(
+          "owner|provider|comment|collation|external|(is_managed_)?location|table_type|option\\..+");
+
+  static final Options NONE = new Options(Map.of());
+
+  /** These options, and others that take precedence. */
+  Options with(Map<String, String> more) {
+    Map<String, String> all = new HashMap<>(values);
+    more.forEach(
+        (name, value) -> {
+          if (OF_SPARK.matcher(name).matches()) {
+            return;
+          }
+          if (ALL.stream().noneMatch(name::equalsIgnoreCase)) {
+            throw EngineException.of(
+                ErrorCode.UNKNOWN_SETTING, "unknown option %s; the options are %s", name, ALL);
+          }
+          all.put(name.toLowerCase(Locale.ROOT), value);
+        });
+    return new Options(all);
+  }
+
+  Optional<String> text(String name) {
+    return Optional.ofNullable(values.get(name.toLowerCase(Locale.ROOT)));
+  }
+
+  String required(String name, String meaning) {
+    return text(name)
+        .orElseThrow(
+            () ->
+                EngineException.of(
+                    ErrorCode.BAD_ARGUMENTS, "the option %s is missing: %s", name, meaning));
+  }
+
+  /** Throws if one of some options is given. */
+  void refuse(List<String> names, String where) {
+    for (String name : names) {
+      if (text(name).isPresent()) {
+        throw EngineException.of(
+            ErrorCode.BAD_ARGUMENTS, "the option %s does not apply to %s", name, where);
+      }
+    }
+  }
+
+  boolean flag(String name, boolean otherwise) {
+    Optional<String> text = text(name);
+    if (text.filter(value -> !value.matches("(?i)true|false")).isPresent()) {
+      throw wrong(name, "true or false");
+    }
+    return text.map(Boolean::parseBoolean).orElse(otherwise);
+  }
+
+  long number(String name, long least, long most, long otherwise) {
+    Optional<String> text = text(name);
+    if (text.isEmpty()) {
+      return otherwise;
+    }
+    long value = text.get().matches("[0-9]{1,18}") ? Long.parseLong(text.get()) : -1;
+    if (value < least || value > most) {
+      throw wrong(name, "a whole number from " + least + " to " + most);
+    }
+    return value;
+  }
+
+  /** A path, which Spark's own catalog gives as a URI. */
+  Path file(String name, String meaning) {
+    String text = required(name, meaning);
+    if (text.matches("(?s)(?!file:)[A-Za-z][A-Za-z0-9+.-]+:/.*")) {
+      throw wrong(name, "a path that the driver and all executors have mounted");
+    }
+    return Path.of(text.replaceFirst("^file:/+", "/")).toAbsolutePath().normalize();
+  }
+
+  private EngineException wrong(String name, String expected) {
+    return EngineException.of(
+        ErrorCode.BAD_ARGUMENTS,
+        "the option %s is '%s', expected %s",
+        name,
+        text(name).orElse(""),
+        expected);
+  }
+
+  Path directory() {
+    return file("path", "the data directory");
+  }
+
+  TableName table() {
+    return Engine.tableName(required("table", "the name of a table, as table or database.table"));
+  }
+
+  /** The data directory or the backup that is read. */
+  ScanCatalog catalog() {
+    refuse(LOADING, "a read; read a replica's data directory or a backup");
+    Optional<String> backup = text("backup");
+    if (backup.isEmpty()) {
+      refuse(List.of("shard"), "a data directory");
+      return flag("lease", true)
+          ? ScanCatalog.ofDirectory(directory())
+          : ScanCatalog.ofDirectoryWithoutLease(directory());
+    }
+    refuse(List.of("path"), "a backup");
+    BackupLocation location =
+        backup.get().startsWith("S3(")
+            ? ((Backup) Parser.statement("RESTORE ALL FROM " + backup.get())).location()
+            : BackupLocation.file(file("backup", "a backup").toString());
+    return ScanCatalog.ofBackup(location, (int) number("shard", 1, Integer.MAX_VALUE, 0));
+  }
+
+  /** A scan of the table as it is now. */
+  TableScan scan() {
+    ScanCatalog catalog = catalog();
+    TableName name = table();
+    return catalog
+        .newScan(name.database().orElseThrow(), name.table())
+        .finalRows(flag("final", false));
+  }
+
+  /** Without the values, which may hold keys. */
+  @Override
+  public String toString() {
+    return values.keySet().toString();
+  }
+}

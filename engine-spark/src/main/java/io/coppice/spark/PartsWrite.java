@@ -1,0 +1,140 @@
+package io.coppice.spark;
+
+import io.coppice.base.error.Closing;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.PartRecipe;
+import io.coppice.parts.write.BlockLimits;
+import io.coppice.parts.write.PartitionLimit;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import org.apache.spark.sql.connector.write.BatchWrite;
+import org.apache.spark.sql.connector.write.DataWriterFactory;
+import org.apache.spark.sql.connector.write.PhysicalWriteInfo;
+import org.apache.spark.sql.connector.write.SupportsTruncate;
+import org.apache.spark.sql.connector.write.Write;
+import org.apache.spark.sql.connector.write.WriteBuilder;
+import org.apache.spark.sql.connector.write.WriterCommitMessage;
+import org.apache.spark.sql.types.StructType;
+
+/**
+ * The driver's side of a write. Every attempt of a task builds parts in a directory of its own.
+ * Spark reports one successful attempt for each partition of the rows, and only the parts of these
+ * are committed. So it does not matter how many others fail, die or go on running.
+ */
+final class PartsWrite implements BatchWrite {
+  private final Builder request;
+  private final List<AutoCloseable> owned = new ArrayList<>();
+  private Destination.Opened destination;
+
+  /** What is to be written. Nothing is opened before the job starts. */
+  record Builder(Options options, StructType schema, boolean replacing)
+      implements SupportsTruncate {
+    @Override
+    public WriteBuilder truncate() {
+      return new Builder(options, schema, true);
+    }
+
+    @Override
+    public Write build() {
+      return new Write() {
+        @Override
+        public BatchWrite toBatch() {
+          return new PartsWrite(Builder.this);
+        }
+      };
+    }
+  }
+
+  private PartsWrite(Builder request) {
+    this.request = request;
+  }
+
+  @Override
+  public DataWriterFactory createBatchWriterFactory(PhysicalWriteInfo info) {
+    Options options = request.options();
+    long blockRows =
+        options.number("blockRows", 1, Integer.MAX_VALUE, BlockLimits.DEFAULT.maxRows());
+    long mostPartitions =
+        options.number(
+            "maxPartitionsPerBlock", 0, Integer.MAX_VALUE, PartitionLimit.DEFAULT.most());
+    Destination target =
+        options.text("tablePath").isPresent()
+            ? new ReplicatedDestination(options, request.replacing())
+            : new DirectoryDestination(options, request.replacing());
+    boolean opened = false;
+    try {
+      destination = target.open(owned);
+      PartRecipe recipe = destination.parts().recipe();
+      RowValues.check(request.schema(), recipe.definition());
+      opened = true;
+      return new TaskWriter.Factory(
+          recipe, request.schema(), destination.staging().toString(), blockRows, mostPartitions);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    } finally {
+      if (!opened) {
+        release();
+      }
+    }
+  }
+
+  /**
+   * With the coordinator, the death of an attempt that was allowed to commit would fail the job.
+   */
+  @Override
+  public boolean useCommitCoordinator() {
+    return false;
+  }
+
+  @Override
+  public void commit(WriterCommitMessage[] messages) {
+    try {
+      for (WriterCommitMessage message : messages) {
+        add((TaskWriter.Built) message);
+      }
+      destination.commit().run();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    } finally {
+      release();
+    }
+  }
+
+  private void add(TaskWriter.Built built) throws IOException {
+    long rowCount = 0;
+    for (String part : built.parts()) {
+      rowCount +=
+          destination.parts().add(destination.staging().resolve(built.directory()).resolve(part));
+    }
+    if (rowCount != built.rowCount()) {
+      throw EngineException.of(
+          ErrorCode.CORRUPTED_DATA,
+          "the parts of task %s have %d rows, expected %d; nothing was committed",
+          built.directory(),
+          rowCount,
+          built.rowCount());
+    }
+  }
+
+  @Override
+  public void abort(WriterCommitMessage[] messages) {
+    release();
+  }
+
+  /** It does not throw: a job whose rows are committed must not fail, or it would be run again. */
+  private void release() {
+    Collections.reverse(owned);
+    try {
+      Closing.all(owned);
+    } catch (IOException | RuntimeException e) {
+      System.getLogger(PartsWrite.class.getName())
+          .log(System.Logger.Level.WARNING, "a write could not clean up after itself", e);
+    } finally {
+      owned.clear();
+    }
+  }
+}
