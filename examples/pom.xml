@@ -46,10 +46,6 @@
     </dependency>
     <dependency>
       <groupId>io.coppice</groupId>
-      <artifactId>engine</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.coppice</groupId>
       <artifactId>engine-parts</artifactId>
     </dependency>
     <dependency>
