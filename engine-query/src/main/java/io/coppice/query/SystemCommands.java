@@ -35,7 +35,6 @@ final class SystemCommands {
           "CLEAR QUERY CACHE",
           "CLEAR QUERY CONDITION CACHE",
           "CLEAR SCHEMA CACHE",
-          "CLEAR UNCOMPRESSED CACHE",
           "CLEAR VECTOR SIMILARITY INDEX CACHE");
 
   private final Context context;
@@ -60,6 +59,10 @@ final class SystemCommands {
     String command = system.command().replaceFirst("^DROP (.* CACHE)$", "CLEAR $1");
     if (command.equals("FLUSH ASYNC INSERT QUEUE")) {
       context.engine().asyncInserts().flush(table);
+      return;
+    }
+    if (command.equals("CLEAR UNCOMPRESSED CACHE")) {
+      context.engine().clearUncompressedCache();
       return;
     }
     if (CLEARING_MARKS.contains(command)) {

@@ -185,6 +185,11 @@ public final class Engine implements AutoCloseable {
     return resources.background().state();
   }
 
+  /** Forgets the decompressed data that small queries have read. */
+  public void clearUncompressedCache() {
+    resources.frames().clear();
+  }
+
   /** Forgets the marks of parts that are kept at hand; they are read again when needed. */
   public void clearMarkCache() {
     resources.marks().clear();

@@ -8,6 +8,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.background.BackgroundPool;
 import io.coppice.engine.runtime.BufferPool;
 import io.coppice.engine.runtime.DirectoryLock;
+import io.coppice.parts.scan.FrameCache;
 import io.coppice.parts.scan.MarkCache;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -26,6 +27,7 @@ import org.apache.arrow.memory.BufferAllocator;
 /** The memory, threads, caches and directory lock that an engine's tables share. Thread-safe. */
 final class EngineResources {
   private static final long MARK_CACHE_BYTES = Math.min(64L << 20, Heap.budgetBytes() / 8);
+  private static final long FRAME_CACHE_BYTES = Math.min(128L << 20, Heap.budgetBytes() / 16);
 
   private final EngineConfig config;
   private final Disk disk;
@@ -38,6 +40,7 @@ final class EngineResources {
   private final BufferAllocator backgroundAllocator;
   private final BufferPool pool;
   private final MarkCache marks = new MarkCache(MARK_CACHE_BYTES);
+  private final FrameCache frames = new FrameCache(FRAME_CACHE_BYTES);
   private final ExecutorService workers;
   private final ScheduledExecutorService housekeeping;
   private final EngineStatistics statistics;
@@ -115,6 +118,10 @@ final class EngineResources {
 
   BufferAllocator backgroundAllocator() {
     return backgroundAllocator;
+  }
+
+  FrameCache frames() {
+    return frames;
   }
 
   MarkCache marks() {

@@ -31,6 +31,7 @@ final class SnapshotReader {
     return Scan.of(() -> hold(present.dataVersion(), visible))
         .table(present.definition())
         .markCache(resources.marks())
+        .frameCache(resources.frames())
         .on(resources.workers(), resources.config().threads());
   }
 

@@ -32,6 +32,7 @@ final class FrameSource extends Source {
   private final long fileBytes;
   private final Counters counters;
   private final LoadedPart part;
+  private final Optional<FrameCache> cache;
   private final Optional<FileHash> hash;
   private long hashedBytes;
 
@@ -60,7 +61,12 @@ final class FrameSource extends Source {
    *     hash in the part's checksums.txt, once
    */
   FrameSource(
-      LoadedPart part, ReadableFile file, String name, Decompressor decompressor, Counters counters)
+      LoadedPart part,
+      ReadableFile file,
+      String name,
+      Decompressor decompressor,
+      FrameCache cache,
+      Counters counters)
       throws IOException {
     this.part = part;
     this.hash = part.hashIsToBeChecked(name) ? Optional.of(new FileHash()) : Optional.empty();
@@ -69,6 +75,7 @@ final class FrameSource extends Source {
     this.decompressor = decompressor;
     this.counters = counters;
     this.fileBytes = file.sizeBytes();
+    this.cache = Optional.of(cache).filter(one -> one.serves(fileBytes));
     this.raw = allocate(Math.max(1, Math.min(RawBuffers.SIZE_BYTES, fileBytes)));
     this.rawAddress = Memory.address(raw);
   }
@@ -120,22 +127,12 @@ final class FrameSource extends Source {
   @Override
   protected boolean refill() throws IOException {
     while (nextFrame < fileBytes) {
-      FrameHeader header = loadFrame();
-      int size = header.uncompressedSizeBytes();
-      if (decoded.capacity() < size) {
-        int atLeast = Math.max(size, Math.min(1 << 20, decoded.capacity() * 2));
-        RawBuffers.give(decoded);
-        decoded = NONE;
-        decoded = allocate(atLeast);
-      }
-      decodedStart = Memory.address(decoded);
-      position = decodedStart;
-      limit = decodedStart;
-      decompressor.decompress(header, frameAddress(), decodedStart, name, nextFrame);
+      Optional<FrameCache.Frame> kept = cache.flatMap(one -> one.get(part, name, nextFrame));
+      int frameBytes = kept.isPresent() ? copy(kept.get()) : decompress();
+      long size = limit - decodedStart;
       counters.uncompressedBytes += size;
-      limit = decodedStart + size;
       frameOffset = nextFrame;
-      nextFrame += header.frameSizeBytes();
+      nextFrame += frameBytes;
       if (skipInNext > 0) {
         if (skipInNext > size) {
           throw EngineException.of(
@@ -162,6 +159,43 @@ final class FrameSource extends Source {
           fileBytes);
     }
     return false;
+  }
+
+  /** Makes the next frame the window, and returns its size in the file. */
+  private int decompress() throws IOException {
+    FrameHeader header = loadFrame();
+    int size = header.uncompressedSizeBytes();
+    emptyWindow(size);
+    decompressor.decompress(header, frameAddress(), decodedStart, name, nextFrame);
+    limit = decodedStart + size;
+    if (cache.isPresent() && cache.get().takes(size)) {
+      byte[] content = new byte[size];
+      Memory.copy(decodedStart, content, 0, size);
+      cache
+          .get()
+          .put(part, name, nextFrame, new FrameCache.Frame(header.frameSizeBytes(), content));
+    }
+    return header.frameSizeBytes();
+  }
+
+  /** The same from the cache. */
+  private int copy(FrameCache.Frame frame) {
+    emptyWindow(frame.content().length);
+    Memory.copy(frame.content(), 0, decodedStart, frame.content().length);
+    limit = decodedStart + frame.content().length;
+    return frame.sizeBytes();
+  }
+
+  private void emptyWindow(int capacityBytes) {
+    if (decoded.capacity() < capacityBytes) {
+      int atLeast = Math.max(capacityBytes, Math.min(1 << 20, decoded.capacity() * 2));
+      RawBuffers.give(decoded);
+      decoded = NONE;
+      decoded = allocate(atLeast);
+    }
+    decodedStart = Memory.address(decoded);
+    position = decodedStart;
+    limit = decodedStart;
   }
 
   private long frameAddress() {
@@ -259,7 +293,7 @@ final class FrameSource extends Source {
       if (n > 0) {
         Memory.copy(position, at, n);
         position += n;
-      } else if (skipInNext == 0 && nextFrame < fileBytes) {
+      } else if (skipInNext == 0 && nextFrame < fileBytes && cache.isEmpty()) {
         FrameHeader header = loadFrame();
         n = header.uncompressedSizeBytes();
         if (n > left) {

@@ -49,6 +49,7 @@ final class GranuleReader implements AutoCloseable {
   private final Optional<RowFilter> filter;
   private final boolean masking;
   private final MarkCache marks;
+  private final FrameCache frames;
   private final BufferAllocator allocator;
   private final Decompressor decompressor;
   private final FrameSource.Counters counters = new FrameSource.Counters();
@@ -68,11 +69,13 @@ final class GranuleReader implements AutoCloseable {
       Optional<RowFilter> filter,
       boolean masking,
       MarkCache marks,
+      FrameCache frames,
       BufferAllocator allocator) {
     this.plans = plans;
     this.filter = filter;
     this.masking = masking;
     this.marks = marks;
+    this.frames = frames;
     this.allocator = allocator;
     this.decompressor = new Decompressor(allocator);
   }
@@ -106,7 +109,7 @@ final class GranuleReader implements AutoCloseable {
     }
     patched.values().forEach(PatchedColumn::close);
     patched.clear();
-    cursor = Optional.of(new PartCursor(part, marks, allocator, decompressor, counters));
+    cursor = Optional.of(new PartCursor(part, marks, frames, allocator, decompressor, counters));
     return cursor.get();
   }
 

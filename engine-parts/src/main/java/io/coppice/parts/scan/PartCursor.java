@@ -45,6 +45,7 @@ final class PartCursor implements AutoCloseable {
 
   private final LoadedPart part;
   private final MarkCache marks;
+  private final FrameCache frames;
   private final BufferAllocator allocator;
   private final Decompressor decompressor;
   private final FrameSource.Counters counters;
@@ -70,11 +71,13 @@ final class PartCursor implements AutoCloseable {
   PartCursor(
       LoadedPart part,
       MarkCache marks,
+      FrameCache frames,
       BufferAllocator allocator,
       Decompressor decompressor,
       FrameSource.Counters counters) {
     this.part = part;
     this.marks = marks;
+    this.frames = frames;
     this.allocator = allocator;
     this.decompressor = decompressor;
     this.counters = counters;
@@ -296,7 +299,7 @@ final class PartCursor implements AutoCloseable {
   private FrameSource openFile(String name) throws IOException {
     ReadableFile file = part.openFile(name);
     try {
-      FrameSource source = new FrameSource(part, file, name, decompressor, counters);
+      FrameSource source = new FrameSource(part, file, name, decompressor, frames, counters);
       source.checkSmall(part.compact() ? COMPACT_CHECKED_BYTES : CHECKED_BYTES);
       return source;
     } catch (Throwable e) {

@@ -84,6 +84,7 @@ public final class Scan {
     private int parallelism = 1;
     private Surroundings surroundings = Surroundings.system();
     private MarkCache marks = new MarkCache(DEFAULT_MARK_CACHE_BYTES);
+    private FrameCache frames = FrameCache.NONE;
     private AutoCloseable lease = () -> {};
     private Optional<Source> source = Optional.empty();
 
@@ -123,6 +124,7 @@ public final class Scan {
       copy.parallelism = parallelism;
       copy.surroundings = surroundings;
       copy.marks = marks;
+      copy.frames = frames;
       copy.lease = lease;
       copy.source = source;
       return copy;
@@ -357,6 +359,11 @@ public final class Scan {
    */
   public Scan readingAhead(boolean on) {
     return with(w -> w.readingAhead = on);
+  }
+
+  /** Shares a cache of decompressed data with other scans. Without it, nothing is kept. */
+  public Scan frameCache(FrameCache cache) {
+    return with(w -> w.frames = cache);
   }
 
   /** Shares a cache of marks with other scans. */
@@ -620,14 +627,18 @@ public final class Scan {
             choice.and(planner.keyPruning(now.fixed(wishes.keyFilter.get()), wishes.marks, child));
       }
       Pruning chosen = wishes.granules.map(Pruning::fixed).orElse(choice);
+      Chosen work = choose(chosen, new PartFilter(rowFilter, virtual, child));
+      FrameCache frames = wishes.frames.forScan(work.report().granulesAfterIndexes());
       T result =
           then.apply(
               new Opening(
                   child,
                   wishes.lease,
                   new Schema(fields),
-                  () -> new GranuleReader(plans, rowFilter, !wishes.deleted, wishes.marks, child),
-                  choose(chosen, new PartFilter(rowFilter, virtual, child)),
+                  () ->
+                      new GranuleReader(
+                          plans, rowFilter, !wishes.deleted, wishes.marks, frames, child),
+                  work,
                   wishes.executor.filter(e -> wishes.parallelism > 1)));
       opened = true;
       return result;

@@ -34,7 +34,12 @@ public final class StoredColumns implements AutoCloseable {
     this.decompressor = new Decompressor(allocator);
     this.cursor =
         new PartCursor(
-            part, new MarkCache(MARKS_BYTES), allocator, decompressor, new FrameSource.Counters());
+            part,
+            new MarkCache(MARKS_BYTES),
+            FrameCache.NONE,
+            allocator,
+            decompressor,
+            new FrameSource.Counters());
   }
 
   /** The values of granules [from, to) of a column that the part holds; the caller closes them. */
