@@ -26,11 +26,11 @@ final class ScanFixture implements AutoCloseable {
   final BufferAllocator allocator = new RootAllocator();
 
   ScanFixture(Path directory, int backgroundThreads) {
-    engine =
-        Engine.open(
-            EngineConfig.at(directory)
-                .withDurability(Durability.FAST)
-                .withBackgroundThreads(backgroundThreads));
+    this(EngineConfig.at(directory).withBackgroundThreads(backgroundThreads));
+  }
+
+  ScanFixture(EngineConfig config) {
+    engine = Engine.open(config.withDurability(Durability.FAST));
   }
 
   /** Runs statements, and gives the rows of the last one. */
