@@ -41,3 +41,33 @@ SELECT toDate(0) < toDateTime(0, 'Asia/Tokyo'), has([toDate('2140-01-01')], toDa
 -- 3
 -- 1	1
 -- 1	0
+
+-- case in_agrees_with_equals: a member is neither wrapped nor cut to fit, and a float finds the decimal that it equals
+CREATE TABLE t (id UInt8, m Decimal(9, 2), d Date, at DateTime('UTC')) ENGINE = MergeTree ORDER BY m;
+INSERT INTO t VALUES (0, 19.99, '2149-06-06', '2020-01-01 00:00:00');
+SELECT m IN (19.99), m IN (0.1, 19.99), m IN (19.991), m IN (SELECT 19.99), m NOT IN (19.99) FROM t;
+SELECT count() FROM t WHERE m IN (19.99, 0.1);
+SELECT id IN ('256'), id IN ('0', '256'), d IN (toDate32('1969-12-31')), d IN (toDate32('2149-06-06')), d IN ('2149-06-06') FROM t;
+SELECT at IN (toDateTime64('2020-01-01 00:00:00.5', 1, 'UTC')), at IN (toDateTime64('2020-01-01 00:00:00', 1, 'UTC')), at IN ('2020-01-01 00:00:00') FROM t;
+SELECT toDate('2020-01-01') IN (toDateTime('2020-01-01 10:00:00'));
+-- expect:
+-- 1	1	0	1	0
+-- 1
+-- 0	1	0	1	1
+-- 0	1	1
+-- 1
+
+-- case floats_find_decimals_through_indexes: CAST cuts 19.99 to 19.98, which must not rule out the decimal 19.99
+CREATE TABLE t (k Decimal(9, 2), b Decimal(9, 2), s Decimal(9, 2), INDEX ib b TYPE minmax, INDEX is s TYPE set(0)) ENGINE = MergeTree ORDER BY (k, -k) SETTINGS index_granularity = 1;
+INSERT INTO t VALUES (19.98, 19.98, 19.98), (19.99, 19.99, 19.99), (20, 20, 20);
+SELECT k FROM t WHERE k = 19.99 AND b = 19.99 AND s = 19.99;
+SELECT k FROM t WHERE k IN (19.99, 0.1) AND b IN (19.99, 0.1) AND s IN (19.99, 0.1);
+SELECT count() FROM t WHERE k NOT IN (19.99, 0.1);
+SELECT count() FROM t WHERE b != 19.99 AND s NOT IN (19.99, 20.0);
+SELECT k FROM t WHERE k >= 19.99 AND k <= 19.99;
+-- expect:
+-- 19.99
+-- 19.99
+-- 2
+-- 1
+-- 19.99

@@ -15,6 +15,7 @@ import io.coppice.parts.expression.Function.Kernel;
 import io.coppice.parts.expression.Function.Resolved;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.math.RoundingMode;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -574,14 +575,15 @@ final class ComparisonFunctions {
         members.add(type == PlainType.FLOAT64 ? value : (double) (float) value);
         return;
       }
-      try {
-        BigInteger whole = exact.setScale(Types.scale(type)).unscaledValue();
-        if (Numbers.fits(whole, type)) {
-          members.add(key(Numbers.ofBigs(new BigInteger[] {whole}, type, false), 0, type));
+      BigDecimal nearest = exact.setScale(Types.scale(type), RoundingMode.HALF_EVEN);
+      boolean rounded = nearest.compareTo(exact) != 0;
+      // No float is 19.99, but the nearest one equals that decimal.
+      boolean mayRound = Types.floating(inner) && type instanceof DataType.DecimalType;
+      if ((!rounded || mayRound) && Numbers.fits(nearest.unscaledValue(), type)) {
+        Values converted = Numbers.ofBigs(new BigInteger[] {nearest.unscaledValue()}, type, false);
+        if (!rounded || !differ(call, converted, type, one, inner)) {
+          members.add(key(converted, 0, type));
         }
-      } catch (ArithmeticException e) {
-        // Not a value that the type has, so it equals none.
-        return;
       }
       return;
     }
@@ -596,7 +598,36 @@ final class ComparisonFunctions {
       return; // no element has that name
     }
     Values converted = Conversions.convert(one, inner, type, call, 1);
-    members.add(key(converted, 0, type));
+    if (!mayWrap(inner, type) || !differ(call, converted, type, one, inner)) {
+      members.add(key(converted, 0, type));
+    }
+  }
+
+  /**
+   * Whether a conversion can wrap, clamp or cut a member. A time stands for its day in a set of
+   * dates, as in ClickHouse.
+   */
+  private static boolean mayWrap(DataType from, DataType to) {
+    if (Types.string(from)) {
+      return Types.integer(to) || Types.dateLike(to);
+    }
+    boolean toDay = to == PlainType.DATE || to == PlainType.DATE32;
+    boolean ofDay = from == PlainType.DATE || from == PlainType.DATE32;
+    return Types.dateLike(from) && Types.dateLike(to) && !from.equals(to) && (ofDay || !toDay);
+  }
+
+  /** Whether {@code =} tells two single values apart. It does not if it refuses them. */
+  private static boolean differ(Call call, Values a, DataType aType, Values b, DataType bType) {
+    Values[] both = {a, b};
+    List<Argument> arguments =
+        List.of(new Argument(aType, Optional.empty()), new Argument(bType, Optional.of(b)));
+    try {
+      Values equal = compare(call.withArguments(arguments), Sign.EQUALS).kernel().run(both, 1);
+      return equal instanceof Values.Longs longs && longs.values[0] == 0;
+    } catch (io.coppice.base.error.EngineException e) {
+      Heap.rethrowIfFull(e);
+      return false;
+    }
   }
 
   /** A value that can be looked up. */

@@ -8,7 +8,6 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.DateTimeType;
-import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.DataType.EnumType;
 import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.TupleType;
@@ -235,6 +234,9 @@ final class FilterSimplifier {
                 && plain.integer();
     if (same || isNull(member)) {
       return true;
+    }
+    if (type(member).filter(own -> IndexFilter.floatBesideDecimal(own, type)).isPresent()) {
+      return false; // several long decimals can equal one float
     }
     Expression value = FunctionCall.of("CAST", member, new Literal.StringLiteral(type.text()));
     Optional<Boolean> found =
@@ -939,13 +941,9 @@ final class FilterSimplifier {
       return new Converted(Optional.of(cast), false);
     }
     boolean isNull = truth(FunctionCall.of("isNull", constant)).orElse(false);
-    boolean numbers = number(type) && type(constant).filter(FilterSimplifier::number).isPresent();
+    boolean numbers =
+        type(constant).filter(own -> IndexFilter.castFindsEqual(own, type)).isPresent();
     return new Converted(Optional.empty(), isNull || same.isPresent() && numbers);
-  }
-
-  private static boolean number(DataType type) {
-    return type instanceof DecimalType
-        || type instanceof PlainType plain && (plain.integer() || plain.floating());
   }
 
   private static boolean mentions(Expression given, String text) {

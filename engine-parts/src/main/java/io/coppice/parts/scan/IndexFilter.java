@@ -217,13 +217,27 @@ final class IndexFilter {
       if (!plain.type().equals(type)) {
         TypedExpression same = compiler.compile(FunctionCall.of("equals", cast, constant));
         if (!same.columns().isEmpty() || !same.filter(one).get(0)) {
-          return number(type) && number(plain.type()) ? Converted.NEVER : Converted.UNKNOWN;
+          return castFindsEqual(plain.type(), type) ? Converted.NEVER : Converted.UNKNOWN;
         }
       }
       return new Converted(Optional.of(compiler.compile(cast)), false);
     } catch (EngineException e) {
       return Converted.UNKNOWN; // the filter itself says so; here nothing is known
     }
+  }
+
+  /**
+   * Whether CAST gives the number that equals a constant, if the type has one. It does not for the
+   * float 19.99, which it cuts to the decimal 19.98.
+   */
+  static boolean castFindsEqual(DataType constant, DataType type) {
+    return number(constant) && number(type) && !floatBesideDecimal(constant, type);
+  }
+
+  static boolean floatBesideDecimal(DataType constant, DataType type) {
+    return constant.bare() instanceof PlainType plain
+        && plain.floating()
+        && type.bare() instanceof DecimalType;
   }
 
   private static boolean number(DataType type) {
