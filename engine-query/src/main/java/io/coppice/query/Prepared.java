@@ -6,7 +6,9 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.parse.Script;
 import io.coppice.language.parse.Template;
 import io.coppice.language.statement.Insert;
+import io.coppice.language.type.DataType;
 import java.io.IOException;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -47,11 +49,35 @@ public final class Prepared {
   public QueryResult execute(Object... values) throws IOException {
     requireCount(values);
     if (!insertsValues()) {
-      return session.execute(template.bind(index -> expression(values, index)));
+      Script.Item bound = template.bind(index -> expression(values, index));
+      return session.execute(
+          AssignedParameters.occurIn(bound.statement()) ? bindAssigned(values) : bound);
     }
     InsertBatch batch = batch(values);
     batch.add(values);
     return batch.execute();
+  }
+
+  /** Binds the statement so that a {@code ?} which is assigned to a column takes its type. */
+  private Script.Item bindAssigned(Object[] values) {
+    Map<Expression, Integer> markers = new IdentityHashMap<>();
+    Script.Item marked =
+        template.bind(
+            index -> {
+              if (parameters().get(index).name().isPresent()) {
+                return expression(values, index);
+              }
+              Expression marker = Expression.Identifier.of("parameter");
+              markers.put(marker, index);
+              return marker;
+            });
+    Map<Integer, DataType> types = AssignedParameters.types(marked.statement(), markers, session);
+    return template.bind(
+        index ->
+            expression(
+                values,
+                index,
+                Optional.ofNullable(types.get(index)).or(parameters().get(index)::type)));
   }
 
   /** Runs the statement with values by name. Values that it does not name are ignored. */
@@ -110,6 +136,10 @@ public final class Prepared {
   }
 
   Expression expression(Object[] values, int index) {
+    return expression(values, index, parameters().get(index).type());
+  }
+
+  private Expression expression(Object[] values, int index, Optional<DataType> type) {
     Template.Parameter parameter = parameters().get(index);
     Object value = values[index];
     try {
@@ -117,8 +147,8 @@ public final class Prepared {
         throw new EngineException(
             ErrorCode.BAD_QUERY_PARAMETER, "an identifier must be a String that is not empty");
       }
-      return parameter.type().isPresent()
-          ? BoundValues.typed(value, parameter.type().get(), session.zone())
+      return type.isPresent()
+          ? BoundValues.typed(value, type.get(), session.zone())
           : BoundValues.untyped(value);
     } catch (EngineException e) {
       throw e.within(described(index));

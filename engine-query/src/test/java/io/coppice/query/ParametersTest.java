@@ -54,6 +54,24 @@ class ParametersTest {
   }
 
   @Test
+  void aParameterThatIsAssignedTakesTheTypeOfItsColumn() throws IOException {
+    session.update(
+        "CREATE TABLE t (k Int8, n UInt8, m Decimal(9, 2), d Nullable(Date)) ENGINE = MergeTree ORDER BY k"
+            + " SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1");
+    session.update("INSERT INTO t VALUES (1, 1, 1, '2020-01-01')");
+    for (String update : List.of("UPDATE t SET", "ALTER TABLE t UPDATE")) {
+      session.update(update + " m = ?, n = n + ?, d = ? WHERE k = ?", 19.99, 1, null, 1);
+      assertThat(text("SELECT m FROM t WHERE d IS NULL")).isEqualTo("19.99");
+      assertThatThrownBy(() -> session.update(update + " n = ? WHERE 1", 300))
+          .hasMessageContaining("parameter 1");
+      assertThatThrownBy(() -> session.update(update + " d = ? WHERE 1", LocalDate.of(1960, 1, 1)))
+          .hasMessageContaining("parameter 1");
+      session.update(update + " m = ? WHERE 1", 0);
+    }
+    assertThat(text("SELECT n FROM t")).isEqualTo("3");
+  }
+
+  @Test
   void everyEdgeValueComesBackFromATypedParameter() throws IOException {
     session.update("SET session_timezone = 'Europe/Berlin'");
     List<String> wrong = new ArrayList<>();

@@ -87,7 +87,10 @@ record Ticks(
         most.negate(),
         most,
         false,
-        value -> number(value).map(n -> n.scaleByPowerOfTen(type.scale())),
+        // A float stands for the decimal that it prints as.
+        value ->
+            number(value)
+                .map(any -> new BigDecimal(value.toString()).scaleByPowerOfTen(type.scale())),
         n -> cast(new BigDecimal(n, type.scale()).toPlainString(), name));
   }
 
