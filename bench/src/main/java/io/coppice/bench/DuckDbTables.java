@@ -66,7 +66,19 @@ final class DuckDbTables implements AutoCloseable {
     }
   }
 
-  /** Asks a question of {@link QuerySet} and reads its answer to Arrow; returns milliseconds. */
+  /** Makes a table of a Parquet file, sorted; returns milliseconds. */
+  double loadParquet(String table, Path file, String orderBy) throws SQLException {
+    long start = System.nanoTime();
+    try (Statement statement = connection.createStatement()) {
+      statement.execute(
+          "CREATE TABLE %s AS SELECT * FROM read_parquet('%s') ORDER BY %s"
+              .formatted(table, file, orderBy));
+      statement.execute("CHECKPOINT");
+    }
+    return (System.nanoTime() - start) / 1e6;
+  }
+
+  /** Runs a query and reads its answer to Arrow; returns milliseconds. */
   double ask(String sql) throws IOException, SQLException {
     long start = System.nanoTime();
     try (Statement statement = connection.createStatement();
@@ -83,6 +95,14 @@ final class DuckDbTables implements AutoCloseable {
   static String dialect(String sql) {
     return sql.replaceAll("toDate\\(('[^']*')\\)", "DATE $1")
         .replace("countIf(", "count_if(")
+        .replace("\\\\", "\\")
+        .replace("replaceRegexpOne(", "regexp_replace(")
+        .replace("match(", "regexp_matches(")
+        .replace("has(", "list_contains(")
+        .replace("toMinute(", "minute(")
+        .replaceAll("length\\((url|referrer|lower)", "strlen($1")
+        .replaceAll("toStartOf(Minute|Hour)\\(", "date_trunc('$1', ")
+        .replaceAll("quantileExact\\((.*?)\\)\\((\\w+)\\)", "quantile_disc($2, $1)")
         .replaceAll("uniqExact\\((\\w+)\\)", "count(DISTINCT $1)");
   }
 

@@ -8,18 +8,14 @@ import io.coppice.engine.TableInsert;
 import io.coppice.fixtures.peer.ChdbPeer;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.nativeformat.NativeReader;
-import io.coppice.parts.text.BatchWriter;
-import io.coppice.parts.text.DataFormat;
-import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.SQLException;
-import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
@@ -45,6 +41,7 @@ public final class Queries {
 
   private final Options options;
   private final PrintStream out;
+  private final List<Double> ratios = new ArrayList<>();
 
   /**
    * What was asked for.
@@ -99,6 +96,10 @@ public final class Queries {
       out.printf("%-28s %12s %12s %12s %8s%n", "", "coppice ms", "chdb ms", "duckdb ms", "ratio");
       measure(QuerySet.lineitem(options.scale()), allocator, peer, duckdb);
       measure(QuerySet.flights(), allocator, peer, duckdb);
+      ratios.stream()
+          .mapToDouble(Math::log)
+          .average()
+          .ifPresent(log -> out.printf("geometric mean of the queries: %.2f%n", Math.exp(log)));
     }
   }
 
@@ -241,7 +242,7 @@ public final class Queries {
     warmUp(asked, session, peer);
     double spent = 0;
     for (int round = 0; round < options.rounds() || spent < least(); round++) {
-      double took = ask(asked, session);
+      double took = Answers.millis(asked, session);
       spent += took;
       ours = Math.min(ours, took);
       if (peer != null) {
@@ -254,8 +255,9 @@ public final class Queries {
       }
     }
     print(set.table() + " " + question.name(), ours, theirs, third, question.bar());
+    ratios.add(theirs / ours);
     if (peer != null && !question.name().equals("full scan")) {
-      compare(asked, session, allocator, peer);
+      Answers.equal(asked, session, allocator, peer, out);
     }
   }
 
@@ -272,49 +274,11 @@ public final class Queries {
       return;
     }
     for (double spent = 0; spent < WARM_UP_MILLIS; ) {
-      spent += ask(asked, session);
+      spent += Answers.millis(asked, session);
     }
     for (double spent = 0; peer != null && spent < WARM_UP_MILLIS; ) {
       spent += peer.ask(asked, "Null").millis();
     }
-  }
-
-  private static double ask(String asked, Session session) throws IOException {
-    long start = System.nanoTime();
-    try (QueryResult result = session.execute(asked)) {
-      while (result.next()) {
-        if (result.batch().getRowCount() == 0) {
-          throw new IllegalStateException("a batch without rows");
-        }
-      }
-    }
-    return millisSince(start);
-  }
-
-  private void compare(String asked, Session session, BufferAllocator allocator, ChdbPeer peer)
-      throws IOException {
-    ByteArrayOutputStream text = new ByteArrayOutputStream();
-    try (QueryResult result = session.execute(asked);
-        BatchWriter writer =
-            BatchWriter.open(DataFormat.TSV, text, result.schema(), ZoneOffset.UTC, allocator)) {
-      while (result.next()) {
-        writer.write(result.batch());
-      }
-    }
-    String here = whole(text.toString(StandardCharsets.UTF_8));
-    String there = whole(new String(peer.query(asked, "TSV"), StandardCharsets.UTF_8));
-    if (!here.equals(there)) {
-      out.printf("  the rows are not equal:%n  ours   %s%n  theirs %s%n", few(here), few(there));
-    }
-  }
-
-  /** The lines in order, fractions cut: float sums depend on the order, which is chDB's own. */
-  private static String whole(String text) {
-    return text.lines().sorted().toList().toString().replaceAll("\\.\\d+", "");
-  }
-
-  private static String few(String text) {
-    return text.length() <= 300 ? text : text.substring(0, 300) + "…";
   }
 
   private void print(String name, double ours, double theirs, double third, double bar) {

@@ -1,0 +1,192 @@
+package io.coppice.bench;
+
+import io.coppice.fixtures.peer.ChdbPeer;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** The table of {@link WebAnalytics}: generated page views with skewed values, and its queries. */
+final class Visits {
+  static final String ORDER_BY = "site, day, visitor, seen, id";
+
+  /** One query; numbers begin with 1. */
+  record Query(int number, String name, String sql) {}
+
+  private record Column(String name, String type, String value) {}
+
+  private static final String WORDS =
+      "['news','shop','video','travel','music','forum','search','weather','sport','garden','auto',"
+          + "'recipe','movie','health','school','market','photo','games','books','house','bank',"
+          + "'phone','river','story','local','world','cheap','best','free','online','winter']";
+
+  /** {@code page}, {@code origin}, {@code person} and {@code topic} are drawn once a row. */
+  private static final List<Column> COLUMNS =
+      List.of(
+          new Column("id", "UInt64", any(1)),
+          new Column(
+              "site",
+              "UInt32",
+              "if(%s %% 10 < 7, %s, %s)"
+                  .formatted(any(2), skewed("person", 3000), skewed(3, 3000))),
+          new Column("day", "Date", "toDate(moment, 'UTC')"),
+          new Column("seen", "DateTime('UTC')", "moment"),
+          new Column("visitor", "UInt64", "intHash64(person)"),
+          new Column("address", "UInt32", "intHash32(person + (%s %% 8 = 0))".formatted(any(4))),
+          new Column("region", "UInt32", skewed("person + 1", 5000)),
+          new Column("url", "String", address("page")),
+          new Column(
+              "url_hash", "UInt64", "if(page = 1, 1, intHash64(page) % 9000000000000000000)"),
+          new Column("referrer", "String", "if(origin = 0, '', %s)".formatted(address("origin"))),
+          new Column("referrer_hash", "UInt64", "if(origin = 0, 0, intHash64(origin))"),
+          new Column(
+              "title",
+              "String",
+              "if(page %% 9 = 0, '', concat(initcap(%s), ' and ', %s, ' - ', initcap(%s), ' ', %s, ', page ', toString(page %% 997)))"
+                  .formatted(word("page", 1), word("page", 5), word("page", 6), word("page", 7))),
+          new Column(
+              "phrase",
+              "String",
+              "if(topic = 0, '', concat(%s, ' ', %s, ' ', %s, ' ', toString(topic %% 1000)))"
+                  .formatted(word("topic", 1), word("topic", 2), word("topic", 3))),
+          new Column("search_engine", "UInt16", "if(topic = 0, 0, %s)".formatted(skewed(5, 40))),
+          new Column("ad_network", "UInt8", rare(6, 100, skewed(7, 30))),
+          new Column("source", "Int8", skewed(8, 12) + " - 2"),
+          new Column("phone_maker", "UInt8", "if(person % 16 = 0, person % 7 + 1, 0)"),
+          new Column(
+              "phone",
+              "String",
+              "if(person %% 16 = 0, concat('Model ', toString(%s)), '')"
+                  .formatted(skewed("person + 2", 150))),
+          new Column("screen_width", "UInt16", "800 + 80 * " + skewed("person + 3", 24)),
+          new Column("window_width", "UInt16", "600 + 7 * " + skewed("person + 4", 200)),
+          new Column("window_height", "UInt16", "400 + 3 * " + skewed("person + 5", 200)),
+          new Column("is_reload", "UInt8", rare(9, 12, "1")),
+          new Column("is_robot", "UInt8", rare(10, 15, "1")),
+          new Column("is_link", "UInt8", rare(11, 8, "1")),
+          new Column("is_download", "UInt8", rare(12, 200, "1")),
+          new Column(
+              "country",
+              "LowCardinality(String)",
+              "concat('C', toString(%s))".formatted(skewed("person + 6", 180))),
+          new Column(
+              "browser",
+              "LowCardinality(String)",
+              "concat('B', toString(%s))".formatted(skewed("person + 7", 25))),
+          new Column(
+              "revenue",
+              "Decimal(12, 2)",
+              "toDecimal64(%s, 2) / 100".formatted(rare(13, 5, skewed(14, 90000)))),
+          new Column(
+              "load_ms",
+              "Nullable(UInt32)",
+              "if(%s %% 5 = 0, NULL, %s)".formatted(any(15), skewed(16, 20000))),
+          new Column(
+              "goals",
+              "Array(UInt16)",
+              "arrayMap(i -> %s, range(%s %% 4))"
+                  .formatted(skewed("number * 8 + i", 300), any(17))),
+          new Column(
+              "labels",
+              "Map(String, String)",
+              "mapFromArrays(arrayMap(i -> concat('k', toString(i)), range(%1$s %% 4)), arrayMap(i -> concat('v', toString(%2$s)), range(%1$s %% 4)))"
+                  .formatted(any(18), skewed("number * 4 + i", 500))));
+
+  private Visits() {}
+
+  /** The parts of a load stay apart until OPTIMIZE merges them. */
+  static String createSql() {
+    return COLUMNS.stream()
+            .map(column -> column.name() + " " + column.type())
+            .collect(Collectors.joining(", ", "CREATE TABLE visits (", ")"))
+        + " ENGINE = MergeTree ORDER BY (%s) SETTINGS max_bytes_to_merge_at_max_space_in_pool = 1"
+            .formatted(ORDER_BY);
+  }
+
+  /** The rows in order of time as a file of a format. chDB writes it when it is not there. */
+  static Path file(long rows, String format) throws IOException {
+    Path file = BenchData.directory().resolve("visits-" + rows + "." + format);
+    if (Files.exists(file)) {
+      return file;
+    }
+    Files.createDirectories(BenchData.directory());
+    Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
+    Files.deleteIfExists(temporary);
+    String draws =
+        ("SELECT number, toDateTime('2024-07-01 00:00:00', 'UTC') + intDiv(number * 2678400, %d) AS moment,"
+                + " %s AS page, if(%s %% 5 = 0, 0, %s) AS origin, %s AS topic,"
+                + " if(%s %% 4 = 0, %s, %s %% %d) AS person FROM numbers(%d)")
+            .formatted(
+                rows,
+                skewed(20, rows * 4),
+                any(21),
+                skewed(22, rows * 2),
+                rare(23, 7, skewed(24, rows * 20)),
+                any(25),
+                skewed(26, rows),
+                any(27),
+                rows / 5 + 1,
+                rows);
+    String values =
+        COLUMNS.stream()
+            .map(c -> "CAST(%s AS %s) AS %s".formatted(c.value(), c.type(), c.name()))
+            .collect(Collectors.joining(", "));
+    try (ChdbPeer peer = ChdbPeer.start().withTimeout(Duration.ofHours(1))) {
+      peer.run(
+          "INSERT INTO FUNCTION file('%s', %s) SELECT %s FROM (%s) SETTINGS max_threads = 1, min_insert_block_size_rows = 0, min_insert_block_size_bytes = 0"
+              .formatted(temporary, format, values, draws));
+    }
+    return Files.move(temporary, file);
+  }
+
+  static List<Query> queries() throws IOException {
+    String sums =
+        IntStream.range(0, 90)
+            .mapToObj(i -> "sum(screen_width + " + i + ")")
+            .collect(Collectors.joining(", "));
+    List<Query> queries = new ArrayList<>();
+    try (InputStream in = Visits.class.getResourceAsStream("visits-queries.sql")) {
+      for (String line : new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().toList()) {
+        if (!line.startsWith("--")) {
+          int at = line.indexOf(": SELECT ");
+          String sql = line.substring(at + 2).replace("{90 sums}", sums);
+          queries.add(new Query(queries.size() + 1, line.substring(0, at), sql));
+        }
+      }
+    }
+    return queries;
+  }
+
+  private static String any(int salt) {
+    return "cityHash64(number, " + salt + ")";
+  }
+
+  private static String rare(int salt, int oneIn, String value) {
+    return "if(%s %% %d = 0, %s, 0)".formatted(any(salt), oneIn, value);
+  }
+
+  private static String skewed(int salt, long limit) {
+    return skewed("number, " + salt, limit);
+  }
+
+  /** From 1 to below the limit, with a frequency of about 1 / value. */
+  private static String skewed(String seed, long limit) {
+    return "toUInt64(pow(%d, cityHash64(%s, 0) / 18446744073709551616.))".formatted(limit, seed);
+  }
+
+  private static String word(String seed, int salt) {
+    return "%s[%s]".formatted(WORDS, skewed(seed + ", " + salt, 32));
+  }
+
+  private static String address(String page) {
+    return ("concat('https://', if(%1$s %% 3 = 0, 'www.', ''), %2$s, toString(%3$s), '.example/', %4$s,"
+            + " '/', %5$s, '/', toString(%1$s), if(%1$s %% 4 = 0, concat('?session=', hex(intHash64(%1$s)), '&from=', %2$s), ''))")
+        .formatted(page, word(page, 1), skewed(page + ", 2", 400), word(page, 3), word(page, 4));
+  }
+}
