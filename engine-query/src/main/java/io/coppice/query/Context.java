@@ -10,6 +10,7 @@ import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.text.FormatSettings;
 import io.coppice.query.exec.ReadProgress;
+import io.coppice.query.exec.SpillFiles;
 import io.coppice.query.settings.InsertSetting;
 import io.coppice.query.settings.Settings;
 import io.coppice.query.system.SystemTables;
@@ -111,6 +112,11 @@ record Context(
         client.map(Caller::server),
         values,
         column -> filter.flatMap(condition -> Conditions.values(this, condition, column)));
+  }
+
+  /** Temporary files for one operator, which closes them. */
+  SpillFiles spillFiles() {
+    return new SpillFiles(engine::newScratch, settings, read, allocator);
   }
 
   /** Compiles expressions over columns. */

@@ -187,7 +187,7 @@ class HttpInterfaceTest {
   @Test
   void aReaderCannotLiftTheLimitsOfItsProfile() throws IOException {
     start(
-        "profiles: {default: {readonly: 1, max_result_rows: 2, max_bytes_before_external_sort: 9}}");
+        "profiles: {default: {readonly: 1, max_result_rows: 2, max_bytes_before_external_join: 9}}");
     refused(ErrorCode.READONLY, () -> client.sql("SELECT 1", "max_result_rows=0"));
     refused(ErrorCode.READONLY, () -> client.sql("SELECT 1", "readonly=2", "max_result_rows=0"));
     refused(ErrorCode.READONLY, () -> client.sql("SET max_result_rows = 0", "session_id=1"));

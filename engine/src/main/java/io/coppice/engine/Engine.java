@@ -1,5 +1,6 @@
 package io.coppice.engine;
 
+import io.coppice.backup.io.Scratch;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.duty.Scheduler;
 import io.coppice.base.error.EngineException;
@@ -19,6 +20,7 @@ import io.coppice.language.statement.OptimizeTable;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.UpdateRows;
 import io.coppice.merge.select.MergePool;
+import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -53,6 +55,7 @@ public final class Engine implements AutoCloseable {
   private final TableRegistry registry;
   private final DdlQueue ddl;
   private final Backups backups;
+  private final ScratchDirectories scratches;
 
   /** Opens a directory with the defaults, making it if it is not there. */
   public static Engine open(Path directory) {
@@ -85,6 +88,7 @@ public final class Engine implements AutoCloseable {
     ddl = new DdlQueue(this, resources);
     boolean opened = false;
     try {
+      scratches = new ScratchDirectories(resources.disk(), config.readOnly());
       registry = new TableRegistry(resources);
       backups = new Backups(new EngineBackupHost(this, resources, registry));
       opened = true;
@@ -138,6 +142,16 @@ public final class Engine implements AutoCloseable {
         LOG.log(System.Logger.Level.WARNING, "old parts of " + table.name().text(), e);
       }
     }
+  }
+
+  /** A directory for the temporary files of a query, which closes it. Internal. */
+  public Scratch newScratch() throws IOException {
+    return scratches.create();
+  }
+
+  /** The threads on which queries do their work. Internal. */
+  public Workers workers() {
+    return new Workers(resources.workers(), config.threads());
   }
 
   /** Its part in ON CLUSTER statements. Internal. */

@@ -15,11 +15,11 @@ import java.util.concurrent.atomic.AtomicReference;
  * that are free. Who asks takes the pieces that nobody has begun, so that a job ends even when no
  * thread of the executor is free, and jobs may be asked for within jobs.
  *
- * <p>Immutable; any thread may call it.
+ * <p>Internal. Immutable; any thread may call it.
  */
-final class Workers {
+public final class Workers {
   /** Everything is done by the thread that asks, piece after piece. */
-  static final Workers NONE = new Workers(Runnable::run, 1);
+  public static final Workers NONE = new Workers(Runnable::run, 1);
 
   /** Values below which handing work over costs more than it saves. */
   private static final long WORTH_VALUES = 1 << 15;
@@ -30,29 +30,34 @@ final class Workers {
   /**
    * @param threads that work at once, the one that asks among them
    */
-  Workers(Executor executor, int threads) {
+  public Workers(Executor executor, int threads) {
     this.executor = executor;
     this.threads = threads;
   }
 
   /** A piece of a job. */
-  interface Piece {
+  public interface Piece {
     /** Does the piece of this number. */
     void run(int number) throws IOException;
   }
 
+  /** How many threads work at once. */
+  public int threads() {
+    return threads;
+  }
+
   /** Whether there are threads besides the one that asks. */
-  boolean several() {
+  public boolean several() {
     return threads > 1;
   }
 
   /** These for a job over so many values, or none when it is too small for them. */
-  Workers forValues(long values) {
+  public Workers forValues(long values) {
     return values < WORTH_VALUES ? NONE : this;
   }
 
   /** Begins something that the caller ends with {@link #end}. */
-  <T> FutureTask<T> begin(Callable<T> job) {
+  public <T> FutureTask<T> begin(Callable<T> job) {
     FutureTask<T> task = new FutureTask<>(job);
     try {
       executor.execute(task);
@@ -63,7 +68,7 @@ final class Workers {
   }
 
   /** Waits for what was begun, or does it here when no thread has begun it. */
-  static <T> T end(FutureTask<T> task) throws IOException {
+  public static <T> T end(FutureTask<T> task) throws IOException {
     task.run();
     boolean interrupted = false;
     try {
@@ -84,7 +89,7 @@ final class Workers {
   }
 
   /** As {@link #end}, whatever comes of it. */
-  static void settle(FutureTask<?> task) {
+  public static void settle(FutureTask<?> task) {
     if (task.isDone()) {
       return;
     }
@@ -99,7 +104,7 @@ final class Workers {
    * Does the pieces [0, count), each once; returns when all are done. After a failure no further
    * piece is begun, and the failure is thrown.
    */
-  void each(int count, Piece piece) throws IOException {
+  public void each(int count, Piece piece) throws IOException {
     int helpers = Math.min(threads, count) - 1;
     if (helpers <= 0) {
       for (int i = 0; i < count; i++) {

@@ -7,6 +7,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.query.settings.Settings;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -19,6 +20,7 @@ public final class ReadProgress {
 
   private final LongAdder rows = new LongAdder();
   private final LongAdder bytes = new LongAdder();
+  private final AtomicLong temporaryBytes = new AtomicLong();
   private final Cancellation cancellation;
   private final Runnable progress;
   private final Optional<ReadProgress> whole;
@@ -87,6 +89,11 @@ public final class ReadProgress {
       throw new EngineException(
           ErrorCode.QUERY_WAS_CANCELLED, "the query was cancelled before its end");
     }
+  }
+
+  /** Changes the size of the statement's temporary files, and returns it. */
+  long addTemporaryBytes(long more) {
+    return whole.isPresent() ? whole.get().addTemporaryBytes(more) : temporaryBytes.addAndGet(more);
   }
 
   /** Rows of tables, files, table functions and the data of an INSERT. */

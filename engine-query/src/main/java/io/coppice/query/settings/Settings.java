@@ -29,6 +29,12 @@ public final class Settings {
   /** Seconds after which a statement ends as if it were killed; 0 for never. */
   public static final String MAX_EXECUTION_TIME = "max_execution_time";
 
+  /** The share of the available memory above which ORDER BY spills to disk. */
+  public static final String SORT_RATIO = "max_bytes_ratio_before_external_sort";
+
+  /** The same for GROUP BY and DISTINCT. */
+  public static final String GROUP_BY_RATIO = "max_bytes_ratio_before_external_group_by";
+
   static final String MAX_QUERY_SIZE = "max_query_size";
 
   /** Leaves the parser room for the beginning of a statement in a URL. */
@@ -123,6 +129,24 @@ public final class Settings {
     BigInteger bytes = new BigDecimal(text(value)).toBigInteger();
     boolean limited = bytes.signum() > 0 && bytes.bitLength() < 64;
     return limited ? bytes.longValue() : Long.MAX_VALUE;
+  }
+
+  /**
+   * The value of {@link #SORT_RATIO} or {@link #GROUP_BY_RATIO}.
+   *
+   * @throws EngineException BAD_ARGUMENTS unless it is at least 0 and below 1
+   */
+  public static double spillRatio(Map<String, Literal> settings, String name) {
+    Literal value = settings.get(name);
+    double ratio = value == null ? 0.5 : new SettingValue(name, value).decimal();
+    if (!(ratio >= 0 && ratio < 1)) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "setting %s is %s, expected at least 0 and below 1",
+          name,
+          ratio);
+    }
+    return ratio;
   }
 
   /** The longest statement, bytes; 0 and larger values stand for what the parser can read. */
