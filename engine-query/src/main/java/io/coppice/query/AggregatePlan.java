@@ -21,6 +21,7 @@ import io.coppice.query.exec.GroupStates;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.exec.RunStates;
+import io.coppice.query.plan.Source;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -42,7 +43,6 @@ final class AggregatePlan {
   private final List<TypedExpression> compiledKeys = new ArrayList<>();
   private final Map<Expression, String> names = new LinkedHashMap<>();
   private final List<GroupRows.Aggregate> aggregates = new ArrayList<>();
-  private final List<FunctionCall> calls = new ArrayList<>();
   private final Map<String, DataType> types = new LinkedHashMap<>();
 
   /** Names that lambdas around what is rewritten give to elements. */
@@ -157,7 +157,6 @@ final class AggregatePlan {
     aggregates.add(
         new GroupRows.Aggregate(
             name, function, function.name().equals("count") ? counted(arguments) : arguments));
-    calls.add(call);
     names.put(call, name);
     types.put(name, function.type());
     return name;
@@ -193,17 +192,6 @@ final class AggregatePlan {
 
   /** The groups of a source's rows for which a condition holds. */
   Rows open(Source source, Optional<Expression> where) throws IOException {
-    Optional<SummaryPlan> summary =
-        keyColumns.size() == keys.size()
-            ? SummaryPlan.of(context, source, where, keys, calls)
-            : Optional.empty();
-    if (summary.isPresent()) {
-      List<String> columns = aggregates.stream().map(GroupRows.Aggregate::name).toList();
-      Optional<Rows> rows = summary.get().open(keyColumns, columns);
-      if (rows.isPresent()) {
-        return rows.get();
-      }
-    }
     Supplier<GroupStates> states =
         () -> new GroupStates(compiledKeys, aggregates, context.allocator());
     boolean counting = where.isPresent() && onlyCounts();

@@ -23,6 +23,7 @@ import io.coppice.query.exec.FixedRows;
 import io.coppice.query.exec.LimitRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
+import io.coppice.query.plan.Relation;
 import io.coppice.query.system.SystemTables;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -229,7 +230,8 @@ final class Descriptions {
       Storage table = context.engine().storage(named.name().in(context.database()));
       table.create().columns().forEach(column -> rows.add(described(column)));
     } else {
-      try (Source source = QueryPlanner.of(context).source(describe.source())) {
+      try (Analysis analysis = new Analysis(false)) {
+        Relation source = QueryPlanner.of(context).relation(describe.source(), analysis);
         for (OutputColumn column : source.visible()) {
           rows.add(List.of(column.name(), PrettyType.text(column.type()), "", "", "", "", ""));
         }

@@ -10,6 +10,7 @@ import io.coppice.query.exec.FixedRows;
 import io.coppice.query.exec.NamedRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
+import io.coppice.query.plan.Needed;
 import io.coppice.query.shard.ResolvedSelect;
 import io.coppice.query.shard.SelectSplit;
 import io.coppice.query.shard.ShardPruning;
@@ -71,10 +72,7 @@ final class DistributedSelect {
       all.close();
       throw e;
     }
-    Rows merged =
-        new SelectPlanner(context, planner, forShard(split.merge(), 0))
-            .plan(new RowsSource(context, all, Optional.empty()));
-    return NamedRows.of(merged, names);
+    return NamedRows.of(planner.plan(forShard(split.merge(), 0), all), names);
   }
 
   private SelectSplit split(ResolvedSelect query, boolean classic) {
@@ -92,9 +90,7 @@ final class DistributedSelect {
             .toList();
     Select typed =
         Trees.withExpressions(Trees.withoutSource(forShard(shard, 0)), Trees::withEmptySets);
-    Source none =
-        new RowsSource(context, FixedRows.empty(read, context.allocator()), Optional.empty());
-    try (Rows rows = new SelectPlanner(context, planner, typed).plan(none)) {
+    try (Rows rows = planner.plan(typed, FixedRows.empty(read, context.allocator()))) {
       return rows.columns();
     }
   }

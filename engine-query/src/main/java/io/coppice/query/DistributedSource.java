@@ -1,7 +1,6 @@
 package io.coppice.query;
 
 import io.coppice.engine.DistributedTable;
-import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.Column.DefaultKind;
@@ -12,7 +11,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.query.exec.OutputColumn;
-import io.coppice.query.exec.Rows;
+import io.coppice.query.plan.Relation;
 import io.coppice.query.shard.ShardFunctions;
 import io.coppice.query.shard.ShardRows;
 import io.coppice.query.shard.ShardedTable;
@@ -30,7 +29,7 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  * A table whose rows are on shards. It gives a query its columns; {@link DistributedSelect} does
  * the reading, because the whole SELECT decides what the shards do.
  */
-final class DistributedSource implements Source {
+final class DistributedSource implements Relation {
   static final String SHARD_NUM = "_shard_num";
 
   /** The hidden columns of any MergeTree table, which the shards fill. */
@@ -135,10 +134,5 @@ final class DistributedSource implements Source {
   @Override
   public List<List<String>> qualifiers() {
     return qualifiers;
-  }
-
-  @Override
-  public Rows open(List<String> columns, Optional<Expression> filter) {
-    throw new IllegalStateException("shards are read by a whole SELECT");
   }
 }

@@ -5,9 +5,9 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Explain;
 import io.coppice.language.statement.Query;
-import io.coppice.language.statement.Select;
 import io.coppice.query.exec.FixedRows;
 import io.coppice.query.exec.Rows;
+import io.coppice.query.plan.PlanNode;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -41,11 +41,16 @@ final class Explanations {
         boolean indexes =
             explain.settings().get(INDEXES) instanceof Literal.IntegerLiteral number
                 && number.value().signum() != 0;
-        yield lines(planned(query).lines(indexes));
+        try (Analysis analysis = new Analysis(true)) {
+          yield lines(explanation(query, analysis).lines(indexes));
+        }
       }
       case ESTIMATE -> {
         onlySettings(explain.settings(), List.of());
-        yield FixedRows.counts(ESTIMATE, 2, planned(query).estimate(), context.allocator());
+        try (Analysis analysis = new Analysis(true)) {
+          List<List<String>> tables = explanation(query, analysis).estimate();
+          yield FixedRows.counts(ESTIMATE, 2, tables, context.allocator());
+        }
       }
       case AST -> throw refused("EXPLAIN AST; EXPLAIN SYNTAX prints the query");
       case PIPELINE -> throw refused("EXPLAIN PIPELINE; EXPLAIN prints the steps");
@@ -73,11 +78,8 @@ final class Explanations {
         List.of("explain"), lines.stream().map(List::of).toList(), context.allocator());
   }
 
-  private SelectExplanation planned(Query query) throws IOException {
-    if (!(query.body() instanceof Select select)) {
-      throw refused("EXPLAIN of UNION");
-    }
-    QueryPlanner planner = QueryPlanner.of(context).with(select.with());
-    return new SelectPlanner(context, planner, select).explain();
+  private SelectExplanation explanation(Query query, Analysis analysis) throws IOException {
+    PlanNode plan = QueryPlanner.of(context).optimized(query.body(), analysis);
+    return new SelectExplanation(context, plan, analysis::setName);
   }
 }

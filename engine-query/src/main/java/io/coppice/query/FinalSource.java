@@ -12,6 +12,7 @@ import io.coppice.merge.run.MergeOptions;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.scan.PartStreams;
 import io.coppice.parts.scan.Scan;
+import io.coppice.parts.scan.ScanReport;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.query.exec.FilterRows;
@@ -20,6 +21,9 @@ import io.coppice.query.exec.ProjectRows;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.exec.ScanRows;
 import io.coppice.query.explain.WrittenFilter;
+import io.coppice.query.plan.Needed;
+import io.coppice.query.plan.PlanNode;
+import io.coppice.query.plan.Source;
 import io.coppice.query.settings.Settings;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -59,6 +63,16 @@ final class FinalSource implements Source {
     this.before = before;
   }
 
+  /** The table before its rows are merged. */
+  TableSource plain() {
+    return plain;
+  }
+
+  /** The condition on rows before they are merged. */
+  Optional<Expression> before() {
+    return before;
+  }
+
   @Override
   public List<OutputColumn> visible() {
     return plain.visible();
@@ -81,17 +95,13 @@ final class FinalSource implements Source {
 
   @Override
   public Rows open(List<String> wanted, Optional<Expression> filter) throws IOException {
-    List<Expression> early = new ArrayList<>(before.stream().toList());
-    List<Expression> late = new ArrayList<>();
-    for (Expression condition : filter.map(WrittenFilter::conjuncts).orElse(List.of())) {
-      (FinalRead.byKey(definition, condition) ? early : late).add(condition);
-    }
+    List<Expression> late = conditions(filter, false);
     Set<String> needed = new LinkedHashSet<>();
     wanted.forEach(name -> need(name, needed));
     Needed.columns(late, this).forEach(name -> need(name, needed));
     Set<String> stored = new LinkedHashSet<>(needed);
     stored.removeIf(name -> alias(name).isPresent());
-    Rows rows = merged(List.copyOf(stored), all(early), filter);
+    Rows rows = merged(List.copyOf(stored), filter);
     boolean done = false;
     try {
       rows = withAliases(rows, needed);
@@ -161,13 +171,30 @@ final class FinalSource implements Source {
     return new ProjectRows(from, columns(names), expressions, context.allocator());
   }
 
-  private Rows merged(List<String> columns, Optional<Expression> early, Optional<Expression> whole)
-      throws IOException {
-    Scan scan =
-        plain.scan(FinalRead.columns(definition, columns)).batchRows(BATCH_ROWS).readingAhead(true);
-    scan = early.isPresent() ? scan.where(early.get()) : scan;
+  /** The conditions that can be applied before the merge, or those that can't. */
+  private List<Expression> conditions(Optional<Expression> filter, boolean early) {
+    return filter.map(WrittenFilter::conjuncts).orElse(List.of()).stream()
+        .filter(condition -> FinalRead.byKey(definition, condition) == early)
+        .toList();
+  }
+
+  private Scan scan(List<String> columns, Optional<Expression> filter) {
+    Scan scan = plain.scan(FinalRead.columns(definition, columns));
+    return PlanNode.Filter.both(before, all(conditions(filter, true)))
+        .map(scan::where)
+        .orElse(scan);
+  }
+
+  /** What would be read of the table. */
+  ScanReport explain(Optional<Expression> filter) throws IOException {
+    Scan scan = scan(List.of(), filter);
+    return filter.map(scan::nearKey).orElse(scan).explain(context.allocator());
+  }
+
+  private Rows merged(List<String> columns, Optional<Expression> filter) throws IOException {
+    Scan scan = scan(columns, filter).batchRows(BATCH_ROWS).readingAhead(true);
     plain.checkLimits(columns, scan);
-    scan = whole.isPresent() ? scan.nearKey(whole.get()) : scan;
+    scan = filter.isPresent() ? scan.nearKey(filter.get()) : scan;
     PartStreams parts = scan.openParts(false, Integer.MAX_VALUE, context.allocator()).orElseThrow();
     boolean apart = Settings.flag(context.settings(), APART);
     FinalRead read =

@@ -16,6 +16,8 @@ import io.coppice.language.statement.TableName;
 import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.expression.Regex;
 import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.plan.Needed;
+import io.coppice.query.plan.Relation;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -34,7 +36,7 @@ import java.util.stream.Collectors;
 final class Names {
   private static final Set<String> IN = Set.of("in", "notIn", "globalIn", "globalNotIn");
 
-  private final Source source;
+  private final Relation source;
   private final Subqueries subqueries;
   private final Map<String, Expression> aliases = new HashMap<>();
   private final Deque<String> within = new ArrayDeque<>();
@@ -42,7 +44,7 @@ final class Names {
   /** Parameters of the lambdas around what is resolved, and the names they get. */
   private final Map<String, String> bound = new HashMap<>();
 
-  Names(Source source, Subqueries subqueries) {
+  Names(Relation source, Subqueries subqueries) {
     this.source = source;
     this.subqueries = subqueries;
   }

@@ -1,7 +1,6 @@
 package io.coppice.query;
 
 import io.coppice.base.bytes.Heap;
-import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.DistributedTable;
@@ -13,17 +12,16 @@ import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.expression.ExpressionCompiler;
-import io.coppice.parts.expression.TypedExpression;
 import io.coppice.query.exec.CountedRows;
 import io.coppice.query.exec.FixedRows;
-import io.coppice.query.exec.LimitByRows;
 import io.coppice.query.exec.NamedRows;
 import io.coppice.query.exec.NumbersRows;
 import io.coppice.query.exec.OutputColumn;
-import io.coppice.query.exec.ProjectRows;
 import io.coppice.query.exec.Rows;
-import io.coppice.query.exec.UnionRows;
+import io.coppice.query.plan.Optimizer;
+import io.coppice.query.plan.PlanNode;
+import io.coppice.query.plan.Relation;
+import io.coppice.query.plan.Source;
 import io.coppice.query.shard.ShardFunctions;
 import io.coppice.query.shard.StagedSelect;
 import io.coppice.query.shard.Trees;
@@ -36,9 +34,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.IntStream;
 
-/** Makes chains of rows of queries. What WITH names around a query is known in it too. */
+/**
+ * Plans queries: analyses one into a logical plan, optimizes that, and builds its operators. What
+ * WITH names around a query is known in it too.
+ */
 final class QueryPlanner {
   private static final int PLAN_BYTES = 8 << 10;
 
@@ -86,7 +86,7 @@ final class QueryPlanner {
   }
 
   /** The expressions that WITH names. A column of the source hides one of an outer query. */
-  Map<String, Expression> values(Source source) {
+  Map<String, Expression> values(Relation source) {
     Map<String, Expression> visible = new LinkedHashMap<>(values);
     visible.keySet().removeIf(name -> !own.contains(name) && source.types().containsKey(name));
     return visible;
@@ -101,18 +101,15 @@ final class QueryPlanner {
 
   /** The rows of a query; the caller closes them. */
   Rows plan(Query.Body body) throws IOException {
-    // A query that WITH names is planned anew for each use, which can double at each level.
-    Heap.taking(PLAN_BYTES);
-    context.read().cancellation().check();
-    if (!(body instanceof Select select)) {
-      return new QueryPlanner(context, queries, values, own, true).union((Query.Union) body);
-    }
-    if (!nested || select.settings().isEmpty()) {
-      return new SelectPlanner(context, with(select.with()), select).plan();
-    }
-    Context inner = context.nested(select.settings());
-    Rows rows = new QueryPlanner(inner, queries, values, own, false).plan(select);
-    return BoundedRows.isSetBy(select.settings()) ? BoundedRows.of(rows, inner) : rows;
+    return open(analysis -> analyze(body, analysis));
+  }
+
+  /** The rows of a SELECT over other rows, which are taken over; its FROM does not count. */
+  Rows plan(Select select, Rows from) throws IOException {
+    return open(
+        analysis ->
+            new SelectAnalyzer(context, this, select, analysis)
+                .analyze(analysis.own(new RowsSource(context, from, Optional.empty()))));
   }
 
   /** The rows of a query up to the stage that another server asks for. */
@@ -120,8 +117,48 @@ final class QueryPlanner {
     if (!(body instanceof Select select)) {
       throw new EngineException(ErrorCode.NOT_IMPLEMENTED, "a UNION can only be run to its end");
     }
-    StagedSelect staged = new SelectPlanner(context, with(select.with()), select).staged(request);
+    StagedSelect staged;
+    try (Analysis analysis = new Analysis(false)) {
+      staged = new SelectAnalyzer(context, with(select.with()), select, analysis).staged(request);
+    }
     return NamedRows.of(of(context).plan(staged.select()), staged.names());
+  }
+
+  private interface Analyzer {
+    PlanNode analyze(Analysis analysis) throws IOException;
+  }
+
+  private Rows open(Analyzer analyzer) throws IOException {
+    Analysis analysis = new Analysis(false);
+    try {
+      PlanNode plan = Optimizer.optimize(analyzer.analyze(analysis), context::compiler);
+      return new HoldingRows(new PhysicalPlanner(context).open(plan), analysis);
+    } catch (IOException | RuntimeException | Error e) {
+      analysis.close();
+      throw e;
+    }
+  }
+
+  /** The plan that {@link #plan} would run. Subqueries in expressions are run. */
+  PlanNode optimized(Query.Body body, Analysis analysis) throws IOException {
+    return Optimizer.optimize(analyze(body, analysis), context::compiler);
+  }
+
+  private PlanNode analyze(Query.Body body, Analysis analysis) throws IOException {
+    // A query that WITH names is planned anew for each use, which can double at each level.
+    Heap.taking(PLAN_BYTES);
+    context.read().cancellation().check();
+    if (!(body instanceof Select select)) {
+      return new QueryPlanner(context, queries, values, own, true)
+          .union((Query.Union) body, analysis);
+    }
+    if (!nested || select.settings().isEmpty()) {
+      return new SelectAnalyzer(context, with(select.with()), select, analysis).analyze();
+    }
+    Context inner = context.nested(select.settings());
+    Rows rows = new QueryPlanner(inner, queries, values, own, false).plan(select);
+    rows = BoundedRows.isSetBy(select.settings()) ? BoundedRows.of(rows, inner) : rows;
+    return new PlanNode.Opaque(analysis.own(new RowsSource(context, rows, Optional.empty())));
   }
 
   /** A subquery that can be planned anywhere: what it uses of WITH stands before it. */
@@ -132,7 +169,7 @@ final class QueryPlanner {
     return Trees.after(all, body);
   }
 
-  private Rows union(Query.Union union) throws IOException {
+  private PlanNode union(Query.Union union, Analysis analysis) throws IOException {
     for (Query.Operator operator : union.operators()) {
       switch (operator) {
         case UNION_ALL, UNION_DISTINCT -> {}
@@ -144,60 +181,46 @@ final class QueryPlanner {
                 ErrorCode.NOT_IMPLEMENTED, "%s is not supported yet", operator.text());
       }
     }
-    List<Rows> parts = new ArrayList<>();
-    boolean done = false;
-    try {
-      // The WITH of the first query holds for the others too.
-      List<Select.With> shared =
-          union.operands().get(0) instanceof Select first ? first.with() : List.of();
-      for (Query.Body operand : union.operands()) {
-        parts.add(
-            operand instanceof Select select && select.with().isEmpty()
-                ? new SelectPlanner(context, with(shared), select).plan()
-                : with(shared).plan(operand));
-      }
-      unify(parts);
-      List<Rows> open = new ArrayList<>(List.of(parts.get(0)));
-      for (int i = 0; i < union.operators().size(); i++) {
-        open.add(parts.get(i + 1));
-        if (union.operators().get(i) == Query.Operator.UNION_DISTINCT) {
-          open = new ArrayList<>(List.of(distinct(new UnionRows(open))));
-        }
-      }
-      Rows all = open.size() == 1 ? open.get(0) : new UnionRows(open);
-      done = true;
-      return all;
-    } finally {
-      if (!done) {
-        Closing.all(parts);
+    // The WITH of the first query holds for the others too.
+    List<Select.With> shared =
+        union.operands().get(0) instanceof Select first ? first.with() : List.of();
+    List<PlanNode> parts = new ArrayList<>();
+    for (Query.Body operand : union.operands()) {
+      parts.add(
+          operand instanceof Select select && select.with().isEmpty()
+              ? new SelectAnalyzer(context, with(shared), select, analysis).analyze()
+              : with(shared).analyze(operand, analysis));
+    }
+    List<OutputColumn> columns = commonColumns(parts);
+    List<PlanNode> inputs = new ArrayList<>(List.of(parts.get(0)));
+    for (int i = 0; i < union.operators().size(); i++) {
+      inputs.add(parts.get(i + 1));
+      if (union.operators().get(i) == Query.Operator.UNION_DISTINCT) {
+        PlanNode all = new PlanNode.Union(List.copyOf(inputs), columns);
+        inputs = new ArrayList<>(List.of(new PlanNode.Distinct(all, columns.size())));
       }
     }
+    return inputs.size() == 1 ? inputs.get(0) : new PlanNode.Union(List.copyOf(inputs), columns);
   }
 
-  private Rows distinct(Rows rows) {
-    int[] all = IntStream.range(0, rows.columns().size()).toArray();
-    return new LimitByRows(rows, all, 1, 0, context.allocator());
-  }
-
-  /** Gives all parts the types that each column has in common. */
-  private void unify(List<Rows> parts) {
+  /** The names of the first part, with the types that each column has in common. */
+  private List<OutputColumn> commonColumns(List<PlanNode> parts) {
     List<OutputColumn> columns = new ArrayList<>(parts.get(0).columns());
-    for (Rows part : parts) {
-      if (part.columns().size() != columns.size()) {
+    for (PlanNode part : parts) {
+      List<OutputColumn> given = part.columns();
+      if (given.size() != columns.size()) {
         throw EngineException.of(
             ErrorCode.UNION_ALL_RESULT_STRUCTURES_MISMATCH,
             "the queries of a UNION give %d and %d columns",
             columns.size(),
-            part.columns().size());
+            given.size());
       }
       for (int i = 0; i < columns.size(); i++) {
-        DataType common = common(columns.get(i).type(), part.columns().get(i).type());
+        DataType common = common(columns.get(i).type(), given.get(i).type());
         columns.set(i, new OutputColumn(columns.get(i).name(), common));
       }
     }
-    for (int i = 0; i < parts.size(); i++) {
-      parts.set(i, converted(parts.get(i), columns));
-    }
+    return List.copyOf(columns);
   }
 
   private DataType common(DataType a, DataType b) {
@@ -222,48 +245,27 @@ final class QueryPlanner {
 
   /** The rows with their columns as other types. */
   Rows converted(Rows rows, List<OutputColumn> to) {
-    boolean same = true;
-    for (int i = 0; i < to.size(); i++) {
-      same &= rows.columns().get(i).type().equals(to.get(i).type());
-    }
-    if (same) {
-      return rows;
-    }
-    // Columns may share a name; they are told apart by their places.
-    List<OutputColumn> placed = new ArrayList<>();
-    for (int i = 0; i < to.size(); i++) {
-      placed.add(new OutputColumn("column " + i, rows.columns().get(i).type()));
-    }
-    Rows renamed = new NamedRows(rows, placed);
-    List<TypedExpression> expressions = new ArrayList<>();
-    for (int i = 0; i < to.size(); i++) {
-      Expression column = Identifier.of("column " + i);
-      boolean kept = placed.get(i).type().equals(to.get(i).type());
-      expressions.add(
-          context
-              .compiler(renamed.types())
-              .compile(kept ? column : ExpressionCompiler.stored(column, to.get(i).type())));
-    }
-    return new ProjectRows(renamed, to, expressions, context.allocator());
+    return new PhysicalPlanner(context).converted(rows, to);
   }
 
-  /** What a FROM names. */
-  Source source(Select.Source from) throws IOException {
+  /** What a FROM names. What is opened for it belongs to the analysis. */
+  Relation relation(Select.Source from, Analysis analysis) throws IOException {
     if (from instanceof Select.Source.Table named) {
       TableName name = named.name();
       Query.Body query = name.database().isEmpty() ? queries.get(name.table()) : null;
       if (query != null) {
-        Optional<String> alias = named.alias().or(() -> Optional.of(name.table()));
-        return new RowsSource(context, inside(name.table()).plan(query), alias);
+        return new PlanNode.Subquery(
+            inside(name.table()).analyze(query, analysis),
+            List.of(List.of(named.alias().orElse(name.table()))));
       }
       InputTable input = name.database().isEmpty() ? context.inputs().get(name.table()) : null;
       if (input != null) {
         Optional<String> alias = named.alias().or(() -> Optional.of(name.table()));
-        return new RowsSource(context, counted(input.open(context)), alias);
+        return analysis.own(new RowsSource(context, counted(input.open(context)), alias));
       }
       TableName full = name.in(context.database());
       if (full.database().orElseThrow().equals(SystemTables.DATABASE)) {
-        return system(full.table(), named.alias());
+        return analysis.own(system(full.table(), named.alias()));
       }
       if (context.engine().storage(full) instanceof DistributedTable distributed) {
         return DistributedSource.of(distributed, named.alias());
@@ -271,16 +273,15 @@ final class QueryPlanner {
       return new TableSource(context, context.engine().table(full), named.alias());
     }
     if (from instanceof Select.Source.Subquery subquery) {
-      return new RowsSource(context, plan(subquery.body()), subquery.alias());
+      return new PlanNode.Subquery(
+          analyze(subquery.body(), analysis), subquery.alias().stream().map(List::of).toList());
     }
     Select.Source.Function function = (Select.Source.Function) from;
     if (ShardFunctions.NAMES.contains(function.call().name())) {
       return DistributedSource.of(context, withValues(function.call()), function.alias());
     }
-    return new RowsSource(
-        context,
-        counted(new TableFunctions(context).open(withValues(function.call()))),
-        function.alias());
+    Rows rows = counted(new TableFunctions(context).open(withValues(function.call())));
+    return analysis.own(new RowsSource(context, rows, function.alias()));
   }
 
   /** A call of a table function, in whose arguments what WITH names is written out. */

@@ -5,6 +5,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.query.exec.FilterRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
+import io.coppice.query.plan.Source;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -3,576 +3,307 @@ package io.coppice.query;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
-import io.coppice.language.expression.Literal;
-import io.coppice.language.statement.Select;
-import io.coppice.language.statement.Select.OrderElement;
-import io.coppice.parts.scan.IndexReport;
+import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.scan.ScanReport;
-import io.coppice.parts.table.TableDefinition;
-import io.coppice.query.exec.ColumnNames;
-import io.coppice.query.exec.KeyOrder;
-import io.coppice.query.explain.NullFlags;
 import io.coppice.query.explain.PlanStep;
 import io.coppice.query.explain.PlanTexts;
 import io.coppice.query.explain.PrewhereOrder;
-import io.coppice.query.explain.WrittenFilter;
+import io.coppice.query.plan.PlanNode;
+import io.coppice.query.plan.ReadOrder;
+import io.coppice.query.shard.Trees;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
- * The steps of one SELECT as 26.7's EXPLAIN prints them. Reads what indexes say, and no rows.
- * Confined to one thread.
+ * Prints the optimized plan of one SELECT in the words of 26.7's EXPLAIN. Subqueries in FROM and
+ * the parts of a UNION are printed by further instances. Confined to one thread.
  */
 final class SelectExplanation {
-  private static final String FILTER =
-      "Filter ((WHERE + Change column names to column identifiers))";
+  static final String WHERE = "Filter ((WHERE + Change column names to column identifiers))";
   private static final String PREPARED = "ReadFromPreparedSource";
 
   private final Context context;
-  private final SelectPlanner.Resolved resolved;
-  private final Select select;
+
+  /** The nodes of this SELECT, from the last to the one that gives its input. */
+  private final List<PlanNode> nodes = new ArrayList<>();
+
+  private final List<SelectExplanation> inputs = new ArrayList<>();
+  private final Map<Expression, Expression> groupColumns = new HashMap<>();
   private final PlanTexts texts;
+  private final Optional<ReadExplanation> read;
+  private final boolean counting;
 
-  /** The condition that keys and indexes are asked about. */
-  private final Optional<Expression> condition;
+  /** The computed columns over the input's columns; the first {@link #itemCount} are shown. */
+  private final List<Expression> outputs = new ArrayList<>();
 
-  private final Optional<Expression> where;
-  private final NullFlags flags;
-  private final PrewhereOrder prewhere;
-  private final Optional<ScanReport> report;
-  private final boolean grouped;
-  private final Set<String> aggregates = new LinkedHashSet<>();
-  private final List<FunctionCall> calls = new ArrayList<>();
+  private final int itemCount;
 
-  SelectExplanation(Context context, SelectPlanner.Resolved given) throws IOException {
+  /**
+   * @param setNames names the sets that subqueries gave
+   */
+  SelectExplanation(Context context, PlanNode plan, Function<Expression, Optional<String>> setNames)
+      throws IOException {
     this.context = context;
-    this.select = given.select();
-    Source source = given.source();
-    this.condition = given.where().map(c -> rewritten(source, c)).filter(c -> !always(c));
-    List<Expression> all = new ArrayList<>(used(given));
-    given.prewhere().ifPresent(all::add);
-    this.condition.ifPresent(all::add);
-    this.flags = NullFlags.of(flagged(source), all);
-    this.where = condition.map(flags::of);
-    this.resolved =
-        new SelectPlanner.Resolved(
-            select,
-            source,
-            flags.of(given.items()),
-            given.prewhere().map(c -> rewritten(source, c)),
-            given.where(),
-            flags.of(given.keys()),
-            given.having().map(flags::of),
-            flags.of(given.order()),
-            flags.of(given.limitBy()),
-            given.limit(),
-            given.offset(),
-            given.names());
-    this.texts =
-        new PlanTexts(
-            context.compiler(source.types()),
-            context.surroundings().zone().getId(),
-            resolved.names());
-    for (List<Expression> some :
-        List.of(resolved.items(), having(), resolved.order(), resolved.limitBy())) {
-      some.forEach(this::collect);
+    PlanNode input = plan;
+    while (input instanceof PlanNode.Unary unary && !(input instanceof PlanNode.Subquery)) {
+      nodes.add(input);
+      input = unary.input();
     }
-    this.grouped = !resolved.keys().isEmpty() || !calls.isEmpty() || select.groupByAll();
-    this.prewhere = prewhere();
-    this.report = report();
-  }
-
-  private Expression rewritten(Source source, Expression condition) {
-    return new WrittenFilter(context.compiler(source.types()), source.types()).of(condition);
-  }
-
-  /** Columns that may be NULL, of a table, and are in none of its keys and indexes. */
-  private static Set<String> flagged(Source source) {
-    Set<String> columns = new HashSet<>();
-    if (source instanceof TableSource table) {
-      TableDefinition definition = table.definition();
-      definition.storedColumns().stream()
-          .filter(column -> column.type().nullable())
-          .forEach(column -> columns.add(column.name()));
-      Set<String> keys = new HashSet<>();
-      definition.sortingKey().forEach(key -> key.collectNames(keys));
-      definition.partitionKey().forEach(key -> key.collectNames(keys));
-      definition.indexes().forEach(index -> index.expression().collectNames(keys));
-      columns.removeAll(keys);
-    }
-    return columns;
-  }
-
-  private static boolean always(Expression condition) {
-    return condition.integerValue().filter(number -> number.signum() != 0).isPresent();
-  }
-
-  private boolean never() {
-    return where.filter(c -> PrewhereOrder.columns(c).isEmpty()).isPresent();
-  }
-
-  /** Whether the condition leaves no part by what is the same in all of it. */
-  private boolean noParts() {
-    return report.filter(r -> r.parts() == 0).isPresent() && where.isPresent();
-  }
-
-  private List<Expression> having() {
-    return resolved.having().stream().toList();
-  }
-
-  private void collect(Expression expression) {
-    if (expression instanceof FunctionCall call && AggregatePlan.aggregates(call)) {
-      if (aggregates.add(texts.of(call))) {
-        calls.add(call);
+    nodes.add(input);
+    if (input instanceof PlanNode.Subquery subquery) {
+      inputs.add(new SelectExplanation(context, subquery.input(), setNames));
+    } else if (input instanceof PlanNode.Union union) {
+      for (PlanNode part : union.inputs()) {
+        inputs.add(new SelectExplanation(context, part, setNames));
       }
-    } else {
-      expression.children().forEach(this::collect);
+    }
+    ExpressionCompiler compiler =
+        context.compiler(
+            input instanceof PlanNode.Read from ? from.source().types() : input.types());
+    this.texts = new PlanTexts(compiler, context.surroundings().zone().getId(), setNames);
+    Optional<PlanNode.Aggregate> groups = find(PlanNode.Aggregate.class);
+    groups.ifPresent(this::nameGroupColumns);
+    this.counting = groups.filter(node -> node.onlyCounts(compiler)).isPresent();
+    this.itemCount = plan.columns().size();
+    find(PlanNode.Project.class)
+        .map(PlanNode.Project::expressions)
+        .orElseGet(
+            () -> plan.columns().stream().<Expression>map(c -> Identifier.of(c.name())).toList())
+        .forEach(expression -> outputs.add(overInput(expression)));
+    this.read =
+        input instanceof PlanNode.Read from
+            ? Optional.of(new ReadExplanation(context, from, used(), counting, texts))
+            : Optional.empty();
+  }
+
+  private <T extends PlanNode> Optional<T> find(Class<T> kind) {
+    return nodes.stream().filter(kind::isInstance).map(kind::cast).findFirst();
+  }
+
+  private void nameGroupColumns(PlanNode.Aggregate groups) {
+    List<Expression> expressions = groups.expressions();
+    for (int i = 0; i < expressions.size(); i++) {
+      groupColumns.put(Identifier.of(groups.columns().get(i).name()), expressions.get(i));
     }
   }
 
-  private PrewhereOrder prewhere() throws IOException {
-    List<Expression> conditions = where.map(WrittenFilter::conjuncts).orElse(List.of());
-    if (resolved.prewhere().isPresent()
-        || conditions.isEmpty()
-        || !(resolved.source() instanceof TableSource table)) {
-      return new PrewhereOrder(List.of(), conditions);
-    }
-    List<String> key = table.definition().primaryKey().stream().map(ColumnNames::of).toList();
-    List<Expression> all = new ArrayList<>(used(resolved));
-    where.ifPresent(all::add);
-    return PrewhereOrder.of(conditions, columns(all), key, table.columnBytes());
+  /** An expression over groups, with their keys and aggregate functions written out. */
+  private Expression overInput(Expression expression) {
+    return groupColumns.isEmpty()
+        ? expression
+        : Trees.replace(
+            expression,
+            part ->
+                part instanceof Identifier || !hasNames(part)
+                    ? Optional.of(groupColumns.getOrDefault(part, part))
+                    : Optional.empty());
   }
 
-  /** What is computed of rows once the condition is known to hold. */
-  private static List<Expression> used(SelectPlanner.Resolved resolved) {
-    List<Expression> all = new ArrayList<>(resolved.items());
-    all.addAll(resolved.keys());
-    resolved.having().ifPresent(all::add);
-    all.addAll(resolved.order());
-    all.addAll(resolved.limitBy());
+  /** Constants are left as they are, because a set is named by its identity. */
+  private static boolean hasNames(Expression expression) {
+    return !PrewhereOrder.columns(expression).isEmpty();
+  }
+
+  private Optional<Expression> having() {
+    return find(PlanNode.Filter.class)
+        .filter(filter -> filter.clause() == PlanNode.Filter.Clause.HAVING)
+        .map(filter -> overInput(filter.condition()));
+  }
+
+  /** What is computed of the rows that pass WHERE, in the order of the clauses. */
+  private List<Expression> used() {
+    List<Expression> all = new ArrayList<>(outputs.subList(0, itemCount));
+    find(PlanNode.Aggregate.class).ifPresent(groups -> all.addAll(groups.keys()));
+    having().ifPresent(all::add);
+    all.addAll(outputs.subList(itemCount, outputs.size()));
     return all;
   }
 
-  /** The columns of expressions, flags of NULL among them. */
-  private Set<String> columns(List<Expression> expressions) {
-    Set<String> columns = new LinkedHashSet<>();
-    for (Expression expression : expressions) {
-      for (String name : PrewhereOrder.columns(expression)) {
-        if (flags.flag(name)) {
-          columns.add(name);
-        } else {
-          columns.addAll(Needed.columns(List.of(Identifier.of(name)), resolved.source()));
-        }
-      }
-    }
-    return columns;
+  private String text(Expression expression) {
+    return texts.of(read.map(from -> from.flags().of(expression)).orElse(expression));
   }
 
-  private Optional<ScanReport> report() throws IOException {
-    if (!(resolved.source() instanceof TableSource table)) {
-      return Optional.empty();
-    }
-    List<Expression> conditions = new ArrayList<>();
-    resolved.prewhere().ifPresent(conditions::add);
-    condition.ifPresent(conditions::add);
-    Optional<Expression> both =
-        conditions.size() == 2
-            ? Optional.of(FunctionCall.of("and", conditions.get(0), conditions.get(1)))
-            : conditions.stream().findFirst();
-    return Optional.of(table.explain(List.of(), both, onlyCounts()));
+  private String list(List<Expression> expressions) {
+    return expressions.stream().map(this::text).collect(Collectors.joining(", "));
   }
 
-  /** How much would be read, as EXPLAIN ESTIMATE tells. */
+  private String items() {
+    return list(outputs.subList(0, itemCount));
+  }
+
+  /** How much each read would take, as EXPLAIN ESTIMATE tells. */
   List<List<String>> estimate() {
-    if (report.isEmpty()) {
-      return List.of();
-    }
-    TableSource table = (TableSource) resolved.source();
-    return List.of(
-        List.of(
-            table.database(),
-            table.name(),
-            Integer.toString(report.get().partsRead()),
-            Long.toString(report.get().rowsChosen() + report.get().rowsCounted()),
-            Long.toString(report.get().granulesAfterIndexes())));
+    List<List<String>> tables = new ArrayList<>();
+    read.ifPresent(from -> tables.addAll(from.estimate()));
+    inputs.forEach(input -> tables.addAll(input.estimate()));
+    return tables;
   }
 
   /** The text. */
   List<String> lines(boolean indexes) {
-    List<String> lines = new ArrayList<>();
-    lines.add("Output: " + texts.list(resolved.items()));
-    lines.add("");
+    List<String> lines = new ArrayList<>(List.of("Output: " + items(), ""));
     lines.addAll(step(indexes).lines());
     return lines;
   }
 
   private PlanStep step(boolean indexes) {
-    PlanStep step = grouped ? groups(indexes) : rows(indexes);
-    if (resolved.having().isPresent()) {
-      step =
-          PlanStep.over(
-              step, "Filter (HAVING)", "Filter column: " + texts.of(resolved.having().get()));
+    PlanStep step = input(indexes);
+    for (int i = nodes.size() - 2; i >= 0; i--) {
+      step = step(nodes.get(i), step);
     }
-    String columns = "Columns: " + texts.list(resolved.items());
-    if (select.distinct()) {
-      step = PlanStep.over(step, "Distinct (Preliminary DISTINCT)", columns);
-    }
-    if (!resolved.order().isEmpty()) {
-      step = new PlanStep("Sorting (Sorting for ORDER BY)", sorting(), List.of(step));
-    }
-    if (select.distinct()) {
-      step = PlanStep.over(step, "Distinct (DISTINCT)", columns);
-    }
-    step = limited(step);
-    boolean sets = where.filter(c -> texts.of(c).matches("(?s).*\\bsubquery\\d+\\b.*")).isPresent();
+    boolean sets =
+        read.flatMap(ReadExplanation::where)
+            .filter(where -> texts.of(where).matches("(?s).*\\bsubquery\\d+\\b.*"))
+            .isPresent();
     return sets
         ? PlanStep.over(step, "CreatingSets (Create sets before main query execution)")
         : step;
   }
 
-  private PlanStep limited(PlanStep given) {
-    PlanStep step = given;
-    if (select.limitBy().isPresent()) {
-      Select.LimitBy by = select.limitBy().get();
-      step =
-          PlanStep.over(
-              step,
-              "LimitBy",
-              "Columns: " + texts.list(resolved.limitBy()),
-              "Length " + texts.of(by.limit()),
-              "Offset " + by.offset().map(texts::of).orElse("0"));
+  private PlanStep input(boolean indexes) {
+    PlanNode input = nodes.get(nodes.size() - 1);
+    if (input instanceof PlanNode.Read from) {
+      PlanStep step = read.orElseThrow().step(indexes, byPartition(), itemCount);
+      return from.order().map(order -> sorting(order, step)).orElse(step);
     }
-    if (select.limit().isEmpty()) {
-      return select.offset().isPresent()
-          ? PlanStep.over(step, "Offset", "Offset " + resolved.offset())
-          : step;
-    }
-    List<String> details = new ArrayList<>();
-    details.add("Limit " + resolved.limit());
-    details.add("Offset " + resolved.offset());
-    String title = early() ? "Limit (preliminary LIMIT)" : "Limit";
-    if (select.withTies()) {
-      title = "Limit (LIMIT WITH TIES)";
-      details.add("WITH TIES");
-    }
-    return new PlanStep(title, details, List.of(step));
+    List<PlanStep> steps = inputs.stream().map(one -> one.step(indexes)).toList();
+    return input instanceof PlanNode.Subquery
+        ? steps.get(0)
+        : new PlanStep(
+            input instanceof PlanNode.Union ? "Union" : "ReadFromRows", List.of(), steps);
   }
 
-  /** Whether the limit holds already when rows are put in order. */
-  private boolean early() {
-    return !select.distinct() && select.limitBy().isEmpty() && !select.withTies();
+  /** 26.7 prints no projections. */
+  private PlanStep step(PlanNode node, PlanStep input) {
+    if (node instanceof PlanNode.Filter filter) {
+      boolean having = filter.clause() == PlanNode.Filter.Clause.HAVING;
+      Expression condition = having ? overInput(filter.condition()) : filter.condition();
+      return PlanStep.over(
+          input, having ? "Filter (HAVING)" : WHERE, "Filter column: " + text(condition));
+    }
+    if (node instanceof PlanNode.Aggregate groups) {
+      return aggregating(groups, input);
+    }
+    if (node instanceof PlanNode.Distinct) {
+      PlanStep step =
+          PlanStep.over(input, "Distinct (Preliminary DISTINCT)", "Columns: " + items());
+      return find(PlanNode.Sort.class).isPresent() ? step : distinct(step);
+    }
+    if (node instanceof PlanNode.Sort sort) {
+      PlanStep step =
+          sorting(new ReadOrder(outputs, sort.keys(), sort.limit(), Optional.empty()), input);
+      return sort.input() instanceof PlanNode.Distinct ? distinct(step) : step;
+    }
+    if (node instanceof PlanNode.LimitBy by) {
+      return PlanStep.over(
+          input,
+          "LimitBy",
+          "Columns: " + list(by.by().stream().map(outputs::get).toList()),
+          "Length " + by.limit(),
+          "Offset " + by.offset());
+    }
+    return node instanceof PlanNode.Limit limit ? limit(limit, input) : input;
   }
 
-  private List<String> sorting() {
-    List<String> details = new ArrayList<>();
-    Optional<KeyOrder> inOrder = keyOrder();
-    List<String> elements = new ArrayList<>();
-    for (int i = 0; i < resolved.order().size(); i++) {
-      boolean descending = !select.orderByAll() && select.orderBy().get(i).descending();
-      elements.add(texts.of(resolved.order().get(i)) + (descending ? " DESC" : " ASC"));
+  /** 26.7 prints DISTINCT as two steps, with the sort between them. */
+  private PlanStep distinct(PlanStep input) {
+    return PlanStep.over(input, "Distinct (DISTINCT)", "Columns: " + items());
+  }
+
+  private PlanStep limit(PlanNode.Limit limit, PlanStep input) {
+    String offset = "Offset " + limit.offset();
+    String count = "Limit " + limit.limit();
+    if (limit.limit() == Long.MAX_VALUE) {
+      return PlanStep.over(input, "Offset", offset);
     }
-    String all = String.join(", ", elements);
-    if (inOrder.isPresent()) {
-      details.add(
-          "Prefix sort description: "
-              + String.join(", ", elements.subList(0, inOrder.get().elements())));
-      details.add("Result sort description: " + all);
+    if (limit.ties().isPresent()) {
+      return PlanStep.over(input, "Limit (LIMIT WITH TIES)", count, offset, "WITH TIES");
+    }
+    boolean early =
+        find(PlanNode.Distinct.class).isEmpty() && find(PlanNode.LimitBy.class).isEmpty();
+    return PlanStep.over(input, early ? "Limit (preliminary LIMIT)" : "Limit", count, offset);
+  }
+
+  private PlanStep sorting(ReadOrder order, PlanStep input) {
+    List<String> elements =
+        order.keys().stream()
+            .map(
+                key ->
+                    text(order.expressions().get(key.column()))
+                        + (key.descending() ? " DESC" : " ASC"))
+            .toList();
+    List<String> details = new ArrayList<>();
+    if (order.keyOrder().isPresent()) {
+      List<String> prefix = elements.subList(0, order.keyOrder().get().elements());
+      details.add("Prefix sort description: " + String.join(", ", prefix));
+      details.add("Result sort description: " + String.join(", ", elements));
     } else {
-      details.add("Sort description: " + all);
+      details.add("Sort description: " + String.join(", ", elements));
     }
-    if (select.limit().isPresent() && early()) {
-      details.add("Limit " + (resolved.limit() + resolved.offset()));
+    // 26.7 prints no limit between its two steps of DISTINCT.
+    if (order.limit() < Long.MAX_VALUE && find(PlanNode.Distinct.class).isEmpty()) {
+      details.add("Limit " + order.limit());
     }
-    return details;
+    return new PlanStep("Sorting (Sorting for ORDER BY)", details, List.of(input));
   }
 
-  private Optional<KeyOrder> keyOrder() {
-    if (grouped
-        || select.distinct()
-        || select.orderByAll()
-        || !(resolved.source() instanceof TableSource table)) {
-      return Optional.empty();
-    }
-    List<OrderElement> written = select.orderBy();
-    return KeyOrder.of(
-        table.definition(),
-        context.compiler(table.types()),
-        resolved.order(),
-        written,
-        resolved.where());
+  private boolean byPartition() {
+    return find(PlanNode.Aggregate.class)
+        .flatMap(groups -> read.map(from -> from.byPartition(groups.keys())))
+        .orElse(false);
   }
 
-  private PlanStep groups(boolean indexes) {
-    List<String> details = new ArrayList<>();
-    details.add("Keys: " + texts.list(resolved.keys()));
+  private PlanStep aggregating(PlanNode.Aggregate groups, PlanStep rows) {
+    Set<FunctionCall> calls = new LinkedHashSet<>();
+    used().forEach(expression -> SelectAnalyzer.collectAggregates(expression, calls));
+    List<String> aggregates = calls.stream().map(this::text).distinct().toList();
+    List<String> details = new ArrayList<>(List.of("Keys: " + list(groups.keys())));
     if (!aggregates.isEmpty()) {
       details.add("Aggregates: " + String.join(", ", aggregates));
     }
-    if (trivialCount()) {
+    // 26.7 has two names for a count from metadata.
+    if (groups.method() == PlanNode.Aggregate.Method.ROW_COUNT
+        && aggregates.size() == 1
+        && having().isEmpty()
+        && on("optimize_trivial_count_query")) {
       return new PlanStep(
-          "MergingAggregated",
-          details,
-          List.of(PlanStep.leaf(PREPARED + " (Optimized trivial count)", List.of())));
+          "MergingAggregated", details, List.of(prepared("Optimized trivial count")));
     }
-    Optional<PlanStep> summary = summary(details);
-    if (summary.isPresent()) {
-      return summary.get();
+    Optional<ScanReport> counted =
+        read.flatMap(ReadExplanation::report).filter(some -> counting && some.rowsCounted() > 0);
+    PlanStep input = rows;
+    if (groups.method() != PlanNode.Aggregate.Method.ROWS) {
+      PlanStep parts = prepared("_minmax_count_projection");
+      input =
+          read.flatMap(ReadExplanation::where)
+              .map(where -> PlanStep.over(parts, "Filter", "Filter column: " + texts.of(where)))
+              .orElse(parts);
+    } else if (counted.isPresent()) {
+      input = prepared("_exact_count_projection");
+      if (counted.get().rowsChosen() > 0) {
+        return new PlanStep("AggregatingProjection", List.of(), List.of(rows, input));
+      }
     }
-    Optional<PlanStep> counted = counted(indexes, details);
-    if (counted.isPresent()) {
-      return counted.get();
-    }
-    details.add("Skip merging: " + (byPartition() ? 1 : 0));
-    return new PlanStep("Aggregating", details, List.of(rows(indexes)));
+    details.add("Skip merging: " + (input.equals(rows) && byPartition() ? 1 : 0));
+    return new PlanStep("Aggregating", details, List.of(input));
   }
 
-  private boolean onlyCounts() {
-    return grouped
-        && resolved.keys().isEmpty()
-        && !calls.isEmpty()
-        && calls.stream().allMatch(this::countsRows);
-  }
-
-  private boolean countsRows(FunctionCall call) {
-    return call.name().equals("count")
-        && call.arguments().stream()
-            .noneMatch(
-                argument ->
-                    context.compiler(resolved.source().types()).typeOf(argument).nullable());
-  }
-
-  private boolean trivialCount() {
-    return onlyCounts()
-        && where.isEmpty()
-        && resolved.prewhere().isEmpty()
-        && calls.size() == 1
-        && resolved.having().isEmpty()
-        && resolved.source() instanceof TableSource
-        && resolved.source().rowCount().isPresent()
-        && on("optimize_trivial_count_query");
+  private static PlanStep prepared(String source) {
+    return PlanStep.leaf(PREPARED + " (" + source + ")", List.of());
   }
 
   private boolean on(String setting) {
-    return Optional.ofNullable(select.settings().get(setting))
-        .or(() -> Optional.ofNullable(context.settings().get(setting)))
+    return Optional.ofNullable(context.settings().get(setting))
         .flatMap(Expression::integerValue)
         .map(value -> value.signum() != 0)
         .orElse(true);
-  }
-
-  /** Where parts tell enough without their data. */
-  private Optional<PlanStep> summary(List<String> details) {
-    if (resolved.prewhere().isPresent()
-        || SummaryPlan.of(context, resolved.source(), condition, resolved.keys(), calls)
-            .isEmpty()) {
-      return Optional.empty();
-    }
-    PlanStep step = PlanStep.leaf(PREPARED + " (_minmax_count_projection)", List.of());
-    if (where.isPresent()) {
-      step = PlanStep.over(step, "Filter", "Filter column: " + texts.of(where.get()));
-    }
-    details.add("Skip merging: 0");
-    return Optional.of(new PlanStep("Aggregating", details, List.of(step)));
-  }
-
-  /** Where granules need not be read as only the number of their rows is wanted. */
-  private Optional<PlanStep> counted(boolean indexes, List<String> details) {
-    PlanStep prepared = PlanStep.leaf(PREPARED + " (_exact_count_projection)", List.of());
-    if (!onlyCounts() || report.isEmpty() || report.get().rowsCounted() == 0) {
-      return Optional.empty();
-    }
-    if (report.get().rowsChosen() > 0) {
-      return Optional.of(
-          new PlanStep("AggregatingProjection", List.of(), List.of(rows(indexes), prepared)));
-    }
-    details.add("Skip merging: 0");
-    return Optional.of(new PlanStep("Aggregating", details, List.of(prepared)));
-  }
-
-  /** Whether each partition's groups are apart, and there are partitions enough to go by them. */
-  private boolean byPartition() {
-    if (report.isEmpty() || !grouped) {
-      return false;
-    }
-    TableSource table = (TableSource) resolved.source();
-    Set<String> keys = new LinkedHashSet<>();
-    resolved.keys().forEach(key -> keys.add(ColumnNames.of(key)));
-    boolean apart =
-        table.definition().partitionKey().stream().allMatch(element -> determined(element, keys));
-    Map<String, Long> rows = report.get().rowsByPartition();
-    int threads = threads();
-    long all = rows.values().stream().mapToLong(Long::longValue).sum();
-    long most = rows.values().stream().mapToLong(Long::longValue).max().orElse(0);
-    return apart
-        && rows.size() != 1
-        && rows.size() >= threads / 2
-        && rows.size() <= 128
-        && most <= all / threads * 2;
-  }
-
-  private int threads() {
-    return Optional.ofNullable(select.settings().get("max_threads"))
-        .or(() -> Optional.ofNullable(context.settings().get("max_threads")))
-        .flatMap(Expression::integerValue)
-        .map(java.math.BigInteger::intValue)
-        .filter(number -> number > 0)
-        .orElse(context.engine().config().threads());
-  }
-
-  private static boolean determined(Expression element, Set<String> keys) {
-    if (keys.contains(ColumnNames.of(element))) {
-      return true;
-    }
-    return element.bare() instanceof FunctionCall call
-        && !call.arguments().isEmpty()
-        && call.arguments().stream()
-            .allMatch(argument -> argument instanceof Literal || determined(argument, keys));
-  }
-
-  private PlanStep rows(boolean indexes) {
-    PlanStep step = source(indexes);
-    List<Expression> left = prewhere.left();
-    if (left.isEmpty()) {
-      return step;
-    }
-    Expression waiting =
-        left.size() == 1 ? left.get(0) : new FunctionCall("and", List.of(), left, false);
-    return PlanStep.over(step, FILTER, "Filter column: " + texts.of(waiting));
-  }
-
-  private PlanStep source(boolean indexes) {
-    Source source = resolved.source();
-    if (!(source instanceof TableSource table)) {
-      return other();
-    }
-    List<String> details = new ArrayList<>();
-    Optional<KeyOrder> order = keyOrder();
-    details.add(
-        "Read type: "
-            + order.map(o -> o.reversed() ? "InReverseOrder" : "InOrder").orElse("Default"));
-    if (!never() && !noParts()) {
-      details.add(
-          "Parts: "
-              + report.orElseThrow().partsRead()
-              + " | Granules: "
-              + report.orElseThrow().granulesAfterIndexes());
-      if (byPartition()) {
-        details.add("Read each partition through separate port: 1");
-      }
-    }
-    details.add("Output: " + output());
-    List<Expression> first = resolved.prewhere().map(List::of).orElse(prewhere.moved());
-    if (!first.isEmpty()) {
-      Expression moved =
-          first.size() == 1 ? first.get(0) : new FunctionCall("and", List.of(), first, false);
-      details.add("Prewhere filter");
-      details.add("Prewhere filter column:  " + texts.of(moved));
-    }
-    if (indexes && !never() && !noParts()) {
-      details.addAll(indexes());
-    }
-    return PlanStep.leaf(
-        "ReadFromMergeTree (" + table.database() + "." + table.name() + ")", details);
-  }
-
-  /** The columns that come of a table: those looked at first, then others in the order of use. */
-  private String output() {
-    List<Expression> all = new ArrayList<>(resolved.items());
-    all.addAll(prewhere.left());
-    all.addAll(resolved.keys());
-    resolved.having().ifPresent(all::add);
-    all.addAll(resolved.order());
-    all.addAll(resolved.limitBy());
-    Set<String> needed = columns(all);
-    Set<String> first = columns(prewhere.moved());
-    resolved.prewhere().ifPresent(moved -> first.addAll(columns(List.of(moved))));
-    List<String> columns = new ArrayList<>();
-    needed.stream().filter(first::contains).forEach(columns::add);
-    needed.stream().filter(column -> !first.contains(column)).forEach(columns::add);
-    return columns.isEmpty() ? "Empty" : String.join(", ", columns);
-  }
-
-  private PlanStep other() {
-    if (select.from().isEmpty()) {
-      return PlanStep.leaf("ReadFromSystemOne", List.of());
-    }
-    Select.Source from = select.from().get();
-    String output = "Output: " + output();
-    if (from instanceof Select.Source.Function function) {
-      return switch (function.call().name()) {
-        case "numbers" -> PlanStep.leaf("ReadFromSystemNumbers", List.of(output));
-        case "values" -> PlanStep.leaf("ReadFromStorage (Values)", List.of());
-        default -> PlanStep.leaf("ReadFromStorage (" + function.call().name() + ")", List.of());
-      };
-    }
-    if (from instanceof Select.Source.Table table) {
-      String name = table.name().table();
-      return switch (name) {
-        case "one" -> PlanStep.leaf("ReadFromSystemOne", List.of());
-        case "numbers" -> PlanStep.leaf("ReadFromSystemNumbers", List.of(output));
-        case "tables" -> PlanStep.leaf("ReadFromSystemTables", List.of(output));
-        default -> PlanStep.leaf("ReadFromStorage (" + name + ")", List.of(output));
-      };
-    }
-    return PlanStep.leaf("ReadFromRows", List.of(output));
-  }
-
-  private List<String> indexes() {
-    ScanReport read = report.orElseThrow();
-    List<String> lines = new ArrayList<>();
-    lines.add("Indexes:");
-    List<IndexReport> steps = read.indexes().isEmpty() ? unasked(read) : read.indexes();
-    for (IndexReport index : steps) {
-      if (index.kind().equals("Skip") && index.partsBefore() == 0) {
-        continue;
-      }
-      lines.add("  " + index.kind());
-      if (!index.name().isEmpty()) {
-        lines.add("    Name: " + index.name());
-        lines.add("    Description: " + index.description());
-      } else if (!index.keys().isEmpty()) {
-        lines.add("    Keys:");
-        index.keys().forEach(key -> lines.add("      " + key));
-      }
-      if (!index.condition().isEmpty()) {
-        lines.add("    Condition: " + index.condition());
-      }
-      lines.add("    Parts: " + index.parts() + "/" + index.partsBefore());
-      lines.add("    Granules: " + index.granules() + "/" + index.granulesBefore());
-      if (!index.algorithm().isEmpty() && index.granulesBefore() > 0) {
-        lines.add("    Search Algorithm: " + index.algorithm());
-      }
-    }
-    lines.add("  Ranges: " + read.ranges());
-    return lines;
-  }
-
-  /** What is told of indexes that nothing was asked of. */
-  private List<IndexReport> unasked(ScanReport read) {
-    List<String> kinds =
-        ((TableSource) resolved.source()).definition().partitionKey().isEmpty()
-            ? List.of("PrimaryKey")
-            : List.of("Min-Max", "Partition", "PrimaryKey");
-    return kinds.stream()
-        .map(
-            kind ->
-                new IndexReport(
-                    kind,
-                    "",
-                    "",
-                    List.of(),
-                    "true",
-                    "",
-                    read.parts(),
-                    read.parts(),
-                    read.granules(),
-                    read.granules()))
-        .toList();
   }
 }

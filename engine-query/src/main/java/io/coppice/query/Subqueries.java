@@ -268,15 +268,6 @@ final class Subqueries implements AutoCloseable {
     reserved.growTo(heldBytes);
   }
 
-  /** Rows that ask the sets: when they are closed, this is. */
-  Rows holding(Rows rows) {
-    if (sets.isEmpty()) {
-      close();
-      return rows;
-    }
-    return new HoldingRows(rows, this);
-  }
-
   @Override
   public synchronized void close() {
     reserved.close();

@@ -15,6 +15,7 @@ import io.coppice.query.exec.FixedRows;
 import io.coppice.query.exec.GroupRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
+import io.coppice.query.plan.Source;
 import java.io.IOException;
 import java.time.ZoneOffset;
 import java.util.ArrayList;

@@ -16,6 +16,7 @@ import io.coppice.query.exec.Batches;
 import io.coppice.query.exec.FilterRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
+import io.coppice.query.plan.Source;
 import io.coppice.query.system.SystemRow;
 import io.coppice.query.system.SystemTables;
 import io.coppice.query.system.SystemTables.SystemColumn;

@@ -4,6 +4,8 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Table;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.type.DataType;
 import io.coppice.merge.run.FinalRead;
@@ -28,8 +30,13 @@ import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.RewrittenRows;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.exec.ScanRows;
+import io.coppice.query.exec.SortKey;
+import io.coppice.query.exec.SortRows;
+import io.coppice.query.plan.ReadOrder;
+import io.coppice.query.plan.Source;
 import io.coppice.query.settings.ReplicationSettings;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -106,17 +113,42 @@ final class TableSource implements Source {
     return OptionalLong.of(rows);
   }
 
+  @Override
+  public boolean summarizes(
+      Optional<Expression> filter, List<Expression> keys, List<FunctionCall> calls) {
+    return SummaryPlan.of(context, this, filter, keys, calls).isPresent();
+  }
+
+  @Override
+  public Optional<TableDefinition> storedTable() {
+    return Optional.of(definition());
+  }
+
+  @Override
+  public Rows openOrdered(List<String> names, Optional<Expression> filter, ReadOrder order)
+      throws IOException {
+    List<SortKey> keys = new ArrayList<>();
+    for (SortKey key : order.keys()) {
+      keys.add(key.at(names.indexOf(((Identifier) order.expressions().get(key.column())).name())));
+    }
+    Optional<Rows> merged =
+        mergeParts(names, filter, order.keyOrder().orElseThrow(), keys, order.limit());
+    return merged.isPresent()
+        ? merged.get()
+        : new SortRows(open(names, filter), keys, order.limit(), context.allocator());
+  }
+
   /**
-   * The rows for which a condition holds, each part's in the order of its key; empty if that is not
-   * how they are to be read.
+   * The rows for which a condition holds, merged from parts by their key. Empty if there are too
+   * many parts, or if the condition is on no column.
    *
    * @param wanted rows of the order that matter, about
    */
-  Optional<Rows> openInOrder(
+  private Optional<Rows> mergeParts(
       List<String> names,
       Optional<Expression> filter,
       KeyOrder order,
-      List<MergedRows.Key> keys,
+      List<SortKey> keys,
       long wanted)
       throws IOException {
     boolean ofRows =

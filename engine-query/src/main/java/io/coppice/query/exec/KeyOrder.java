@@ -3,7 +3,6 @@ package io.coppice.query.exec;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
-import io.coppice.language.statement.Select;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.LowCardinalityType;
 import io.coppice.language.type.PlainType;
@@ -26,7 +25,7 @@ public record KeyOrder(int elements, boolean reversed) {
    * The order of a table's parts, if it is one that ORDER BY begins with. Elements of the sorting
    * key that the condition fixes to one value may be left out.
    *
-   * @param order resolved
+   * @param order columns, resolved
    * @param written the same elements with their directions
    * @param where the condition on rows
    */
@@ -34,11 +33,8 @@ public record KeyOrder(int elements, boolean reversed) {
       TableDefinition table,
       ExpressionCompiler compiler,
       List<Expression> order,
-      List<Select.OrderElement> written,
+      List<SortKey> written,
       Optional<Expression> where) {
-    if (order.stream().anyMatch(element -> !(element instanceof Identifier))) {
-      return Optional.empty();
-    }
     Set<String> fixed = new HashSet<>();
     where.ifPresent(condition -> fixed(condition, compiler, fixed));
     List<Expression> key = table.sortingKey();
@@ -46,7 +42,7 @@ public record KeyOrder(int elements, boolean reversed) {
     Boolean reversed = null;
     for (int place = 0; place < key.size() && elements < order.size(); place++) {
       String text = ColumnNames.of(key.get(place));
-      Select.OrderElement element = written.get(elements);
+      SortKey element = written.get(elements);
       boolean same = ColumnNames.of(order.get(elements)).equals(text);
       boolean down = element.descending() != table.descending().get(place);
       // What a function makes of columns is not compared while parts are merged.
@@ -66,12 +62,11 @@ public record KeyOrder(int elements, boolean reversed) {
   }
 
   /** Whether the values that have no order of their own are where the query wants them. */
-  private static boolean ordered(DataType type, Select.OrderElement element, boolean down) {
+  private static boolean ordered(DataType type, SortKey element, boolean down) {
     DataType stored =
         type.storage() instanceof LowCardinalityType low ? low.inner() : type.storage();
     boolean special = type.nullable() || stored instanceof PlainType plain && plain.floating();
-    return element.collation().isEmpty()
-        && (!special || !down && !element.descending() && !element.nullsFirst().orElse(false));
+    return !special || !down && !element.descending() && !element.nullsFirst();
   }
 
   /** Adds the texts of what a condition fixes to one value. */

@@ -1,13 +1,11 @@
 package io.coppice.query.exec;
 
-import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.PartStreams;
 import io.coppice.parts.write.SortOrder;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.PriorityQueue;
 import java.util.stream.IntStream;
@@ -33,12 +31,9 @@ public final class MergedRows implements Rows {
 
   private static final int MOST_GATHERED = 16_384;
 
-  /** A column of the order, those that the parts are in order of first. */
-  public record Key(int column, DataType type, boolean descending, boolean nullsFirst) {}
-
   private final PartStreams parts;
   private final List<OutputColumn> columns;
-  private final List<Key> keys;
+  private final List<SortKey> keys;
   private final KeyOrder order;
   private final boolean sorting;
   private final int gathered;
@@ -99,7 +94,7 @@ public final class MergedRows implements Rows {
   public MergedRows(
       PartStreams parts,
       List<OutputColumn> columns,
-      List<Key> keys,
+      List<SortKey> keys,
       KeyOrder order,
       long wanted,
       ReadProgress counter,
@@ -197,10 +192,14 @@ public final class MergedRows implements Rows {
 
   private int compare(Cursor a, int rowA, Cursor b, int rowB) {
     for (int i = 0; i < order.elements(); i++) {
-      Key key = keys.get(i);
+      SortKey key = keys.get(i);
       int compared =
           SortOrder.compareValues(
-              a.vectors.get(key.column()), rowA, b.vectors.get(key.column()), rowB, key.type());
+              a.vectors.get(key.column()),
+              rowA,
+              b.vectors.get(key.column()),
+              rowB,
+              columns.get(key.column()).type());
       if (compared != 0) {
         return key.descending() ? -compared : compared;
       }
@@ -216,10 +215,11 @@ public final class MergedRows implements Rows {
 
   private boolean lastEquals(Cursor cursor, int row) {
     for (int i = 0; i < order.elements(); i++) {
-      Key key = keys.get(i);
+      SortKey key = keys.get(i);
       FieldVector last = held.get(key.column());
       FieldVector vector = cursor.vectors.get(key.column());
-      if (SortOrder.compareValues(last, rows - 1, vector, row, key.type()) != 0) {
+      if (SortOrder.compareValues(last, rows - 1, vector, row, columns.get(key.column()).type())
+          != 0) {
         return false;
       }
     }
@@ -255,13 +255,9 @@ public final class MergedRows implements Rows {
       Vectors.close(held);
       held = round;
     }
-    List<SortRows.Key> all = new ArrayList<>();
-    for (Key key : keys) {
-      all.add(new SortRows.Key(key.column(), key.descending(), key.nullsFirst()));
-    }
     FixedRows fixed = new FixedRows(columns, held, rows);
     held = Batches.vectors(columns, allocator);
-    sorted = new SortRows(fixed, all, Long.MAX_VALUE, allocator);
+    sorted = new SortRows(fixed, keys, Long.MAX_VALUE, allocator);
     sorted.next();
     batch = sorted.batch();
     return true;

@@ -33,11 +33,8 @@ public final class SortRows implements Rows {
   /** And for each key of a row: its number, and whether there is one. */
   private static final int KEY_BYTES = 16;
 
-  /** A column that rows are ordered by; NULL and NaN come last unless said. */
-  public record Key(int column, boolean descending, boolean nullsFirst) {}
-
   private final Rows from;
-  private final List<Key> keys;
+  private final List<SortKey> keys;
   private final long limit;
   private final BufferAllocator allocator;
   private final Reserved sorting;
@@ -49,7 +46,7 @@ public final class SortRows implements Rows {
   /**
    * @param limit how many rows are wanted
    */
-  public SortRows(Rows from, List<Key> keys, long limit, BufferAllocator allocator) {
+  public SortRows(Rows from, List<SortKey> keys, long limit, BufferAllocator allocator) {
     this.from = from;
     this.keys = List.copyOf(keys);
     this.limit = limit;
@@ -131,7 +128,7 @@ public final class SortRows implements Rows {
 
   /** The keys over what is held now; {@code flags} takes vectors that are the caller's to close. */
   private void addKeys(List<SortOrder.Key> order, List<FieldVector> flags) {
-    for (Key key : keys) {
+    for (SortKey key : keys) {
       FieldVector vector = held.get(key.column());
       DataType type = columns().get(key.column()).type();
       if (type.bare() == PlainType.NOTHING) {
@@ -148,7 +145,7 @@ public final class SortRows implements Rows {
   }
 
   /** For each row whether it has a value, is NaN or NULL, in the order in which these come. */
-  private Optional<FieldVector> special(FieldVector vector, DataType given, Key key) {
+  private Optional<FieldVector> special(FieldVector vector, DataType given, SortKey key) {
     DataType type = given.storage();
     if (type instanceof LowCardinalityType low) {
       type = low.inner();

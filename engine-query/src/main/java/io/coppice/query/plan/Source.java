@@ -1,54 +1,37 @@
-package io.coppice.query;
+package io.coppice.query.plan;
 
-import io.coppice.base.error.EngineException;
-import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
-import io.coppice.language.type.DataType;
+import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.Runs;
-import io.coppice.query.exec.OutputColumn;
+import io.coppice.parts.table.TableDefinition;
 import io.coppice.query.exec.Rows;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
 
 /**
- * What a SELECT reads. This small interface is all that a query knows of tables.
+ * A relation whose rows can be read. This interface is all that a plan knows of tables.
  *
- * <p>Opened once at most; what is not opened is closed.
+ * <p>Opened once at most. Closing it frees what was not opened.
  */
-interface Source extends AutoCloseable {
-  /** The columns that {@code *} stands for. */
-  List<OutputColumn> visible();
-
-  /** All columns by name, hidden ones too. */
-  Map<String, DataType> types();
-
-  /** The names that may stand before a column's, each a list of parts. */
-  List<List<String>> qualifiers();
-
+public interface Source extends Relation, AutoCloseable {
   /** How many rows there are, if that is known without reading. */
   default OptionalLong rowCount() {
     return OptionalLong.empty();
   }
 
-  /** What SAMPLE chooses rows by, if it can. */
-  default Optional<Expression> samplingKey() {
-    return Optional.empty();
+  /** Whether the metadata of parts may answer an aggregation, so that no data is read. */
+  default boolean summarizes(
+      Optional<Expression> filter, List<Expression> keys, List<FunctionCall> calls) {
+    return false;
   }
 
-  /**
-   * The same rows as they will be when all of them are merged.
-   *
-   * @param before a condition on rows before that, resolved
-   * @throws EngineException ILLEGAL_FINAL where that has no meaning
-   */
-  default Source merged(Optional<Expression> before) {
-    throw EngineException.of(
-        ErrorCode.ILLEGAL_FINAL, "FINAL: only tables of some engines are merged; leave it out");
+  /** The table whose parts are read as they are stored, if {@link #openOrdered} is supported. */
+  default Optional<TableDefinition> storedTable() {
+    return Optional.empty();
   }
 
   /**
@@ -57,6 +40,12 @@ interface Source extends AutoCloseable {
    * @param filter over the columns, resolved
    */
   Rows open(List<String> columns, Optional<Expression> filter) throws IOException;
+
+  /** As {@link #open}, in an order. Only a source with a {@link #storedTable} is asked. */
+  default Rows openOrdered(List<String> columns, Optional<Expression> filter, ReadOrder order)
+      throws IOException {
+    throw new IllegalStateException("only the parts of a table are read in an order");
+  }
 
   /**
    * As {@link #open}, the rows going into sinks where they are read, one for each run of them;

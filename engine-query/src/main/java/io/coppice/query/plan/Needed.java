@@ -1,4 +1,4 @@
-package io.coppice.query;
+package io.coppice.query.plan;
 
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
@@ -8,11 +8,11 @@ import java.util.Optional;
 import java.util.Set;
 
 /** Which columns of a source expressions read. Stateless. */
-final class Needed {
+public final class Needed {
   private Needed() {}
 
   /** The column that a name is or is an element of: that of the longest beginning. */
-  static Optional<String> column(Identifier identifier, Source source) {
+  public static Optional<String> column(Identifier identifier, Relation source) {
     List<String> parts = identifier.parts();
     for (int size = parts.size(); size > 0; size--) {
       String name = String.join(".", parts.subList(0, size));
@@ -24,13 +24,13 @@ final class Needed {
   }
 
   /** The columns of resolved expressions, in the order of first use. */
-  static Set<String> columns(List<Expression> resolved, Source source) {
+  public static Set<String> columns(List<Expression> resolved, Relation source) {
     Set<String> columns = new LinkedHashSet<>();
     resolved.forEach(expression -> collect(expression, source, columns));
     return columns;
   }
 
-  private static void collect(Expression expression, Source source, Set<String> to) {
+  private static void collect(Expression expression, Relation source, Set<String> to) {
     if (expression instanceof Identifier identifier) {
       column(identifier, source).ifPresent(to::add);
     }

@@ -1,0 +1,38 @@
+package io.coppice.query.plan;
+
+import io.coppice.language.type.DataType;
+import io.coppice.parts.expression.ExpressionCompiler;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+
+/** Applies the rules to a plan, each once and from the leaves up. */
+public final class Optimizer {
+  private Optimizer() {}
+
+  /**
+   * The plan that runs.
+   *
+   * @param compilers gives the statement's compiler for columns
+   */
+  public static PlanNode optimize(
+      PlanNode analyzed, Function<Map<String, DataType>, ExpressionCompiler> compilers) {
+    List<Rule> rules =
+        List.of(
+            new FilterPushdown(),
+            new MetadataAggregation(compilers),
+            new SortLimit(),
+            new ReadInKeyOrder(compilers),
+            new LimitPushdown(),
+            new ColumnPruning());
+    PlanNode plan = analyzed;
+    for (Rule rule : rules) {
+      plan = rewrite(plan, rule);
+    }
+    return plan;
+  }
+
+  private static PlanNode rewrite(PlanNode node, Rule rule) {
+    return rule.apply(node.withInputs(input -> rewrite(input, rule)));
+  }
+}

@@ -1,0 +1,272 @@
+package io.coppice.query.plan;
+
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.TypedExpression;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.SortKey;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/**
+ * A step of a logical plan. Expressions are resolved, and name columns of the node's input. Nodes
+ * are immutable and own nothing.
+ */
+public sealed interface PlanNode {
+  /** The columns that it gives. */
+  List<OutputColumn> columns();
+
+  /** The same node with each input replaced. */
+  PlanNode withInputs(UnaryOperator<PlanNode> change);
+
+  /** Types by name, the first of a name counting. */
+  default Map<String, DataType> types() {
+    Map<String, DataType> types = new LinkedHashMap<>();
+    columns().forEach(column -> types.putIfAbsent(column.name(), column.type()));
+    return types;
+  }
+
+  /** A node with one input, whose columns it gives unless it says otherwise. */
+  sealed interface Unary extends PlanNode {
+    PlanNode input();
+
+    @Override
+    default List<OutputColumn> columns() {
+      return input().columns();
+    }
+  }
+
+  /**
+   * Rows of a table or a table function.
+   *
+   * @param name of the table or function
+   * @param names of the columns to read
+   */
+  record Read(
+      Source source,
+      String name,
+      List<String> names,
+      Optional<Expression> prewhere,
+      Optional<Expression> where,
+      Optional<ReadOrder> order)
+      implements PlanNode {
+    /** All columns of all rows. */
+    public static Read of(Source source, String name) {
+      List<String> all = List.copyOf(source.types().keySet());
+      return new Read(source, name, all, Optional.empty(), Optional.empty(), Optional.empty());
+    }
+
+    /** What the rows must fulfil. */
+    public Optional<Expression> condition() {
+      return Filter.both(prewhere, where);
+    }
+
+    Read ordered(ReadOrder by) {
+      return new Read(source, name, names, prewhere, where, Optional.of(by));
+    }
+
+    @Override
+    public List<OutputColumn> columns() {
+      return names.stream().map(one -> new OutputColumn(one, source.types().get(one))).toList();
+    }
+
+    @Override
+    public PlanNode withInputs(UnaryOperator<PlanNode> change) {
+      return this;
+    }
+  }
+
+  /** Rows that have a plan of their own: those of shards, or of a subquery with SETTINGS. */
+  record Opaque(Source source) implements PlanNode {
+    @Override
+    public List<OutputColumn> columns() {
+      return source.visible();
+    }
+
+    @Override
+    public PlanNode withInputs(UnaryOperator<PlanNode> change) {
+      return this;
+    }
+  }
+
+  /** A query in FROM. It ends one SELECT's nodes, and has no operator. */
+  record Subquery(PlanNode input, Map<String, DataType> types, List<List<String>> qualifiers)
+      implements Unary, Relation {
+    public Subquery(PlanNode input, List<List<String>> qualifiers) {
+      this(input, input.types(), qualifiers);
+    }
+
+    @Override
+    public List<OutputColumn> visible() {
+      return columns();
+    }
+
+    @Override
+    public PlanNode withInputs(UnaryOperator<PlanNode> change) {
+      return new Subquery(change.apply(input), types, qualifiers);
+    }
+  }
+
+  /** The rows for which a condition holds. */
+  record Filter(PlanNode input, Expression condition, Clause clause) implements Unary {
+    /** Where a condition was written. */
+    public enum Clause {
+      PREWHERE,
+      WHERE,
+      HAVING
+    }
+
+    /** The conjunction of the conditions that are present. */
+    public static Optional<Expression> both(Optional<Expression> a, Optional<Expression> b) {
+      return a.isPresent() && b.isPresent()
+          ? Optional.of(FunctionCall.of("and", a.get(), b.get()))
+          : a.or(() -> b);
+    }
+
+    @Override
+    public PlanNode withInputs(UnaryOperator<PlanNode> change) {
+      return new Filter(change.apply(input), condition, clause);
+    }
+  }
+
+  /**
+   * A row for each group.
+   *
+   * @param keys distinct
+   * @param calls of aggregate functions, distinct
+   * @param columns one for each key, then one for each call
+   */
+  record Aggregate(
+      PlanNode input,
+      List<Expression> keys,
+      List<FunctionCall> calls,
+      List<OutputColumn> columns,
+      Method method)
+      implements Unary {
+    /** Where the groups come from. */
+    public enum Method {
+      /** The rows of the input. */
+      ROWS,
+      /** The row count of the input's table. */
+      ROW_COUNT,
+      /** The metadata of the parts of the input's table. */
+      SUMMARIES
+    }
+
+    /** What each column is, over the input. */
+    public List<Expression> expressions() {
+      return Stream.concat(keys.stream(), calls.stream()).toList();
+    }
+
+    /** Whether only the number of rows is asked for; the compiler is that of the input. */
+    public boolean onlyCounts(ExpressionCompiler compiler) {
+      return keys.isEmpty()
+          && !calls.isEmpty()
+          && calls.stream()
+              .allMatch(
+                  call ->
+                      call.name().equalsIgnoreCase("count")
+                          && call.arguments().stream()
+                              .noneMatch(argument -> compiler.typeOf(argument).nullable()));
+    }
+
+    Aggregate by(Method other) {
+      return new Aggregate(input, keys, calls, columns, other);
+    }
+
+    @Override
+    public PlanNode withInputs(UnaryOperator<PlanNode> change) {
+      return new Aggregate(change.apply(input), keys, calls, columns, method);
+    }
+  }
+
+  /** Computed columns. */
+  record Project(PlanNode input, List<Item> items) implements Unary {
+    /** A column and what it is computed from. */
+    public record Item(OutputColumn column, Expression expression, TypedExpression compiled) {}
+
+    /** The expression of each column. */
+    public List<Expression> expressions() {
+      return items.stream().map(Item::expression).toList();
+    }
+
+    @Override
+    public List<OutputColumn> columns() {
+      return items.stream().map(Item::column).toList();
+    }
+
+    @Override
+    public PlanNode withInputs(UnaryOperator<PlanNode> change) {
+      return new Project(change.apply(input), items);
+    }
+  }
+
+  /** The first row of each value of the first {@code columnCount} columns. */
+  record Distinct(PlanNode input, int columnCount) implements Unary {
+    @Override
+    public PlanNode withInputs(UnaryOperator<PlanNode> change) {
+      return new Distinct(change.apply(input), columnCount);
+    }
+  }
+
+  /**
+   * Rows in an order; equal rows stay in theirs.
+   *
+   * @param limit how many rows are wanted, {@link Long#MAX_VALUE} for all
+   */
+  record Sort(PlanNode input, List<SortKey> keys, long limit) implements Unary {
+    @Override
+    public PlanNode withInputs(UnaryOperator<PlanNode> change) {
+      return new Sort(change.apply(input), keys, limit);
+    }
+  }
+
+  /** Some rows for each value of the columns numbered in {@code by}. */
+  record LimitBy(PlanNode input, List<Integer> by, long limit, long offset) implements Unary {
+    @Override
+    public PlanNode withInputs(UnaryOperator<PlanNode> change) {
+      return new LimitBy(change.apply(input), by, limit, offset);
+    }
+  }
+
+  /**
+   * Some rows, after some that are left out.
+   *
+   * @param limit {@link Long#MAX_VALUE} for all
+   * @param ties for WITH TIES, the columns in which further rows equal the last
+   */
+  record Limit(PlanNode input, long limit, long offset, Optional<List<Integer>> ties)
+      implements Unary {
+    @Override
+    public PlanNode withInputs(UnaryOperator<PlanNode> change) {
+      return new Limit(change.apply(input), limit, offset, ties);
+    }
+  }
+
+  /** The first columns, without those that only ORDER BY and LIMIT BY needed. */
+  record Trim(PlanNode input, int columnCount) implements Unary {
+    @Override
+    public List<OutputColumn> columns() {
+      return input.columns().subList(0, columnCount);
+    }
+
+    @Override
+    public PlanNode withInputs(UnaryOperator<PlanNode> change) {
+      return new Trim(change.apply(input), columnCount);
+    }
+  }
+
+  /** The rows of one input after another, converted to common types. */
+  record Union(List<PlanNode> inputs, List<OutputColumn> columns) implements PlanNode {
+    @Override
+    public PlanNode withInputs(UnaryOperator<PlanNode> change) {
+      return new Union(inputs.stream().map(change).toList(), columns);
+    }
+  }
+}

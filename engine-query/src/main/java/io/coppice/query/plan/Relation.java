@@ -1,0 +1,38 @@
+package io.coppice.query.plan;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.type.DataType;
+import io.coppice.query.exec.OutputColumn;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** What a FROM names: the columns that the expressions of a SELECT can use. */
+public interface Relation {
+  /** The columns that {@code *} stands for. */
+  List<OutputColumn> visible();
+
+  /** All columns by name, hidden ones too. */
+  Map<String, DataType> types();
+
+  /** The names that may stand before a column's, each a list of parts. */
+  List<List<String>> qualifiers();
+
+  /** What SAMPLE chooses rows by, if it can. */
+  default Optional<Expression> samplingKey() {
+    return Optional.empty();
+  }
+
+  /**
+   * The same rows as they will be when all of them are merged.
+   *
+   * @param before a condition on rows before that, resolved
+   * @throws EngineException ILLEGAL_FINAL where that has no meaning
+   */
+  default Source merged(Optional<Expression> before) {
+    throw EngineException.of(
+        ErrorCode.ILLEGAL_FINAL, "FINAL: only tables of some engines are merged; leave it out");
+  }
+}
