@@ -154,19 +154,24 @@ public final class Membership {
       }
       String last = "last added replica: " + name;
       List<Op> ops = new ArrayList<>();
+      boolean first = true;
       if (table.isPresent() && nodes.get(0).isPresent()) {
-        if (nodes.get(0).get().childCount() == 0) {
+        Znode replicas = nodes.get(0).get();
+        first = replicas.childCount() == 0;
+        // 18.16 creates the table before its first replica. Adding a replica writes this text, so
+        // only a table that has it and no replicas is left from an interrupted drop.
+        if (first && !replicas.text().isEmpty()) {
           dropTable(session, paths);
           continue;
         }
-        ops.add(Op.set(paths.replicas(), last, nodes.get(0).get().version()));
+        ops.add(Op.set(paths.replicas(), last, replicas.version()));
       } else {
         ops.addAll(table(session, paths, schema, classic, identity));
         ops.add(Op.create(paths.replicas(), last));
       }
       ops.add(Op.create(own.root(), ""));
       OF_REPLICAS.forEach(node -> ops.add(Op.create(own.of(node), "")));
-      ops.add(Op.create(own.lost(), table.isPresent() && nodes.get(0).isPresent() ? "1" : "0"));
+      ops.add(Op.create(own.lost(), first ? "0" : "1"));
       ops.add(Op.create(own.mark(), new ReplicaMark(0, false).text()));
       ops.add(Op.create(own.of("metadata"), schema.metadata()));
       ops.add(Op.create(own.of("columns"), schema.columns()));

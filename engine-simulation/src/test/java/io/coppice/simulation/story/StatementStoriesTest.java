@@ -22,6 +22,25 @@ class StatementStoriesTest extends TwoReplicas {
     a.ensemble().beforeNext(COMMIT, () -> world.begin(() -> b.sql(statement)).join());
   }
 
+  /** ClickHouse 18.16 creates a table in one transaction, and its replica in the next. */
+  @Test
+  void aTableThatWaitsForItsFirstReplicaIsJoinedAndNotMadeAnew() {
+    a.sql(table("u"));
+    for (String path : world.keeper().paths().stream().sorted().toList()) {
+      if (path.startsWith("/u") && !path.matches("/u/(replicas|leader_election|log)/.*")) {
+        String text =
+            path.equals("/u/replicas") ? "" : world.keeper().get(path).orElseThrow().text();
+        world.keeper().apply(Op.create("/t" + path.substring(2), text));
+      }
+    }
+    world.keeper().apply(Op.create("/t/temp/witness", ""));
+    create();
+    assertThat(world.keeper().get("/t/temp/witness")).isPresent();
+    world.everywhere("DROP TABLE IF EXISTS u SYNC");
+    insert(a, 1);
+    endsWith(1);
+  }
+
   @Test
   void aReplicaThatIsDefinedOtherwiseOrIsThereIsRefused() {
     a.sql(table("t"));
