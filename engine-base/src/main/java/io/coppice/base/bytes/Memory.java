@@ -4,6 +4,7 @@ import java.lang.reflect.Field;
 import java.nio.Buffer;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.Objects;
 import sun.misc.Unsafe;
 
 /**
@@ -157,6 +158,36 @@ public final class Memory {
 
   public static void copy(long from, byte[] to, int offset, int sizeBytes) {
     move(null, from, to, BYTES + offset, sizeBytes);
+  }
+
+  /** Copies {@code count} values from memory to the start of an array. */
+  public static void copy(long from, int[] to, int count) {
+    Objects.checkFromIndexSize(0, count, to.length);
+    UNSAFE.copyMemory(null, from, to, Unsafe.ARRAY_INT_BASE_OFFSET, count * 4L);
+  }
+
+  /** Copies {@code count} values from memory to the start of an array. */
+  public static void copy(long from, long[] to, int count) {
+    Objects.checkFromIndexSize(0, count, to.length);
+    UNSAFE.copyMemory(null, from, to, Unsafe.ARRAY_LONG_BASE_OFFSET, count * 8L);
+  }
+
+  /** Copies {@code count} values from memory to the start of an array. */
+  public static void copy(long from, double[] to, int count) {
+    Objects.checkFromIndexSize(0, count, to.length);
+    UNSAFE.copyMemory(null, from, to, Unsafe.ARRAY_DOUBLE_BASE_OFFSET, count * 8L);
+  }
+
+  /** Copies the first {@code count} values of an array to memory. */
+  public static void copy(long[] from, long to, int count) {
+    Objects.checkFromIndexSize(0, count, from.length);
+    UNSAFE.copyMemory(from, Unsafe.ARRAY_LONG_BASE_OFFSET, null, to, count * 8L);
+  }
+
+  /** Copies the first {@code count} values of an array to memory. */
+  public static void copy(double[] from, long to, int count) {
+    Objects.checkFromIndexSize(0, count, from.length);
+    UNSAFE.copyMemory(from, Unsafe.ARRAY_DOUBLE_BASE_OFFSET, null, to, count * 8L);
   }
 
   public static void fill(long address, long sizeBytes, byte value) {

@@ -6,6 +6,7 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
 import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.BaseVariableWidthVector;
+import org.apache.arrow.vector.BitVector;
 import org.apache.arrow.vector.FieldVector;
 
 /**
@@ -15,6 +16,11 @@ import org.apache.arrow.vector.FieldVector;
 sealed interface ArgumentTest {
   /** Which argument is tested. */
   int argument();
+
+  /** False if the test only rules rows out, and the function must decide on the others. */
+  default boolean exact() {
+    return true;
+  }
 
   /** Whether a vector of the argument's values is one that can be tested as it lies. */
   boolean takes(FieldVector vector);
@@ -36,9 +42,7 @@ sealed interface ArgumentTest {
       implements ArgumentTest {
     @Override
     public boolean takes(FieldVector vector) {
-      return vector instanceof BaseFixedWidthVector fixed
-          && !(vector instanceof org.apache.arrow.vector.BitVector)
-          && fixed.getTypeWidth() <= 8;
+      return isWhole(vector);
     }
 
     @Override
@@ -47,9 +51,9 @@ sealed interface ArgumentTest {
         return 0;
       }
       long data = Vectors.data(vector);
-      // x lies in [from, to] exactly when x - from, without sign, is at most to - from.
       long low = from;
       long span = to - from;
+      int flip = others ? 0 : 1;
       int kept = 0;
       switch (((BaseFixedWidthVector) vector).getTypeWidth()) {
         case 1 -> {
@@ -58,7 +62,7 @@ sealed interface ArgumentTest {
             byte raw = Memory.getByte(data + row);
             long value = unsigned ? raw & 0xFFL : raw;
             rows[kept] = row;
-            kept += Long.compareUnsigned(value - low, span) <= 0 != others ? 1 : 0;
+            kept += above(value - low, span) ^ flip;
           }
         }
         case 2 -> {
@@ -67,7 +71,7 @@ sealed interface ArgumentTest {
             short raw = Memory.getShort(data + row * 2L);
             long value = unsigned ? raw & 0xFFFFL : raw;
             rows[kept] = row;
-            kept += Long.compareUnsigned(value - low, span) <= 0 != others ? 1 : 0;
+            kept += above(value - low, span) ^ flip;
           }
         }
         case 4 -> {
@@ -76,7 +80,7 @@ sealed interface ArgumentTest {
             int raw = Memory.getInt(data + row * 4L);
             long value = unsigned ? raw & 0xFFFFFFFFL : raw;
             rows[kept] = row;
-            kept += Long.compareUnsigned(value - low, span) <= 0 != others ? 1 : 0;
+            kept += above(value - low, span) ^ flip;
           }
         }
         default -> {
@@ -84,12 +88,20 @@ sealed interface ArgumentTest {
             int row = rows[i];
             long value = Memory.getLong(data + row * 8L);
             rows[kept] = row;
-            kept += Long.compareUnsigned(value - low, span) <= 0 != others ? 1 : 0;
+            kept += above(value - low, span) ^ flip;
           }
         }
       }
       return kept;
     }
+  }
+
+  /**
+   * 1 if {@code x} is above {@code span} without sign, else 0: the borrow of their difference. It
+   * needs no branch. A value lies in [from, to] exactly when value - from is not above to - from.
+   */
+  private static int above(long x, long span) {
+    return (int) (((~span & x) | ((~span | x) & (span - x))) >>> 63);
   }
 
   /** Floats between two, both included, or all others: then NaN as well. */
@@ -127,7 +139,8 @@ sealed interface ArgumentTest {
   }
 
   /** Strings that a matcher of bytes takes, or all others. */
-  record Strings(int argument, ByteMatcher matcher, boolean others) implements ArgumentTest {
+  record Strings(int argument, ByteMatcher matcher, boolean others, boolean exact)
+      implements ArgumentTest {
     @Override
     public boolean takes(FieldVector vector) {
       return vector instanceof BaseVariableWidthVector;
@@ -140,6 +153,46 @@ sealed interface ArgumentTest {
       }
       return matcher.select(Vectors.data(vector), Vectors.offsets(vector), rows, count, others);
     }
+  }
+
+  /**
+   * The members of a set of whole numbers, or all others.
+   *
+   * @param unsigned whether narrow numbers have no sign where they lie
+   */
+  record Members(int argument, KeyLookup members, boolean others, boolean unsigned)
+      implements ArgumentTest {
+    @Override
+    public boolean takes(FieldVector vector) {
+      return isWhole(vector);
+    }
+
+    @Override
+    public int select(FieldVector vector, int[] rows, int count) {
+      long data = count == 0 ? 0 : Vectors.data(vector);
+      int width = ((BaseFixedWidthVector) vector).getTypeWidth();
+      long mask = unsigned ? -1L >>> (64 - 8 * width) : -1L;
+      int kept = 0;
+      for (int i = 0; i < count; i++) {
+        int row = rows[i];
+        long value =
+            switch (width) {
+              case 1 -> Memory.getByte(data + row);
+              case 2 -> Memory.getShort(data + row * 2L);
+              case 4 -> Memory.getInt(data + row * 4L);
+              default -> Memory.getLong(data + row * 8L);
+            };
+        rows[kept] = row;
+        kept += members.contains(value & mask) != others ? 1 : 0;
+      }
+      return kept;
+    }
+  }
+
+  private static boolean isWhole(FieldVector vector) {
+    return vector instanceof BaseFixedWidthVector fixed
+        && !(vector instanceof BitVector)
+        && fixed.getTypeWidth() <= 8;
   }
 
   /** A comparison of whole numbers of one type with a constant of it. */

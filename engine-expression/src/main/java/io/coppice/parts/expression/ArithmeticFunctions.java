@@ -217,7 +217,9 @@ final class ArithmeticFunctions {
           Values.Longs right = (Values.Longs) args[1];
           int count = Families.rows(args, rows);
           long[] out = new long[count];
-          longs(operation, left, right, out, a, b);
+          if (!PlainLoops.longs(operation, left, right, out, Types.signed(a) || Types.signed(b))) {
+            longs(operation, left, right, out, a, b);
+          }
           Types.wrap(out, result);
           return new Values.Longs(out, Families.allConstant(args), null);
         };
@@ -236,21 +238,6 @@ final class ArithmeticFunctions {
     int mx = left.mask();
     int my = right.mask();
     switch (operation) {
-      case PLUS -> {
-        for (int i = 0; i < out.length; i++) {
-          out[i] = x[i & mx] + y[i & my];
-        }
-      }
-      case MINUS -> {
-        for (int i = 0; i < out.length; i++) {
-          out[i] = x[i & mx] - y[i & my];
-        }
-      }
-      case MULTIPLY -> {
-        for (int i = 0; i < out.length; i++) {
-          out[i] = x[i & mx] * y[i & my];
-        }
-      }
       case BIT_AND -> {
         for (int i = 0; i < out.length; i++) {
           out[i] = x[i & mx] & y[i & my];
@@ -499,26 +486,7 @@ final class ArithmeticFunctions {
           int my = right.mask();
           double[] out = new double[count];
           switch (operation) {
-            case PLUS -> {
-              for (int i = 0; i < count; i++) {
-                out[i] = x[i & mx] + y[i & my];
-              }
-            }
-            case MINUS -> {
-              for (int i = 0; i < count; i++) {
-                out[i] = x[i & mx] - y[i & my];
-              }
-            }
-            case MULTIPLY -> {
-              for (int i = 0; i < count; i++) {
-                out[i] = x[i & mx] * y[i & my];
-              }
-            }
-            case DIVIDE -> {
-              for (int i = 0; i < count; i++) {
-                out[i] = x[i & mx] / y[i & my];
-              }
-            }
+            case PLUS, MINUS, MULTIPLY, DIVIDE -> PlainLoops.doubles(operation, left, right, out);
             case POSITIVE_MODULO -> {
               for (int i = 0; i < count; i++) {
                 double rest = remainder(x[i & mx], y[i & my]);

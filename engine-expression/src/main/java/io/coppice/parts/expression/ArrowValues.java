@@ -11,6 +11,7 @@ import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.column.Vectors;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,33 +73,43 @@ final class ArrowValues {
       return null;
     }
     boolean[] nulls = new boolean[rows];
+    long bits = vector.getValidityBuffer().memoryAddress();
     for (int i = 0; i < rows; i++) {
-      nulls[i] = vector.isNull(i);
+      nulls[i] = ((Memory.getByte(bits + (i >>> 3)) >> (i & 7)) & 1) == 0;
     }
     return nulls;
   }
 
-  private static Values strings(BaseVariableWidthVector vector, int rows, boolean[] nulls) {
+  /** Strings or lists without their contents, for functions of their sizes. */
+  static Values offsetsOnly(FieldVector vector) {
+    int[] offsets = offsets(vector, vector.getValueCount());
+    return vector instanceof ListVector
+        ? new Values.Lists(offsets, Values.Nothings.of(0, false), false, null)
+        : new Values.Strings(new byte[0], offsets, false, null);
+  }
+
+  private static int[] offsets(FieldVector vector, int rows) {
     int[] offsets = new int[rows + 1];
     if (rows > 0) {
-      long address = vector.getOffsetBuffer().memoryAddress();
-      int first = Memory.getInt(address);
-      for (int i = 0; i <= rows; i++) {
-        offsets[i] = Memory.getInt(address + 4L * i) - first;
-      }
-      byte[] bytes = Heap.bytes(offsets[rows]);
-      vector.getDataBuffer().getBytes(first, bytes);
-      return new Values.Strings(bytes, offsets, false, nulls);
+      vector.getOffsetBuffer().checkBytes(0, 4L * offsets.length);
+      Memory.copy(Vectors.offsets(vector), offsets, offsets.length);
     }
-    return new Values.Strings(new byte[0], offsets, false, nulls);
+    return offsets;
+  }
+
+  private static Values strings(BaseVariableWidthVector vector, int rows, boolean[] nulls) {
+    int[] offsets = offsets(vector, rows);
+    int first = offsets[0];
+    for (int i = 0; first != 0 && i <= rows; i++) {
+      offsets[i] -= first;
+    }
+    byte[] bytes = Heap.bytes(offsets[rows]);
+    vector.getDataBuffer().getBytes(first, bytes);
+    return new Values.Strings(bytes, offsets, false, nulls);
   }
 
   private static Values list(ListVector vector, DataType type, int rows, boolean[] nulls) {
-    int[] offsets = new int[rows + 1];
-    for (int i = 0; i < rows; i++) {
-      offsets[i] = vector.getElementStartIndex(i);
-      offsets[i + 1] = vector.getElementEndIndex(i);
-    }
+    int[] offsets = offsets(vector, rows);
     DataType element =
         type instanceof MapType map ? Families.pair(map) : ((ArrayType) type).element();
     return new Values.Lists(offsets, read(vector.getDataVector(), element), false, nulls);
@@ -110,13 +121,15 @@ final class ArrowValues {
     int stride = vector.getTypeWidth();
     if (Types.floating(type)) {
       double[] values = new double[rows];
-      for (int i = 0; i < rows; i++) {
+      if (stride == 8) {
+        Memory.copy(address, values, rows);
+      }
+      for (int i = 0; stride < 8 && i < rows; i++) {
         values[i] =
-            switch (stride) {
-              case 2 -> Float.intBitsToFloat((Memory.getShort(address + 2L * i) & 0xffff) << 16);
-              case 4 -> Float.intBitsToFloat(Memory.getInt(address + 4L * i));
-              default -> Double.longBitsToDouble(Memory.getLong(address + 8L * i));
-            };
+            Float.intBitsToFloat(
+                stride == 4
+                    ? Memory.getInt(address + 4L * i)
+                    : (Memory.getShort(address + 2L * i) & 0xffff) << 16);
       }
       return new Values.Doubles(values, false, nulls);
     }
@@ -159,6 +172,7 @@ final class ArrowValues {
           values[i] = unsigned ? value & 0xffffffffL : value;
         }
       }
+      case 8 -> Memory.copy(address, values, rows);
       default -> {
         for (int i = 0; i < rows; i++) {
           values[i] = Memory.getLong(address + (long) stride * i);
@@ -204,7 +218,11 @@ final class ArrowValues {
       return;
     }
     BaseFixedWidthVector fixed = (BaseFixedWidthVector) vector;
-    fixed.allocateNew(rows);
+    if (fixed instanceof BitVector || rows == 0) {
+      fixed.allocateNew(rows);
+    } else {
+      Vectors.reserve(fixed, rows); // every value is written, so nothing is filled with zeros
+    }
     fixed.setValueCount(rows);
     validity(values, fixed, rows);
     if (fixed instanceof BitVector bits) {
@@ -237,7 +255,12 @@ final class ArrowValues {
       Values values, DataType type, BaseFixedWidthVector vector, int rows) {
     long address = vector.getDataBuffer().memoryAddress();
     int stride = vector.getTypeWidth();
-    if (values instanceof Values.Doubles doubles) {
+    boolean asTheyAre = stride == 8 && !values.constant();
+    if (asTheyAre && values instanceof Values.Doubles doubles) {
+      Memory.copy(doubles.values, address, rows);
+    } else if (asTheyAre && values instanceof Values.Longs longs) {
+      Memory.copy(longs.values, address, rows);
+    } else if (values instanceof Values.Doubles doubles) {
       for (int i = 0; i < rows; i++) {
         double value = doubles.values[doubles.at(i)];
         switch (stride) {
@@ -292,8 +315,8 @@ final class ArrowValues {
         for (int i = 0; i < rows; i++) {
           long value = from[i & mask];
           Memory.putLong(address + (long) stride * i, value);
-          for (int j = 8; decimal && j < stride; j += 8) {
-            Memory.putLong(address + (long) stride * i + j, value >> 63);
+          for (int j = 8; j < stride; j += 8) {
+            Memory.putLong(address + (long) stride * i + j, decimal ? value >> 63 : 0);
           }
         }
       }
@@ -310,24 +333,28 @@ final class ArrowValues {
 
   private static void writeStrings(
       Values.Strings values, BaseVariableWidthVector vector, int rows) {
-    long total = 0;
-    for (int i = 0; i < rows; i++) {
-      total += values.length(i); // also what lies under NULL, as in ClickHouse's parts
-    }
+    // What lies under NULL is written too, as in ClickHouse's parts.
+    int first = values.offsets[0];
+    long total = values.constant() ? (long) values.length(0) * rows : values.offsets[rows] - first;
     if (total > Integer.MAX_VALUE) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_STRING_SIZE,
           "strings of one batch exceed 2 GiB; use smaller batches");
     }
     vector.allocateNew(total, rows);
-    int at = 0;
-    for (int i = 0; i < rows; i++) {
-      vector.getOffsetBuffer().setInt(4L * i, at);
-      int length = values.length(i);
-      vector.getDataBuffer().setBytes(at, values.bytes, values.from(i), length);
-      at += length;
+    long offsets = Vectors.offsets(vector);
+    if (values.constant()) {
+      int length = values.length(0);
+      for (int i = 0; i < rows; i++) {
+        Memory.putInt(offsets + 4L * (i + 1), length * (i + 1));
+        vector.getDataBuffer().setBytes((long) length * i, values.bytes, first, length);
+      }
+    } else {
+      for (int i = 1; i <= rows; i++) {
+        Memory.putInt(offsets + 4L * i, values.offsets[i] - first);
+      }
+      vector.getDataBuffer().setBytes(0, values.bytes, first, total);
     }
-    vector.getOffsetBuffer().setInt(4L * rows, at);
     vector.setLastSet(rows - 1);
     vector.setValueCount(rows);
     validity(values, vector, rows);

@@ -1,6 +1,7 @@
 package io.coppice.parts.expression;
 
 import io.coppice.base.bytes.Memory;
+import java.util.Arrays;
 
 /**
  * Finds constant bytes in strings where they lie: anywhere, at the start, at the end, or as the
@@ -45,6 +46,9 @@ final class ByteMatcher {
    * @param offsets where the 32-bit offsets of the strings lie
    */
   int select(long data, long offsets, int[] rows, int count, boolean others) {
+    if (onlyEmpty()) {
+      return selectEmpty(offsets, rows, count, others);
+    }
     boolean neighbours = rows[count - 1] - rows[0] == count - 1;
     if (place == Place.ANYWHERE && neighbours && wanted.length > 0) {
       return selectNeighbours(data, offsets, rows, count, others);
@@ -57,6 +61,23 @@ final class ByteMatcher {
       if (matches(data + begin, size) != others) {
         rows[kept++] = row;
       }
+    }
+    return kept;
+  }
+
+  /** Whether it takes the empty string alone. */
+  boolean onlyEmpty() {
+    return wanted.length == 0 && place == Place.WHOLE;
+  }
+
+  private static int selectEmpty(long offsets, int[] rows, int count, boolean others) {
+    int flip = others ? 0 : 1;
+    int kept = 0;
+    for (int i = 0; i < count; i++) {
+      int row = rows[i];
+      rows[kept] = row;
+      int negated = Memory.getInt(offsets + row * 4L) - Memory.getInt(offsets + row * 4L + 4);
+      kept += (negated >>> 31) ^ flip;
     }
     return kept;
   }
@@ -107,6 +128,32 @@ final class ByteMatcher {
       }
     }
     return true;
+  }
+
+  /** Where {@code needle} first is in {@code bytes[from, to)}, or -1. */
+  static int find(byte[] bytes, int from, int to, byte[] needle) {
+    int size = needle.length;
+    if (size == 0) {
+      return from;
+    }
+    int at = from;
+    long first = (needle[0] & 0xFFL) * ONES;
+    long end = (needle[size - 1] & 0xFFL) * ONES;
+    for (; at <= to - size - 7; at += 8) {
+      long x = (Memory.getLong(bytes, at) ^ first) | (Memory.getLong(bytes, at + size - 1) ^ end);
+      for (long zeros = (x - ONES) & ~x & HIGH_BITS; zeros != 0; zeros &= zeros - 1) {
+        int candidate = at + (Long.numberOfTrailingZeros(zeros) >>> 3);
+        if (Arrays.equals(bytes, candidate, candidate + size, needle, 0, size)) {
+          return candidate;
+        }
+      }
+    }
+    for (; at <= to - size; at++) {
+      if (bytes[at] == needle[0] && Arrays.equals(bytes, at, at + size, needle, 0, size)) {
+        return at;
+      }
+    }
+    return -1;
   }
 
   /** Where the bytes lie first in [from, to), or -1. */

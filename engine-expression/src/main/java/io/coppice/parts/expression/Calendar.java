@@ -81,6 +81,24 @@ final class Calendar {
     return second + offset(second);
   }
 
+  /** {@link #local} of many seconds. The offset is looked up again only when it has changed. */
+  void locals(long[] seconds, long[] to) {
+    long from = Long.MAX_VALUE;
+    long until = Long.MIN_VALUE;
+    int offset = 0;
+    for (int i = 0; i < seconds.length; i++) {
+      long second = seconds[i];
+      if (second < from || second >= until) {
+        int found = Arrays.binarySearch(starts, second);
+        int index = found >= 0 ? found : -found - 2;
+        from = starts[index];
+        until = index + 1 < starts.length ? starts[index + 1] : Long.MAX_VALUE;
+        offset = offsets[index];
+      }
+      to[i] = second + offset;
+    }
+  }
+
   /**
    * The first moment whose wall clock shows {@code local}; a time that a change of clocks skips is
    * taken with the offset behind the change, as ClickHouse does.

@@ -248,6 +248,18 @@ final class CollectionFunctions {
 
   /** Element {@code at[i]}, or the filler where that is negative. */
   static Values orDefault(Values elements, int[] at, Values filler, int count) {
+    if (elements instanceof Values.Strings strings
+        && filler instanceof Values.Strings other
+        && elements.nulls() == null
+        && filler.nulls() == null) {
+      Values.StringsBuilder out = new Values.StringsBuilder(count);
+      for (int i = 0; i < count; i++) {
+        Values.Strings from = at[i] < 0 ? other : strings;
+        int row = at[i] < 0 ? i : at[i];
+        out.add(from.bytes, from.from(row), from.to(row));
+      }
+      return out.build(null);
+    }
     boolean[] there = new boolean[count];
     int[] picked = new int[count];
     boolean all = true;
@@ -287,12 +299,34 @@ final class CollectionFunctions {
   private static int find(
       Values.Lists lists, int row, Values elements, Values wanted, DataType type) {
     for (int j = lists.offsets[lists.at(row)]; j < lists.offsets[lists.at(row) + 1]; j++) {
-      if (Comparisons.compare(elements, j, wanted, row, type) == 0
-          && !Comparisons.nan(elements, j)) {
+      if (equal(elements, j, wanted, row, type)) {
         return j;
       }
     }
     return -1;
+  }
+
+  /** NULL equals NULL here, and NaN equals nothing. */
+  private static boolean equal(Values a, int i, Values b, int j, DataType type) {
+    if (a.nulls() == null && b.nulls() == null) {
+      if (a instanceof Values.Longs x && b instanceof Values.Longs y) {
+        return x.values[x.at(i)] == y.values[y.at(j)];
+      }
+      if (a instanceof Values.Strings x && b instanceof Values.Strings y) {
+        return x.length(i) == y.length(j)
+            && same(x.bytes, x.from(i), y.bytes, y.from(j), x.length(i));
+      }
+    }
+    return Comparisons.compare(a, i, b, j, type) == 0 && !Comparisons.nan(a, i);
+  }
+
+  /** From the end, where keys with a common prefix differ. */
+  private static boolean same(byte[] a, int i, byte[] b, int j, int size) {
+    int left = size;
+    while (left > 0 && a[i + left - 1] == b[j + left - 1]) {
+      left--;
+    }
+    return left == 0;
   }
 
   /** The place of the first element that equals a value, from 1; 0 if there is none. */
@@ -311,8 +345,7 @@ final class CollectionFunctions {
         (lists, row, elements, wanted, type) -> {
           int count = 0;
           for (int j = lists.offsets[lists.at(row)]; j < lists.offsets[lists.at(row) + 1]; j++) {
-            boolean equal = Comparisons.compare(elements, j, wanted, row, type) == 0;
-            count += equal && !Comparisons.nan(elements, j) ? 1 : 0;
+            count += equal(elements, j, wanted, row, type) ? 1 : 0;
           }
           return count;
         });

@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
@@ -187,7 +188,8 @@ final class ComparisonFunctions {
               new ArgumentTest.Strings(
                   variable,
                   new ByteMatcher(((Values.Strings) constant).get(0), ByteMatcher.Place.WHOLE),
-                  sign == Sign.NOT_EQUALS))
+                  sign == Sign.NOT_EQUALS,
+                  true))
           : Optional.empty();
     }
     boolean dates =
@@ -503,8 +505,11 @@ final class ComparisonFunctions {
     boolean plain =
         (Types.integer(type) || type instanceof EnumType || Types.dateLike(type))
             && !Types.big(type);
-    long[] sorted =
-        plain ? members.stream().mapToLong(Long.class::cast).sorted().toArray() : new long[0];
+    boolean strings = type == PlainType.STRING;
+    KeyLookup lookup = new KeyLookup();
+    if (plain || strings) {
+      members.forEach(member -> lookup.add(member, new ByteWriter()));
+    }
     Kernel kernel =
         (args, rows) -> {
           int count = args[0].constant() ? 1 : rows;
@@ -514,7 +519,9 @@ final class ComparisonFunctions {
             if (args[0].isNull(i)) {
               found = !in;
             } else if (plain && args[0] instanceof Values.Longs longs) {
-              found = java.util.Arrays.binarySearch(sorted, longs.values[longs.at(i)]) >= 0;
+              found = lookup.contains(longs.values[longs.at(i)]);
+            } else if (strings && args[0] instanceof Values.Strings text) {
+              found = lookup.contains(text.bytes, text.from(i), text.to(i));
             } else {
               found = members.contains(key(args[0], i, type));
             }
@@ -522,7 +529,12 @@ final class ComparisonFunctions {
           }
           return new Values.Longs(out, args[0].constant(), nullable ? args[0].nulls() : null);
         };
-    return new Resolved(nullable ? new NullableType(PlainType.UINT8) : PlainType.UINT8, kernel);
+    return new Resolved(
+        nullable ? new NullableType(PlainType.UINT8) : PlainType.UINT8,
+        kernel,
+        plain
+            ? Optional.of(new ArgumentTest.Members(0, lookup, !in, !ArrowValues.signed(type)))
+            : Optional.empty());
   }
 
   /**

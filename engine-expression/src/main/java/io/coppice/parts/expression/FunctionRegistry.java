@@ -65,6 +65,7 @@ final class FunctionRegistry {
     MathFunctions.register(this);
     LenientConversions.register(this);
     TextFunctions.register(this);
+    PatternFunctions.register(this);
     StateFunctions.register(this);
   }
 
@@ -186,7 +187,15 @@ final class FunctionRegistry {
           }
           return values.withNulls(nulls);
         };
-    return new Resolved(Types.nullable(result), kernel, resolved.monotonicity());
+    // A test is asked only of rows that are not NULL; a constant that is NULL passes no row.
+    boolean nullConstant =
+        call.arguments().stream().anyMatch(a -> a.constant().filter(c -> c.isNull(0)).isPresent());
+    return new Resolved(
+        Types.nullable(result),
+        kernel,
+        resolved.monotonicity(),
+        false,
+        resolved.test().filter(test -> !nullConstant));
   }
 
   /** Rows that are NULL in any argument; of length 1 if all are constants; null for none. */

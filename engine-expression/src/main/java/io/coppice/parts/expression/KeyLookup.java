@@ -2,6 +2,7 @@ package io.coppice.parts.expression;
 
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.math.BigInteger;
@@ -16,6 +17,7 @@ import java.util.List;
 final class KeyLookup {
   private static final int FIRST_SLOTS = 16;
   private static final int MOST_SLOTS = 1 << 30;
+  private static final int SPARSE_SLOTS = 1 << 16;
   private static final int AHEAD = 32;
 
   /** The longs; 0 marks an empty slot. */
@@ -72,7 +74,9 @@ final class KeyLookup {
       return false;
     }
     numbers[slot] = key;
-    if (++numberCount > numbers.length / 8 * 5) {
+    // A small table is kept sparse: a miss then ends at its first slot, as the processor predicts.
+    int most = numbers.length <= SPARSE_SLOTS ? numbers.length / 16 : numbers.length / 8 * 5;
+    if (++numberCount > most) {
       long[] larger = doubled(numbers);
       for (long number : numbers) {
         if (number != 0) {
@@ -206,7 +210,12 @@ final class KeyLookup {
 
   private static int hash(byte[] key, int from, int to) {
     long sum = (long) to - from;
-    for (int i = from; i < to; i++) {
+    int i = from;
+    for (; i <= to - 8; i += 8) {
+      sum = (sum + Memory.getLong(key, i)) * 0x9E3779B97F4A7C15L;
+      sum ^= sum >>> 32;
+    }
+    for (; i < to; i++) {
       sum = (sum + key[i]) * 0x100000001B3L;
     }
     return hash(sum);

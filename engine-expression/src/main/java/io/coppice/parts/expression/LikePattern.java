@@ -3,7 +3,9 @@ package io.coppice.parts.expression;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.text.ByteText;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -17,9 +19,17 @@ final class LikePattern {
   private final int[] pattern;
   private final boolean ignoreCase;
 
-  LikePattern(String text, boolean ignoreCase) {
+  /** The texts between the wildcards, as bytes. */
+  private final List<byte[]> pieces = new ArrayList<>();
+
+  /**
+   * Whether the pieces can be looked for as bytes: they are whole characters, and no _ is there.
+   */
+  private boolean bytewise = true;
+
+  LikePattern(byte[] text, boolean ignoreCase) {
     this.ignoreCase = ignoreCase;
-    int[] points = fold(text).codePoints().toArray();
+    int[] points = fold(ByteText.of(text)).codePoints().toArray();
     int[] out = new int[points.length];
     int size = 0;
     for (int i = 0; i < points.length; i++) {
@@ -45,6 +55,66 @@ final class LikePattern {
       }
     }
     pattern = Arrays.copyOf(out, size);
+    int from = 0;
+    for (int i = 0; i <= size; i++) {
+      if (i == size || pattern[i] < 0) {
+        pieces.add(ByteText.bytes(new String(pattern, from, i - from)));
+        from = i + 1;
+      }
+      bytewise &=
+          i == size || (pattern[i] != ONE && Character.getType(pattern[i]) != Character.SURROGATE);
+    }
+  }
+
+  /** Bytes that every matching string contains; perhaps none. */
+  byte[] required() {
+    byte[] longest = new byte[0];
+    for (byte[] piece : pieces) {
+      longest = !ignoreCase && piece.length > longest.length ? piece : longest;
+    }
+    return longest;
+  }
+
+  /** Whether the string {@code bytes[from, to)} matches. */
+  boolean matches(byte[] bytes, int from, int to) {
+    if (bytewise && !ignoreCase) {
+      return hasPieces(bytes, from, to);
+    }
+    byte[] value = Arrays.copyOfRange(bytes, from, to);
+    return bytewise && isAscii(value)
+        ? hasPieces(StringFunctions.lower(value), 0, value.length)
+        : matchesByCharacter(value);
+  }
+
+  private static boolean isAscii(byte[] value) {
+    int all = 0;
+    for (byte b : value) {
+      all |= b;
+    }
+    return all >= 0;
+  }
+
+  private boolean hasPieces(byte[] bytes, int from, int to) {
+    byte[] first = pieces.get(0);
+    if (pieces.size() == 1) {
+      return Arrays.equals(bytes, from, to, first, 0, first.length);
+    }
+    byte[] last = pieces.get(pieces.size() - 1);
+    int at = from + first.length;
+    int end = to - last.length;
+    if (at > end
+        || !Arrays.equals(bytes, from, at, first, 0, first.length)
+        || !Arrays.equals(bytes, end, to, last, 0, last.length)) {
+      return false;
+    }
+    for (int i = 1; i < pieces.size() - 1; i++) {
+      int found = ByteMatcher.find(bytes, at, end, pieces.get(i));
+      if (found < 0) {
+        return false;
+      }
+      at = found + pieces.get(i).length;
+    }
+    return true;
   }
 
   /**
@@ -77,7 +147,7 @@ final class LikePattern {
     return ignoreCase ? text.toLowerCase(Locale.ROOT) : text;
   }
 
-  boolean matches(byte[] value) {
+  private boolean matchesByCharacter(byte[] value) {
     int[] text = fold(ByteText.of(value)).codePoints().toArray();
     int t = 0;
     int p = 0;

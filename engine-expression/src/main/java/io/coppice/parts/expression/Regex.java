@@ -8,9 +8,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.text.Identifiers;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 
 /**
  * A regular expression in RE2's syntax, matched as ClickHouse matches it: in time linear in the
@@ -24,6 +22,9 @@ public final class Regex {
   private final boolean bytewise;
   private final Pattern pattern;
   private final Pattern forStrayBytes;
+
+  /** The same for {@link Backtracking}, or null. */
+  private final java.util.regex.Pattern simple;
 
   /** Bytes that every match contains. Most texts are ruled out by them without the automaton. */
   private final byte[] required;
@@ -39,6 +40,7 @@ public final class Regex {
       throw refused("it repeats more than " + RegexSyntax.MOST_REPEATS + " times", null);
     }
     pattern = compile(source);
+    simple = Backtracking.compile(source).orElse(null);
     String strict = syntax.withoutStrayBytes();
     forStrayBytes = bytewise || strict.equals(source) ? pattern : compile(strict);
     required =
@@ -79,55 +81,114 @@ public final class Regex {
 
   /** Whether some part of a text matches. */
   public boolean isFoundIn(String value) {
-    return isFoundIn(ByteText.bytes(value));
+    byte[] bytes = ByteText.bytes(value);
+    return new Search().isFoundIn(bytes, 0, bytes.length);
   }
 
-  boolean isFoundIn(byte[] value) {
-    return hasRequired(value) && (plain || find(matcher(value)));
+  /** Bytes that every match contains; perhaps none. */
+  byte[] required() {
+    return required.clone();
   }
 
-  /**
-   * What the first group matched, or the whole expression if it has no group, for up to {@code
-   * most} matches. A match of no characters ends them.
-   */
-  List<byte[]> extract(byte[] value, int most) {
-    List<byte[]> found = new ArrayList<>();
-    if (!hasRequired(value)) {
-      return found;
+  int groupCount() {
+    return pattern.groupCount();
+  }
+
+  /** Finds matches in one text after another. Positions count characters. For one thread. */
+  final class Search {
+    private final Backtracking.Text counted = new Backtracking.Text();
+    private final java.util.regex.Matcher quick = simple == null ? null : simple.matcher("");
+
+    /** RE2/J's matcher of the text, or null while the JDK's is used. */
+    private Matcher linear;
+
+    private String chars;
+    private byte[] bytes;
+    private int first;
+
+    /** Whether each character is one byte. */
+    private boolean narrow;
+
+    boolean isFoundIn(byte[] value, int from, int to) {
+      return plain ? hasRequired(value, from, to) : begin(value, from, to) && find(0);
     }
-    Matcher matcher = matcher(value);
-    while (found.size() < most && find(matcher) && matcher.end() > matcher.start()) {
-      String group = matcher.group(Math.min(1, matcher.groupCount()));
-      found.add(
-          ValueSizes.kept(
-              group == null
-                  ? new byte[0]
-                  : bytewise
-                      ? group.getBytes(StandardCharsets.ISO_8859_1)
-                      : ByteText.bytes(group)));
+
+    /** Goes to another text; false if it cannot have a match. */
+    boolean begin(byte[] value, int from, int to) {
+      if (!hasRequired(value, from, to)) {
+        return false;
+      }
+      bytes = value;
+      first = from;
+      chars =
+          new String(
+              value,
+              from,
+              to - from,
+              bytewise ? StandardCharsets.ISO_8859_1 : StandardCharsets.UTF_8);
+      boolean stray = chars.indexOf('\uFFFD') >= 0 && !isUtf8(Arrays.copyOfRange(value, from, to));
+      if (stray) {
+        chars = ByteText.of(Arrays.copyOfRange(value, from, to));
+      }
+      narrow = chars.length() == to - from;
+      // The JDK's engine may begin a match between two surrogates.
+      boolean pairs = !narrow && chars.codePointCount(0, chars.length()) != chars.length();
+      if (stray || pairs || quick == null) {
+        linear = (stray ? forStrayBytes : pattern).matcher(chars);
+      } else {
+        linear = null;
+        quick.reset(counted.set(chars));
+      }
+      return true;
     }
-    return found;
+
+    /** Finds the first match that begins at or behind a position. */
+    boolean find(int at) {
+      if (linear == null) {
+        try {
+          return quick.find(at);
+        } catch (Backtracking.TooSlow | StackOverflowError e) {
+          linear = pattern.matcher(chars);
+        }
+      }
+      try {
+        return linear.find(at);
+      } catch (StackOverflowError e) {
+        throw refused("it has too many optional parts in a row", e);
+      }
+    }
+
+    /** Where a group of the match begins; -1 if it took no part. */
+    int start(int group) {
+      return linear == null ? quick.start(group) : linear.start(group);
+    }
+
+    int end(int group) {
+      return linear == null ? quick.end(group) : linear.end(group);
+    }
+
+    int length() {
+      return chars.length();
+    }
+
+    /** The position behind the character at a position. */
+    int next(int at) {
+      return at + Character.charCount(chars.codePointAt(at));
+    }
+
+    /** Appends the bytes between two positions. */
+    void append(int from, int to, Values.StringsBuilder out) {
+      if (from < to && narrow) {
+        out.append(bytes, first + from, first + to);
+      } else if (from < to) {
+        byte[] part = ByteText.bytes(chars.substring(from, to));
+        out.append(part, 0, part.length);
+      }
+    }
   }
 
-  private boolean hasRequired(byte[] value) {
-    return required.length == 0 || StringFunctions.find(value, 0, value.length, required) >= 0;
-  }
-
-  private Matcher matcher(byte[] value) {
-    if (bytewise) {
-      return pattern.matcher(new String(value, StandardCharsets.ISO_8859_1));
-    }
-    return isUtf8(value)
-        ? pattern.matcher(new String(value, StandardCharsets.UTF_8))
-        : forStrayBytes.matcher(ByteText.of(value));
-  }
-
-  private boolean find(Matcher matcher) {
-    try {
-      return matcher.find();
-    } catch (StackOverflowError e) {
-      throw refused("it has too many optional parts in a row", e);
-    }
+  private boolean hasRequired(byte[] value, int from, int to) {
+    return ByteMatcher.find(value, from, to, required) >= 0;
   }
 
   private static boolean isUtf8(byte[] bytes) {

@@ -1,10 +1,12 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.type.DataType.LowCardinalityType;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
@@ -22,10 +24,20 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 public final class Selector {
   private final TypedExpression condition;
   private final Set<String> columns;
+  private final boolean repeatable;
+
+  /** The condition as a test of a column as it lies, or null. */
+  private final ArgumentTest test;
+
+  /** The condition as a test of the sizes of a column's strings or arrays, or null. */
+  private final ArgumentTest sizeTest;
 
   private Selector(TypedExpression condition) {
     this.condition = condition;
     this.columns = condition.columns();
+    this.test = test(condition);
+    this.sizeTest = sizeTest(condition, test);
+    this.repeatable = condition.repeatable();
   }
 
   /**
@@ -59,15 +71,45 @@ public final class Selector {
     if (columns.isEmpty()) {
       return 0;
     }
-    ArgumentTest test = test();
-    if (test instanceof ArgumentTest.Longs || test instanceof ArgumentTest.Doubles) {
-      return 1;
+    if (test == null) {
+      return 4;
     }
-    return test != null ? 2 : 3;
+    if (test instanceof ArgumentTest.Strings strings) {
+      return !strings.exact() ? 4 : sizeTest != null ? 2 : 3;
+    }
+    return test instanceof ArgumentTest.Members ? 2 : 1;
   }
 
-  /** The test that this is of a column as it lies, or null. */
-  private ArgumentTest test() {
+  private static ArgumentTest sizeTest(TypedExpression condition, ArgumentTest test) {
+    if (test instanceof ArgumentTest.Strings strings && strings.matcher().onlyEmpty()) {
+      return new ArgumentTest.Longs(0, 0, 0, strings.others(), true);
+    }
+    if (!(condition instanceof TypedExpression.FunctionResult call)) {
+      return null;
+    }
+    if (call.measured().isPresent()) {
+      return new ArgumentTest.Longs(0, 0, 0, !call.function().equals("empty"), true);
+    }
+    return call.test()
+        .filter(
+            of ->
+                call.arguments().get(of.argument()) instanceof TypedExpression.FunctionResult size
+                    && size.function().equals("length")
+                    && size.measured().isPresent())
+        .orElse(null);
+  }
+
+  /** Whether it looks only at the sizes of the strings or arrays of its one column. */
+  public boolean bySize() {
+    return sizeTest != null;
+  }
+
+  /** As {@link #select} for a condition that is {@link #bySize}, given the sizes as UInt64. */
+  public int selectBySize(FieldVector sizes, int[] rows, int count) {
+    return sizeTest.select(sizes, rows, count);
+  }
+
+  private static ArgumentTest test(TypedExpression condition) {
     if (!(condition instanceof TypedExpression.FunctionResult call)) {
       return null;
     }
@@ -90,7 +132,7 @@ public final class Selector {
 
   /** Whether equal values have the same answer, whenever it is asked. */
   public boolean repeatable() {
-    return condition.repeatable();
+    return repeatable;
   }
 
   /**
@@ -114,18 +156,37 @@ public final class Selector {
     if (count == 0) {
       return 0;
     }
-    ArgumentTest test = test();
-    if (test != null) {
-      FieldVector vector = batch.getVector(columns.iterator().next());
-      if (test.takes(vector) && vector.getNullCount() == 0) {
-        return test.select(vector, rows, count);
-      }
+    FieldVector vector = test == null ? null : batch.getVector(columns.iterator().next());
+    if (vector == null || !test.takes(vector)) {
+      return evaluate(batch, rows, count, allocator);
     }
+    int kept = test.select(vector, rows, withoutNulls(vector, rows, count));
+    return test.exact() || kept == 0 ? kept : evaluate(batch, rows, kept, allocator);
+  }
+
+  private static int withoutNulls(FieldVector vector, int[] rows, int count) {
+    return vector.getNullCount() == 0
+        ? count
+        : keep(vector.getValidityBuffer().memoryAddress(), rows, count);
+  }
+
+  /** Keeps the rows whose bits are set. */
+  private static int keep(long bits, int[] rows, int count) {
+    int kept = 0;
+    for (int i = 0; i < count; i++) {
+      int row = rows[i];
+      rows[kept] = row;
+      kept += (Memory.getByte(bits + (row >>> 3)) >> (row & 7)) & 1;
+    }
+    return kept;
+  }
+
+  private int evaluate(VectorSchemaRoot batch, int[] rows, int count, BufferAllocator allocator) {
     if (count < batch.getRowCount() / 2 && !columns.isEmpty()) {
       return selectFew(batch, rows, count, allocator);
     }
     try {
-      return keep(condition.filter(batch), rows, count);
+      return keep(condition.filter(batch), batch.getRowCount(), rows, count);
     } catch (EngineException e) {
       if (count == batch.getRowCount()) {
         throw e;
@@ -135,12 +196,13 @@ public final class Selector {
     }
   }
 
-  private static int keep(BitSet holds, int[] rows, int count) {
+  private static int keep(BitSet holds, int all, int[] rows, int count) {
+    long[] words = Arrays.copyOf(holds.toLongArray(), (all + 63) / 64);
     int kept = 0;
     for (int i = 0; i < count; i++) {
-      if (holds.get(rows[i])) {
-        rows[kept++] = rows[i];
-      }
+      int row = rows[i];
+      rows[kept] = row;
+      kept += (int) (words[row >>> 6] >>> row) & 1;
     }
     return kept;
   }

@@ -1,8 +1,9 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.FixedStringType;
@@ -27,17 +28,19 @@ final class StringFunctions {
     long of(byte[] bytes, int from, int to);
   }
 
+  private static final ToLong SIZE = (bytes, from, to) -> to - from;
+
   private interface ToBytes {
     byte[] of(byte[] value);
   }
 
   static void register(FunctionRegistry registry) {
-    registry.add("length", call -> measure(call, PlainType.UINT64, (b, f, t) -> t - f));
+    registry.add("length", call -> measure(call, PlainType.UINT64, SIZE));
     registry.add("empty", call -> measure(call, PlainType.UINT8, (b, f, t) -> t == f ? 1 : 0));
     registry.add("notEmpty", call -> measure(call, PlainType.UINT8, (b, f, t) -> t > f ? 1 : 0));
     registry.add("lengthUTF8", call -> measure(call, PlainType.UINT64, StringFunctions::points));
-    registry.add("lower", call -> mapped(call, StringFunctions::lower));
-    registry.add("upper", call -> mapped(call, value -> ascii(value, 'a', 'z', -32)));
+    registry.add("lower", call -> recased(call, 'A'));
+    registry.add("upper", call -> recased(call, 'a'));
     registry.add("reverse", call -> mapped(call, StringFunctions::reversed));
     registry.add("concat", StringFunctions::concat);
     registry.addTakingEnums("substring", StringFunctions::substring);
@@ -57,11 +60,6 @@ final class StringFunctions {
     registry.add("repeat", StringFunctions::repeat);
     registry.add("format", StringFunctions::format);
     registry.add("splitByChar", StringFunctions::splitByChar);
-    registry.addTakingEnums("like", call -> matching(call, Matching.LIKE, false));
-    registry.addTakingEnums("notLike", call -> matching(call, Matching.LIKE, true));
-    registry.addTakingEnums("ilike", call -> matching(call, Matching.ILIKE, false));
-    registry.addTakingEnums("notILike", call -> matching(call, Matching.ILIKE, true));
-    registry.addTakingEnums("match", call -> matching(call, Matching.REGEXP, false));
   }
 
   private static Values.Strings strings(Call call, Values[] args, int index) {
@@ -90,17 +88,8 @@ final class StringFunctions {
     if (!list && !fixedSize && !Types.string(type)) {
       throw Families.illegal(call, 0);
     }
-    if (list) {
-      return new Resolved(
-          result,
-          (args, rows) -> {
-            Values.Lists lists = (Values.Lists) args[0];
-            long[] out = new long[lists.size()];
-            for (int i = 0; i < out.length; i++) {
-              out[i] = measure.of(null, lists.offsets[i], lists.offsets[i + 1]);
-            }
-            return new Values.Longs(out, args[0].constant(), null);
-          });
+    if (list || (type == PlainType.STRING && !call.name().endsWith("UTF8"))) {
+      return new Resolved(result, (args, rows) -> bySizes(args[0], measure));
     }
     boolean zeros =
         fixedSize
@@ -125,6 +114,19 @@ final class StringFunctions {
           }
           return new Values.Longs(out, args[0].constant(), null);
         });
+  }
+
+  private static Values bySizes(Values values, ToLong measure) {
+    int[] offsets =
+        values instanceof Values.Lists lists ? lists.offsets : ((Values.Strings) values).offsets;
+    long[] out = new long[values.size()];
+    for (int i = 0; i < out.length; i++) {
+      out[i] = offsets[i + 1] - offsets[i];
+    }
+    for (int i = 0; measure != SIZE && i < out.length; i++) {
+      out[i] = measure.of(null, 0, (int) out[i]);
+    }
+    return new Values.Longs(out, values.constant(), null);
   }
 
   private static long points(byte[] bytes, int from, int to) {
@@ -161,10 +163,34 @@ final class StringFunctions {
     };
   }
 
-  private static byte[] ascii(byte[] value, char from, char to, int shift) {
-    for (int i = 0; i < value.length; i++) {
-      if (value[i] >= from && value[i] <= to) {
-        value[i] += (byte) shift;
+  private static Resolved recased(Call call, char first) {
+    Families.count(call, 1, 1);
+    string(call, 0);
+    return new Resolved(
+        call.type(0),
+        (args, rows) -> {
+          Values.Strings strings = strings(call, args, 0);
+          byte[] bytes = Heap.copyOf(strings.bytes, strings.offsets[strings.size()]);
+          return new Values.Strings(
+              flipCase(bytes, first), strings.offsets, strings.constant(), null);
+        });
+  }
+
+  /** Gives the 26 letters from {@code first} on the other case, in place, eight at a time. */
+  private static byte[] flipCase(byte[] value, char first) {
+    long ones = 0x0101010101010101L;
+    long toFirst = (128 - first) * ones;
+    long toBehind = (128 - first - 26) * ones;
+    int i = 0;
+    for (; i <= value.length - 8; i += 8) {
+      long word = Memory.getLong(value, i);
+      long low = word & (0x7F * ones);
+      long letters = (low + toFirst) & ~(low + toBehind) & ~word & (0x80 * ones);
+      Memory.putLong(value, i, word ^ (letters >>> 2));
+    }
+    for (; i < value.length; i++) {
+      if (value[i] >= first && value[i] < first + 26) {
+        value[i] ^= 32;
       }
     }
     return value;
@@ -172,7 +198,7 @@ final class StringFunctions {
 
   /** The letters of ASCII in lower case, in place. */
   static byte[] lower(byte[] value) {
-    return ascii(value, 'A', 'Z', 32);
+    return flipCase(value, 'A');
   }
 
   private static byte[] reversed(byte[] value) {
@@ -316,20 +342,6 @@ final class StringFunctions {
         });
   }
 
-  /** Where {@code needle} first is in {@code bytes[from, to)}, or -1. */
-  static int find(byte[] bytes, int from, int to, byte[] needle) {
-    if (needle.length == 0) {
-      return from;
-    }
-    for (int i = from; i <= to - needle.length; i++) {
-      if (bytes[i] == needle[0]
-          && Arrays.equals(bytes, i, i + needle.length, needle, 0, needle.length)) {
-        return i;
-      }
-    }
-    return -1;
-  }
-
   /** Letters and digits of ASCII, and all bytes that are not ASCII, make tokens. */
   private static boolean tokenByte(byte b) {
     return (b >= 'a' && b <= 'z') || (b >= 'A' && b <= 'Z') || (b >= '0' && b <= '9') || b < 0;
@@ -361,13 +373,13 @@ final class StringFunctions {
   }
 
   private static boolean token(byte[] bytes, int from, int to, byte[] token) {
-    int at = token.length == 0 ? -1 : find(bytes, from, to, token);
+    int at = token.length == 0 ? -1 : ByteMatcher.find(bytes, from, to, token);
     while (at >= 0) {
       int end = at + token.length;
       if ((at == from || !tokenByte(bytes[at - 1])) && (end == to || !tokenByte(bytes[end]))) {
         return true;
       }
-      at = find(bytes, at + 1, to, token);
+      at = ByteMatcher.find(bytes, at + 1, to, token);
     }
     return false;
   }
@@ -387,13 +399,19 @@ final class StringFunctions {
           Values.Strings strings = strings(call, args, 0);
           Values.Strings needles = strings(call, args, 1);
           long[] out = new long[count];
+          byte[] fixed = needles.constant() ? needles.get(0) : null;
           for (int i = 0; i < count; i++) {
             long start = args.length == 3 ? ((Values.Longs) args[2]).values[args[2].at(i)] : 1;
             int base = strings.from(i);
             long from =
                 base + (start > Integer.MAX_VALUE ? Integer.MAX_VALUE : Math.max(1, start) - 1);
             if (from <= strings.to(i)) {
-              int at = find(strings.bytes, (int) from, strings.to(i), needles.get(i));
+              int at =
+                  ByteMatcher.find(
+                      strings.bytes,
+                      (int) from,
+                      strings.to(i),
+                      fixed != null ? fixed : needles.get(i));
               out[i] = at < 0 ? 0 : at - base + 1;
             }
           }
@@ -418,7 +436,7 @@ final class StringFunctions {
             int from = strings.from(i);
             int to = strings.to(i);
             while (needle.length > 0) {
-              int at = find(strings.bytes, from, to, needle);
+              int at = ByteMatcher.find(strings.bytes, from, to, needle);
               if (at < 0) {
                 break;
               }
@@ -644,51 +662,5 @@ final class StringFunctions {
           parts.forEach(out::add);
           return new Values.Lists(offsets, out.build(null), strings.constant(), null);
         });
-  }
-
-  // Patterns
-
-  private enum Matching {
-    LIKE,
-    ILIKE,
-    REGEXP
-  }
-
-  private static Resolved matching(Call call, Matching kind, boolean not) {
-    Families.count(call, 2, 2);
-    string(call, 0);
-    string(call, 1);
-    java.util.Optional<Values> constant = call.arguments().get(1).constant();
-    java.util.function.Predicate<byte[]> fixed =
-        constant.map(v -> matcher(((Values.Strings) v).get(0), kind)).orElse(null);
-    return new Resolved(
-        PlainType.UINT8,
-        (args, rows) -> {
-          int count = Families.rows(args, rows);
-          Values.Strings strings = strings(call, args, 0);
-          long[] out = new long[count];
-          java.util.function.Predicate<byte[]> matcher = fixed;
-          byte[] last = null;
-          for (int i = 0; i < count; i++) {
-            if (fixed == null) {
-              byte[] pattern = strings(call, args, 1).get(i);
-              matcher = java.util.Arrays.equals(pattern, last) ? matcher : matcher(pattern, kind);
-              last = pattern;
-            }
-            out[i] = matcher.test(strings.get(i)) != not ? 1 : 0;
-          }
-          return new Values.Longs(out, Families.allConstant(args), null);
-        },
-        constant
-            .filter(v -> kind == Matching.LIKE && call.type(0) == PlainType.STRING)
-            .flatMap(v -> LikePattern.bytes(((Values.Strings) v).get(0)))
-            .map(bytes -> new ArgumentTest.Strings(0, bytes, not)));
-  }
-
-  private static java.util.function.Predicate<byte[]> matcher(byte[] pattern, Matching kind) {
-    if (kind != Matching.REGEXP) {
-      return new LikePattern(ByteText.of(pattern), kind == Matching.ILIKE)::matches;
-    }
-    return Regex.of(pattern)::isFoundIn;
   }
 }

@@ -32,8 +32,6 @@ final class TextFunctions {
     registry.addTakingEnums("countSubstrings", call -> counted(call, false));
     registry.addTakingEnums("countSubstringsCaseInsensitive", call -> counted(call, true));
     registry.addTakingEnums("positionCaseInsensitive", TextFunctions::positioned);
-    registry.add("extract", TextFunctions::extract);
-    registry.add("extractAll", TextFunctions::extractAll);
   }
 
   private static void string(Call call, int index) {
@@ -152,7 +150,7 @@ final class TextFunctions {
       int at =
           separator.length == 0
               ? Math.min(from + 1, value.length)
-              : StringFunctions.find(value, from, value.length, separator);
+              : ByteMatcher.find(value, from, value.length, separator);
       boolean last = at < 0 || (step == 1 && at == value.length);
       if (last || (most > 0 && parts + 1 >= most)) {
         int end = most > 0 && !last ? at : value.length;
@@ -247,7 +245,7 @@ final class TextFunctions {
           long count = 0;
           long from = start;
           while (needle.length > 0 && from < value.length) {
-            int at = StringFunctions.find(value, (int) from, value.length, needle);
+            int at = ByteMatcher.find(value, (int) from, value.length, needle);
             if (at < 0) {
               break;
             }
@@ -265,39 +263,6 @@ final class TextFunctions {
         (value, needle, start) ->
             start > value.length
                 ? 0
-                : StringFunctions.find(value, (int) start, value.length, needle) + 1L);
-  }
-
-  // Regular expressions
-
-  private static Regex pattern(Call call) {
-    Families.count(call, 2, 2);
-    plainString(call, 0);
-    return Regex.of(Families.constantBytes(call, 1));
-  }
-
-  private static Resolved extract(Call call) {
-    Regex pattern = pattern(call);
-    return new Resolved(
-        PlainType.STRING,
-        (args, rows) -> {
-          Values.Strings strings = (Values.Strings) args[0];
-          Values.StringsBuilder out = new Values.StringsBuilder(strings.size());
-          for (int i = 0; i < strings.size(); i++) {
-            List<byte[]> found = pattern.extract(strings.get(i), 1);
-            out.add(found.isEmpty() ? new byte[0] : found.get(0));
-          }
-          return Conversions.constantLike(out.build(null), strings);
-        });
-  }
-
-  private static Resolved extractAll(Call call) {
-    Regex pattern = pattern(call);
-    return new Resolved(
-        new ArrayType(PlainType.STRING),
-        (args, rows) ->
-            lists(
-                (Values.Strings) args[0],
-                (value, to) -> to.addAll(pattern.extract(value, Integer.MAX_VALUE))));
+                : ByteMatcher.find(value, (int) start, value.length, needle) + 1L);
   }
 }

@@ -14,6 +14,7 @@ import io.coppice.parts.expression.Function.MonotonicityRule;
 import io.coppice.parts.expression.Function.Resolved;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.LongUnaryOperator;
 
 /**
  * Parts and starts of dates and times, sums with intervals, differences. Everything goes by local
@@ -165,7 +166,13 @@ final class TimeFunctions {
                   call,
                   result,
                   local -> component.of(Calendar.floorDay(local), Math.floorMod(local, 86400L)),
-                  calendar),
+                  calendar,
+                  switch (name) {
+                    case "toHour" -> Periods.HOUR;
+                    case "toMinute" -> Periods.MINUTE;
+                    case "toSecond", "toYYYYMMDDhhmmss" -> Periods.SECOND;
+                    default -> Periods.DAY;
+                  }),
               monotonic ? counting(call.type(0), name, calendar) : within(call, name, calendar));
         });
   }
@@ -185,7 +192,7 @@ final class TimeFunctions {
   private static MonotonicityRule within(Call call, String name, Calendar calendar) {
     DataType type = call.type(0);
     long ticks = ticks(type);
-    java.util.function.LongUnaryOperator period =
+    LongUnaryOperator period =
         switch (name) {
           case "toQuarter", "toMonth", "toDayOfYear" ->
               local -> Calendar.year(Calendar.ymd(Calendar.floorDay(local)));
@@ -214,16 +221,44 @@ final class TimeFunctions {
     };
   }
 
+  /** The local seconds of values, in a new array. */
+  private static long[] locals(long[] values, DataType type, long ticks, Calendar calendar) {
+    long[] out = new long[values.length];
+    if (day(type)) {
+      for (int i = 0; i < out.length; i++) {
+        out[i] = values[i] * 86400;
+      }
+    } else {
+      calendar.locals(seconds(values, ticks), out);
+    }
+    return out;
+  }
+
+  /** Ticks as whole seconds; the same array if they are seconds. */
+  private static long[] seconds(long[] values, long ticks) {
+    if (ticks == 1) {
+      return values;
+    }
+    long[] out = new long[values.length];
+    for (int i = 0; i < out.length; i++) {
+      out[i] = Math.floorDiv(values[i], ticks);
+    }
+    return out;
+  }
+
+  /** A function that is the same throughout a local day. */
   private static Kernel each(
-      Call call, DataType result, java.util.function.LongUnaryOperator ofLocal, Calendar calendar) {
+      Call call, DataType result, LongUnaryOperator ofLocal, Calendar calendar) {
+    return each(call, result, ofLocal, calendar, Periods.DAY);
+  }
+
+  private static Kernel each(
+      Call call, DataType result, LongUnaryOperator ofLocal, Calendar calendar, Periods period) {
     DataType type = call.type(0);
     long ticks = ticks(type);
     return (args, rows) -> {
-      long[] in = ((Values.Longs) args[0]).values;
-      long[] out = new long[in.length];
-      for (int i = 0; i < in.length; i++) {
-        out[i] = ofLocal.applyAsLong(local(in[i], type, ticks, calendar));
-      }
+      long[] out = locals(((Values.Longs) args[0]).values, type, ticks, calendar);
+      period.map(out, ofLocal);
       Types.wrap(out, result);
       return new Values.Longs(out, args[0].constant(), null);
     };
@@ -353,22 +388,28 @@ final class TimeFunctions {
     Kernel kernel =
         (args, rows) -> {
           long[] in = ((Values.Longs) args[0]).values;
-          long[] out = new long[in.length];
-          for (int i = 0; i < in.length; i++) {
-            long local = local(in[i], type, ticks, calendar);
-            long seconds;
-            if (unit == Unit.DAY) {
-              long day = Calendar.floorDay(local);
-              seconds = calendar.startOfDay(day - Math.floorMod(day, count));
-            } else if (unit == Unit.HOUR && count > 1) {
-              seconds = calendar.utc(local - Math.floorMod(Math.floorMod(local, 86400L), spans));
-            } else {
-              seconds = Math.floorDiv(in[i], ticks) - Math.floorMod(local, spans);
+          long[] out = locals(in, type, ticks, calendar);
+          if (unit == Unit.DAY) {
+            Periods.DAY.map(
+                out,
+                local -> {
+                  long day = Calendar.floorDay(local);
+                  long start = calendar.startOfDay(day - Math.floorMod(day, count));
+                  // The day that began before 1970 is not there.
+                  return !wide && start < 0 && count == 1 ? start + 86400 : start;
+                });
+          } else if (unit == Unit.HOUR && count > 1) {
+            Periods.HOUR.map(
+                out,
+                local -> calendar.utc(local - Math.floorMod(Math.floorMod(local, 86400L), spans)));
+          } else {
+            long[] seconds = seconds(in, ticks);
+            for (int i = 0; i < out.length; i++) {
+              out[i] = seconds[i] - Periods.into(out[i], spans);
             }
-            if (unit == Unit.DAY && !wide && seconds < 0 && count == 1) {
-              seconds += 86400; // the day that began before 1970 is not there
-            }
-            out[i] = wide ? seconds : seconds & 0xffffffffL;
+          }
+          if (!wide) {
+            Types.wrap(out, PlainType.UINT32);
           }
           return new Values.Longs(out, args[0].constant(), null);
         };

@@ -13,8 +13,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.complex.ListVector;
 import org.apache.arrow.vector.types.pojo.Field;
 
 /**
@@ -196,12 +198,18 @@ public abstract sealed class TypedExpression {
       }
       return selected;
     }
+    long[] words = new long[(rows + 63) / 64];
+    long[] values = longs.values;
+    long wanted = onlyOnes ? 1 : 0; // the bit is set where a value is 1, or where it is not 0
     for (int i = 0; i < rows; i++) {
-      if (passes(longs.values[i], onlyOnes) && !result.isNull(i)) {
-        selected.set(i);
-      }
+      long other = values[i] ^ wanted;
+      words[i >>> 6] |= (((other | -other) >>> 63) ^ wanted) << i;
     }
-    return selected;
+    boolean[] nulls = result.nulls();
+    for (int i = 0; nulls != null && i < rows; i++) {
+      words[i >>> 6] &= ~((nulls[i] ? 1L : 0L) << i);
+    }
+    return BitSet.valueOf(words);
   }
 
   private static boolean passes(long value, boolean onlyOnes) {
@@ -256,6 +264,14 @@ public abstract sealed class TypedExpression {
     Values column(String name, DataType type) {
       Values values = given.get(name);
       return values != null ? values : read.computeIfAbsent(name, n -> convert(n, type));
+    }
+
+    /** A column of which only the offsets will be read; its contents need not be copied. */
+    private Values offsets(ColumnReference column) {
+      FieldVector vector = root == null ? null : root.getVector(column.name());
+      return vector instanceof BaseVariableWidthVector || vector instanceof ListVector
+          ? ArrowValues.offsetsOnly(vector)
+          : column.values(this);
     }
 
     private Values convert(String name, DataType type) {
@@ -373,6 +389,19 @@ public abstract sealed class TypedExpression {
       arguments.forEach(argument -> argument.collectTypes(types));
     }
 
+    /** The column of strings, arrays or maps, if this depends only on its sizes. */
+    Optional<ColumnReference> measured() {
+      boolean measure =
+          function.equals("length") || function.equals("empty") || function.equals("notEmpty");
+      return measure
+              && arguments.get(0) instanceof ColumnReference column
+              && (Types.bare(column.type()) == PlainType.STRING
+                  || column.type() instanceof DataType.ArrayType
+                  || column.type() instanceof DataType.MapType)
+          ? Optional.of(column)
+          : Optional.empty();
+    }
+
     /** ClickHouse's name of the function. */
     public String function() {
       return function;
@@ -430,11 +459,14 @@ public abstract sealed class TypedExpression {
       if (known == null) {
         Values[] values = new Values[arguments.size()];
         boolean guarded = ShortCircuit.guardsArguments(function);
+        Optional<ColumnReference> measured = measured();
         for (int i = 0; i < values.length; i++) {
           values[i] =
-              guarded
-                  ? ShortCircuit.argument(this, i, values, batch)
-                  : arguments.get(i).values(batch);
+              measured.isPresent()
+                  ? batch.offsets(measured.get())
+                  : guarded
+                      ? ShortCircuit.argument(this, i, values, batch)
+                      : arguments.get(i).values(batch);
         }
         Heap.taking(ValueSizes.ofResult(type(), values, batch.rows()));
         known = resolved.kernel().run(values, batch.rows());

@@ -218,7 +218,10 @@ public final class ValueSet implements QueryBody {
             out[row] = found == in ? 1 : 0;
           }
           return new Values.Longs(out, values.constant(), nullable ? values.nulls() : null);
-        });
+        },
+        integers && !signsDiffer
+            ? Optional.of(new ArgumentTest.Members(0, lookup, !in, !ArrowValues.signed(side)))
+            : Optional.empty());
   }
 
   private static boolean contains(

@@ -1,6 +1,7 @@
 package io.coppice.parts.expression;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
 import java.math.BigInteger;
 import java.util.Arrays;
@@ -224,7 +225,11 @@ public abstract sealed class Values {
 
     @Override
     Strings pick(int[] rows, int count) {
-      StringsBuilder out = new StringsBuilder(count);
+      long total = 0;
+      for (int i = 0; i < count; i++) {
+        total += length(rows[i]);
+      }
+      StringsBuilder out = new StringsBuilder(count, total);
       for (int i = 0; i < count; i++) {
         out.add(bytes, from(rows[i]), to(rows[i]));
       }
@@ -344,12 +349,17 @@ public abstract sealed class Values {
   /** Strings one after the other. */
   static final class StringsBuilder {
     private byte[] bytes;
-    private final int[] offsets;
+    private int[] offsets;
     private int rows;
     private int size;
 
     StringsBuilder(int rows) {
-      this.bytes = Heap.bytes((int) Math.max(16, Math.min(rows * 8L, 1 << 30)));
+      this(rows, rows * 8L);
+    }
+
+    /** A builder with room for so many strings and bytes. It grows beyond both. */
+    StringsBuilder(int rows, long sizeBytes) {
+      this.bytes = Heap.bytes((int) Math.max(16, Math.min(sizeBytes + 16, 1 << 30)));
       this.offsets = new int[rows + 1];
     }
 
@@ -372,7 +382,13 @@ public abstract sealed class Values {
 
     void append(byte[] from, int start, int end) {
       int at = reserve(end - start);
-      System.arraycopy(from, start, bytes, at, end - start);
+      boolean slack = start >= 0 && start <= from.length - 16 && at <= bytes.length - 16;
+      if (slack && end - start <= 16 && end >= start) { // a call costs more than a short string
+        Memory.putLong(bytes, at, Memory.getLong(from, start));
+        Memory.putLong(bytes, at + 8, Memory.getLong(from, start + 8));
+      } else {
+        System.arraycopy(from, start, bytes, at, end - start);
+      }
       size += end - start;
     }
 
@@ -384,7 +400,10 @@ public abstract sealed class Values {
 
     /** Ends the current string. */
     void end() {
-      offsets[++rows] = size;
+      if (++rows == offsets.length) {
+        offsets = Heap.copyOf(offsets, ValueSizes.elementCount(rows * 2L));
+      }
+      offsets[rows] = size;
     }
 
     void add(byte[] from, int start, int end) {
@@ -397,7 +416,8 @@ public abstract sealed class Values {
     }
 
     Strings build(boolean[] nulls) {
-      return new Strings(bytes, offsets, false, nulls);
+      int[] ends = offsets.length == rows + 1 ? offsets : Arrays.copyOf(offsets, rows + 1);
+      return new Strings(bytes, ends, false, nulls);
     }
   }
 }

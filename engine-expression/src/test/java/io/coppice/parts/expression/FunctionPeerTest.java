@@ -855,6 +855,10 @@ class FunctionPeerTest {
       all.add("positionCaseInsensitive(" + a + ", 'A', 2)");
       all.add("extract(" + a + ", '[a-z]+')");
       all.add("extractAll(" + a + ", '[a-z](.)')");
+      all.add("replaceRegexpOne(" + a + ", '^([a-z])(x)?(.*)$', '\\\\3\\\\2-\\\\1')");
+      all.add("replaceRegexpAll(" + a + ", '[a-l]+|$', '<\\\\0>')");
+      all.add("like(" + a + ", 'a%b%c')");
+      all.add("ilike(" + a + ", '%L%o%')");
       all.add("arrayStringConcat([" + a + ", 'x'], '+')");
     }
     for (String text :

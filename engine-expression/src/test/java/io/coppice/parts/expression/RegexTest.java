@@ -3,10 +3,12 @@ package io.coppice.parts.expression;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
@@ -87,6 +89,77 @@ class RegexTest {
       }
     }
     assertThat(compared).isGreaterThan(50_000);
+  }
+
+  /** The JDK's engine must find the matches and the groups that RE2/J finds. */
+  @Test
+  void backtrackingAgreesWithRe2j() {
+    long seed = Long.getLong("coppice.seed", 20261226L);
+    System.out.println("seed: -Dcoppice.seed=" + seed);
+    Random random = new Random(seed);
+    List<String> syntax =
+        List.of(
+            "a",
+            "b",
+            "é",
+            ".",
+            "*",
+            "+",
+            "?",
+            "*?",
+            "|",
+            "(",
+            ")",
+            "(a*)",
+            "(a|ab)",
+            "(b?)?",
+            "(|a)?",
+            "(?:.(b))??",
+            "[^a]",
+            "[a-c\\]-]",
+            "[\\d.]",
+            "^",
+            "$",
+            "{2}",
+            "{0,1}",
+            "\\W",
+            "\\.");
+    int compared = 0;
+    for (int i = 0; i < 20_000; i++) {
+      String source = draw(random, syntax);
+      Pattern plain;
+      try {
+        plain = Pattern.compile(source, Pattern.DOTALL);
+      } catch (PatternSyntaxException e) {
+        continue;
+      }
+      Regex.Search search = Regex.of(source).new Search();
+      for (int k = 0; k < 5 && Backtracking.compile(source).isPresent(); k++) {
+        String text = draw(random, TEXT);
+        byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+        Matcher matcher = plain.matcher(text);
+        int at =
+            text.offsetByCodePoints(0, random.nextInt(text.codePointCount(0, text.length()) + 1));
+        boolean found = search.begin(bytes, 0, bytes.length) && search.find(at);
+        assertThat(found).as("%s in %s from %d", source, text, at).isEqualTo(matcher.find(at));
+        for (int group = 0; found && group <= plain.groupCount(); group++) {
+          assertThat(List.of(search.start(group), search.end(group)))
+              .as("group %d of %s in %s from %d", group, source, text, at)
+              .containsExactly(matcher.start(group), matcher.end(group));
+        }
+        compared++;
+      }
+    }
+    assertThat(compared).isGreaterThan(20_000);
+  }
+
+  /** Backtracking alone would not end. */
+  @Test
+  void aSearchThatBacktracksMuchIsFinishedByRe2j() {
+    String source = "a*".repeat(30) + "[bc]";
+    assertThat(Backtracking.compile(source)).isPresent();
+    assertThat(Regex.of(source).isFoundIn("a".repeat(2000))).isFalse();
+    assertThat(Regex.of(source).isFoundIn("a".repeat(2000) + "-ac")).isTrue();
   }
 
   @Test

@@ -1,0 +1,244 @@
+package io.coppice.parts.expression;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.type.DataType.ArrayType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.Function.Call;
+import io.coppice.parts.expression.Function.Resolved;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** LIKE and the functions of regular expressions. Stateless. */
+final class PatternFunctions {
+  private enum Matching {
+    LIKE,
+    ILIKE,
+    REGEXP
+  }
+
+  /** A test of the string {@code bytes[from, to)}. It may be confined to one thread. */
+  private interface StringTest {
+    boolean test(byte[] bytes, int from, int to);
+  }
+
+  /**
+   * A compiled pattern.
+   *
+   * @param required bytes that every matching string contains
+   */
+  private record Compiled(Supplier<StringTest> tests, ByteMatcher required) {}
+
+  private PatternFunctions() {}
+
+  static void register(FunctionRegistry registry) {
+    registry.addTakingEnums("like", call -> matching(call, Matching.LIKE, false));
+    registry.addTakingEnums("notLike", call -> matching(call, Matching.LIKE, true));
+    registry.addTakingEnums("ilike", call -> matching(call, Matching.ILIKE, false));
+    registry.addTakingEnums("notILike", call -> matching(call, Matching.ILIKE, true));
+    registry.addTakingEnums("match", call -> matching(call, Matching.REGEXP, false));
+    registry.add("extract", PatternFunctions::extract);
+    registry.add("extractAll", PatternFunctions::extractAll);
+    registry.add("replaceRegexpOne", call -> replace(call, false));
+    registry.add("replaceRegexpAll", call -> replace(call, true));
+  }
+
+  private static void strings(Call call, int count) {
+    Families.count(call, count, count);
+    for (int i = 0; i < count; i++) {
+      if (!Types.string(call.type(i))) {
+        throw Families.illegal(call, i);
+      }
+    }
+  }
+
+  private static Resolved matching(Call call, Matching kind, boolean not) {
+    strings(call, 2);
+    Optional<byte[]> constant =
+        call.arguments().get(1).constant().map(value -> ((Values.Strings) value).get(0));
+    Compiled fixed = constant.map(pattern -> compile(pattern, kind)).orElse(null);
+    Function.Kernel kernel =
+        (args, rows) -> {
+          Values.Strings strings = (Values.Strings) args[0];
+          long[] out = new long[Families.rows(args, rows)];
+          StringTest test = fixed == null ? null : fixed.tests().get();
+          byte[] last = null;
+          for (int i = 0; i < out.length; i++) {
+            if (fixed == null) {
+              byte[] pattern = ((Values.Strings) args[1]).get(i);
+              test = Arrays.equals(pattern, last) ? test : compile(pattern, kind).tests().get();
+              last = pattern;
+            }
+            out[i] = test.test(strings.bytes, strings.from(i), strings.to(i)) != not ? 1 : 0;
+          }
+          return new Values.Longs(out, Families.allConstant(args), null);
+        };
+    if (fixed == null || call.type(0) != PlainType.STRING) {
+      return new Resolved(PlainType.UINT8, kernel);
+    }
+    Optional<ByteMatcher> exact =
+        kind == Matching.LIKE ? LikePattern.bytes(constant.get()) : Optional.empty();
+    return new Resolved(
+        PlainType.UINT8,
+        kernel,
+        exact.isPresent()
+            ? Optional.of(new ArgumentTest.Strings(0, exact.get(), not, true))
+            : not
+                ? Optional.empty()
+                : Optional.of(new ArgumentTest.Strings(0, fixed.required(), false, false)));
+  }
+
+  private static Compiled compile(byte[] pattern, Matching kind) {
+    if (kind == Matching.REGEXP) {
+      Regex regex = Regex.of(pattern);
+      return new Compiled(() -> regex.new Search()::isFoundIn, anywhere(regex.required()));
+    }
+    LikePattern like = new LikePattern(pattern, kind == Matching.ILIKE);
+    return new Compiled(() -> like::matches, anywhere(like.required()));
+  }
+
+  private static ByteMatcher anywhere(byte[] bytes) {
+    return new ByteMatcher(bytes, ByteMatcher.Place.ANYWHERE);
+  }
+
+  private static Regex extracting(Call call) {
+    Families.count(call, 2, 2);
+    if (call.type(0) != PlainType.STRING) {
+      throw Families.illegal(call, 0);
+    }
+    return Regex.of(Families.constantBytes(call, 1));
+  }
+
+  /** The first group of the first match, or the whole match if there is no group. */
+  private static Resolved extract(Call call) {
+    Regex regex = extracting(call);
+    int group = Math.min(1, regex.groupCount());
+    return new Resolved(
+        PlainType.STRING,
+        (args, rows) -> {
+          Values.Strings strings = (Values.Strings) args[0];
+          Values.StringsBuilder out = new Values.StringsBuilder(strings.size());
+          Regex.Search search = regex.new Search();
+          for (int i = 0; i < strings.size(); i++) {
+            if (search.begin(strings.bytes, strings.from(i), strings.to(i)) && search.find(0)) {
+              search.append(search.start(group), search.end(group), out);
+            }
+            out.end();
+          }
+          return Conversions.constantLike(out.build(null), strings);
+        });
+  }
+
+  /** The same for all matches. A match of no characters ends them. */
+  private static Resolved extractAll(Call call) {
+    Regex regex = extracting(call);
+    int group = Math.min(1, regex.groupCount());
+    return new Resolved(
+        new ArrayType(PlainType.STRING),
+        (args, rows) -> {
+          Values.Strings strings = (Values.Strings) args[0];
+          Values.StringsBuilder out = new Values.StringsBuilder(strings.size());
+          int[] offsets = new int[strings.size() + 1];
+          Regex.Search search = regex.new Search();
+          for (int i = 0; i < strings.size(); i++) {
+            offsets[i + 1] = offsets[i];
+            boolean possible = search.begin(strings.bytes, strings.from(i), strings.to(i));
+            int at = 0;
+            while (possible && search.find(at) && search.end(0) > search.start(0)) {
+              search.append(search.start(group), search.end(group), out);
+              out.end();
+              offsets[i + 1]++;
+              at = search.end(0);
+            }
+          }
+          return new Values.Lists(offsets, out.build(null), strings.constant(), null);
+        });
+  }
+
+  private static Resolved replace(Call call, boolean all) {
+    strings(call, 3);
+    Regex fixed =
+        call.arguments()
+            .get(1)
+            .constant()
+            .map(v -> Regex.of(((Values.Strings) v).get(0)))
+            .orElse(null);
+    return new Resolved(
+        PlainType.STRING,
+        (args, rows) -> {
+          int count = Families.rows(args, rows);
+          Values.Strings strings = (Values.Strings) args[0];
+          Values.Strings patterns = (Values.Strings) args[1];
+          Values.Strings replacements = (Values.Strings) args[2];
+          Values.StringsBuilder out = new Values.StringsBuilder(count);
+          Regex regex = fixed;
+          Regex.Search search = null;
+          byte[] replacement = null;
+          for (int i = 0; i < count; i++) {
+            if (i == 0 || !patterns.constant() || !replacements.constant()) {
+              regex = fixed != null ? fixed : Regex.of(patterns.get(i));
+              search = regex.new Search();
+              replacement = checked(replacements.get(i), regex, call);
+            }
+            if (patterns.length(i) > 0
+                && search.begin(strings.bytes, strings.from(i), strings.to(i))) {
+              replace(search, replacement, all, out);
+            } else {
+              out.append(strings.bytes, strings.from(i), strings.to(i));
+            }
+            out.end();
+          }
+          return Families.allConstant(args) ? out.build(null).asConstant() : out.build(null);
+        });
+  }
+
+  private static byte[] checked(byte[] replacement, Regex regex, Call call) {
+    for (int i = 0; i < replacement.length - 1; i++) {
+      if (replacement[i] == '\\' && group(replacement[++i]) > regex.groupCount()) {
+        throw EngineException.of(
+            ErrorCode.BAD_ARGUMENTS,
+            "function %s: the replacement names group %d, but the expression has %d",
+            call.name(),
+            group(replacement[i]),
+            regex.groupCount());
+      }
+    }
+    return replacement;
+  }
+
+  private static int group(byte digit) {
+    return digit >= '0' && digit <= '9' ? digit - '0' : -1;
+  }
+
+  private static void replace(
+      Regex.Search search, byte[] replacement, boolean all, Values.StringsBuilder out) {
+    int copied = 0;
+    int at = 0;
+    while (search.find(at)) {
+      search.append(copied, search.start(0), out);
+      substitute(search, replacement, out);
+      copied = search.end(0);
+      boolean empty = search.start(0) == copied;
+      if (!all || (empty && copied == search.length())) {
+        break;
+      }
+      at = empty ? search.next(copied) : copied;
+    }
+    search.append(copied, search.length(), out);
+  }
+
+  /** A backslash before a digit stands for that group; before another byte, for that byte. */
+  private static void substitute(
+      Regex.Search search, byte[] replacement, Values.StringsBuilder out) {
+    for (int i = 0; i < replacement.length; i++) {
+      boolean escape = replacement[i] == '\\' && i + 1 < replacement.length;
+      int group = escape ? group(replacement[++i]) : -1;
+      if (group < 0) {
+        out.append(replacement[i]);
+      } else {
+        search.append(search.start(group), search.end(group), out);
+      }
+    }
+  }
+}
