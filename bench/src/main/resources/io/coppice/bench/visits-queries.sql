@@ -19,7 +19,7 @@ by visitor: SELECT visitor, count() AS c FROM visits GROUP BY visitor ORDER BY c
 by visitor and phrase: SELECT visitor, phrase, count() AS c FROM visits GROUP BY visitor, phrase ORDER BY c DESC, visitor, phrase LIMIT 10
 the same, unordered: SELECT count() FROM (SELECT visitor, phrase, count() AS c FROM visits GROUP BY visitor, phrase LIMIT 10) WHERE c > 0
 by visitor, minute, phrase: SELECT visitor, toMinute(seen) AS m, phrase, count() AS c FROM visits GROUP BY visitor, m, phrase ORDER BY c DESC, visitor, m, phrase LIMIT 10
-one visitor: SELECT visitor FROM visits WHERE visitor = 9185416420953384853
+one visitor: SELECT visitor FROM visits WHERE visitor = 5749994364838983297
 LIKE: SELECT count() FROM visits WHERE url LIKE '%garden%'
 LIKE, by phrase: SELECT phrase, min(url), count() AS c FROM visits WHERE url LIKE '%garden%' AND phrase != '' GROUP BY phrase ORDER BY c DESC, phrase LIMIT 10
 two LIKEs, by phrase: SELECT phrase, min(url), min(title), count() AS c, count(DISTINCT visitor) FROM visits WHERE title LIKE '%Garden%' AND url NOT LIKE '%.garden.%' AND phrase != '' GROUP BY phrase ORDER BY c DESC, phrase LIMIT 10

@@ -3,10 +3,12 @@ package io.coppice.parts.column;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.stream.Sink;
 import io.coppice.parts.stream.Source;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.complex.ListVector;
 
@@ -124,6 +126,11 @@ final class Arrays extends Encoding {
         Long.toUnsignedString(size),
         end,
         Vectors.MOST_BYTES);
+  }
+
+  @Override
+  public Optional<Encoding> sizes() {
+    return cumulative ? Optional.empty() : Optional.of(FixedWidth.plain(sizes, PlainType.UINT64));
   }
 
   @Override

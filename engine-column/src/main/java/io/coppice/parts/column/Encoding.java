@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.arrow.vector.FieldVector;
 
 /**
@@ -111,6 +112,21 @@ public abstract class Encoding implements AutoCloseable {
   /** Reads {@code rows} rows as places in dictionaries. */
   public void readCodes(Sources sources, int rows, Codes to) throws IOException {
     throw new UnsupportedOperationException("no dictionary");
+  }
+
+  /** Whether {@link #readSparse} is supported. */
+  public boolean sparse() {
+    return false;
+  }
+
+  /** Appends {@code rows} rows without filling in the defaults. */
+  public void readSparse(Sources sources, int rows, SparseRows to) throws IOException {
+    throw new UnsupportedOperationException("not sparse");
+  }
+
+  /** The sizes of the strings or arrays as UInt64, if a stream has them alone. */
+  public Optional<Encoding> sizes() {
+    return Optional.empty();
   }
 
   /** Passes over {@code rows} rows. */

@@ -98,16 +98,24 @@ final class FixedWidth extends Encoding {
     // The narrow values go to the far end of their own place, then are widened from the front.
     long narrow = to + (long) rows * (stride - width);
     source.read(narrow, (long) rows * width);
-    for (int row = 0; row < rows; row++) {
-      long from = narrow + (long) row * width;
-      long target = to + (long) row * stride;
-      if (width == 2) {
-        Memory.putInt(target, Memory.getShort(from) & 0xFFFF);
-      } else {
-        long value = width == 4 ? Memory.getInt(from) : Memory.getLong(from);
-        Memory.putLong(target, value);
-        Memory.putLong(target + 8, widening == Widening.SIGN ? value >> 63 : 0);
+    if (width == 2) {
+      int row = 0;
+      for (; row <= rows - 4; row += 4) {
+        long four = Memory.getLong(narrow + row * 2L);
+        Memory.putLong(to + row * 4L, (four & 0xFFFF) | ((four & 0xFFFF0000L) << 16));
+        Memory.putLong(to + row * 4L + 8, ((four >>> 32) & 0xFFFF) | ((four >>> 48) << 32));
       }
+      for (; row < rows; row++) {
+        Memory.putInt(to + row * 4L, Memory.getShort(narrow + row * 2L) & 0xFFFF);
+      }
+      return;
+    }
+    boolean half = width == 4;
+    long signs = widening == Widening.SIGN ? -1 : 0;
+    for (int row = 0; row < rows; row++) {
+      long value = half ? Memory.getInt(narrow + row * 4L) : Memory.getLong(narrow + row * 8L);
+      Memory.putLong(to + row * 16L, value);
+      Memory.putLong(to + row * 16L + 8, (value >> 63) & signs);
     }
   }
 

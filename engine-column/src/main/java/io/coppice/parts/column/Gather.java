@@ -54,15 +54,7 @@ public final class Gather {
       copyValidity(from, indexes, start, count, to, at);
     }
     if (to instanceof BitVector) {
-      long source = Vectors.data(from);
-      long target = Vectors.data(to);
-      for (int i = 0; i < count; i++) {
-        if (Vectors.bit(source, indexes[start + i])) {
-          Vectors.setBit(target, at + i);
-        } else {
-          Vectors.clearBit(target, at + i);
-        }
-      }
+      gatherBits(Vectors.data(from), indexes, start, count, Vectors.data(to), at);
     } else if (to instanceof BaseFixedWidthVector fixed) {
       copyFixed(
           Vectors.data(from), indexes, start, count, Vectors.data(to), at, fixed.getTypeWidth());
@@ -181,13 +173,25 @@ public final class Gather {
       Vectors.setValid(to, at, at + count);
       return;
     }
-    long source = from.getValidityBuffer().memoryAddress();
-    for (int i = 0; i < count; i++) {
-      if (Vectors.bit(source, indexes[start + i])) {
-        Vectors.setBit(target, at + i);
-      } else {
-        Vectors.clearBit(target, at + i);
+    gatherBits(from.getValidityBuffer().memoryAddress(), indexes, start, count, target, at);
+  }
+
+  private static void gatherBits(
+      long source, int[] indexes, int start, int count, long target, int at) {
+    int i = 0;
+    while (i < count) {
+      if (((at + i) & 7) != 0 || count - i < 8) {
+        copyBit(source, indexes[start + i], target, at + i);
+        i++;
+        continue;
       }
+      int eight = 0;
+      for (int bit = 0; bit < 8; bit++) {
+        int row = indexes[start + i + bit];
+        eight |= ((Memory.getByte(source + (row >>> 3)) >> (row & 7)) & 1) << bit;
+      }
+      Memory.putByte(target + ((at + i) >>> 3), (byte) eight);
+      i += 8;
     }
   }
 

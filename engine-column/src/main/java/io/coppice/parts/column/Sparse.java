@@ -5,7 +5,6 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.parts.stream.Sink;
 import io.coppice.parts.stream.Source;
 import java.io.IOException;
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
 import org.apache.arrow.vector.FieldVector;
@@ -34,6 +33,7 @@ final class Sparse extends Encoding {
   private long defaultsLeft;
   private boolean valueWaits;
   private boolean sawEnd;
+  private SparseRows own;
 
   /**
    * @param values how the values lie; reads into what {@code newValues} makes
@@ -105,8 +105,8 @@ final class Sparse extends Encoding {
     values.sought();
   }
 
-  /** Moves over {@code rows} rows; puts where values stand into {@code at}; returns how many. */
-  private int walk(Source source, int rows, int[] at) throws IOException {
+  /** Moves over {@code rows} rows; adds where values stand to {@code to}; returns how many. */
+  private int walk(Source source, int rows, SparseRows to) throws IOException {
     int found = 0;
     int row = 0;
     while (row < rows) {
@@ -117,11 +117,19 @@ final class Sparse extends Encoding {
         continue;
       }
       if (valueWaits) {
-        at[found++] = row++;
+        to.reserve(found + 1);
+        to.places[to.found + found++] = to.rows + row++;
         valueWaits = false;
         continue;
       }
       long group = source.readVarUInt();
+      if (group >= 0 && group < rows - row) { // the usual case: defaults, then a value
+        row += (int) group;
+        sawEnd = false;
+        to.reserve(found + 1);
+        to.places[to.found + found++] = to.rows + row++;
+        continue;
+      }
       boolean end = (group & END_OF_GRANULE) != 0;
       if (group < 0 || (group & ~END_OF_GRANULE) > Integer.MAX_VALUE) {
         throw EngineException.of(
@@ -170,32 +178,48 @@ final class Sparse extends Encoding {
     if (rows == 0) {
       return;
     }
-    int[] places = new int[rows];
-    int found = walk(sources.at(positions), rows, places);
-    try (FieldVector read = newValues.get()) {
-      values.read(sources, found, read, 0);
-      if (read.getField().isNullable()) {
-        Vectors.reserve(read, found + 1);
-        Vectors.setValid(read, 0, found);
-      }
-      defaults.append(read, found);
-      Vectors.finish(read, found + 1);
-      int[] indexes = new int[rows];
-      Arrays.fill(indexes, found);
-      for (int i = 0; i < found; i++) {
-        indexes[places[i]] = i;
-      }
-      Gather.append(read, indexes, 0, rows, vector, at);
+    readSparse(sources, rows, own());
+    own.expand(vector, at);
+  }
+
+  private SparseRows own() {
+    if (own == null) {
+      own = new SparseRows(newValues.get());
     }
+    own.clear();
+    return own;
+  }
+
+  @Override
+  public boolean sparse() {
+    return true;
+  }
+
+  @Override
+  public void readSparse(Sources sources, int rows, SparseRows to) throws IOException {
+    int found = rows == 0 ? 0 : walk(sources.at(positions), rows, to);
+    values.read(sources, found, to.values, to.found);
+    if (to.values.getField().isNullable()) {
+      Vectors.reserve(to.values, to.found + found + 1);
+      Vectors.setValid(to.values, to.found, to.found + found);
+    }
+    to.found += found;
+    to.rows += rows;
+    to.reserve(0);
+    defaults.append(to.values, to.found);
+    Vectors.finish(to.values, to.found + 1);
   }
 
   @Override
   public void skip(Sources sources, int rows) throws IOException {
-    values.skip(sources, walk(sources.at(positions), rows, new int[rows]));
+    values.skip(sources, walk(sources.at(positions), rows, own()));
   }
 
   @Override
   public void close() {
     values.close();
+    if (own != null) {
+      own.close();
+    }
   }
 }

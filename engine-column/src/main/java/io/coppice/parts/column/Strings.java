@@ -1,6 +1,7 @@
 package io.coppice.parts.column;
 
 import io.coppice.base.bytes.Memory;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.stream.Sink;
 import io.coppice.parts.stream.Source;
 import java.io.IOException;
@@ -140,6 +141,11 @@ final class Strings extends Encoding {
       }
       Memory.putInt(Vectors.offsets(vector) + (at + row + 1) * 4L, (int) end);
     }
+  }
+
+  @Override
+  public Optional<Encoding> sizes() {
+    return sizes.map(stream -> FixedWidth.plain(stream, PlainType.UINT64));
   }
 
   @Override

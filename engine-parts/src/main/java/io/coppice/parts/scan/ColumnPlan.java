@@ -14,9 +14,18 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  * @param name of the column
  * @param type that the scan gives it
  * @param virtual what gives it where it is no column of the table
+ * @param sizesOf the column of strings or arrays whose sizes it is
  */
 record ColumnPlan(
-    String name, DataType type, Optional<Computed> computed, Optional<VirtualColumns> virtual) {
+    String name,
+    DataType type,
+    Optional<Computed> computed,
+    Optional<VirtualColumns> virtual,
+    Optional<String> sizesOf) {
+  ColumnPlan(
+      String name, DataType type, Optional<Computed> computed, Optional<VirtualColumns> virtual) {
+    this(name, type, computed, virtual, Optional.empty());
+  }
 
   /** A column of the part as it is. */
   static ColumnPlan stored(String name, DataType type) {

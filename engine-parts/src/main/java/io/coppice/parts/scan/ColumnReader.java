@@ -5,6 +5,7 @@ import io.coppice.parts.column.Encoding;
 import io.coppice.parts.column.Encoding.Mode;
 import io.coppice.parts.column.Encoding.Substream;
 import io.coppice.parts.column.SharedDictionaries;
+import io.coppice.parts.column.SparseRows;
 import io.coppice.parts.stream.Source;
 import java.io.IOException;
 import java.util.HashMap;
@@ -29,6 +30,12 @@ abstract class ColumnReader implements AutoCloseable {
 
   /** Reads rows as places in dictionaries; in Compact parts within one granule. */
   abstract void readCodes(int rows, Codes to) throws IOException;
+
+  /** Whether {@link #readSparse} is supported. */
+  abstract boolean sparse();
+
+  /** Appends rows of a sparse column; in Compact parts within one granule. */
+  abstract void readSparse(int rows, SparseRows to) throws IOException;
 
   /** The dictionaries of the rows read last. */
   abstract SharedDictionaries shared();
@@ -102,6 +109,16 @@ abstract class ColumnReader implements AutoCloseable {
     }
 
     @Override
+    boolean sparse() {
+      return encoding.sparse();
+    }
+
+    @Override
+    void readSparse(int rows, SparseRows to) throws IOException {
+      encoding.readSparse(this::source, rows, to);
+    }
+
+    @Override
     SharedDictionaries shared() {
       return SharedDictionaries.of(encoding);
     }
@@ -157,6 +174,16 @@ abstract class ColumnReader implements AutoCloseable {
     @Override
     void readCodes(int rows, Codes to) throws IOException {
       encoding.readCodes(s -> source, rows, to);
+    }
+
+    @Override
+    boolean sparse() {
+      return encoding.sparse();
+    }
+
+    @Override
+    void readSparse(int rows, SparseRows to) throws IOException {
+      encoding.readSparse(s -> source, rows, to);
     }
 
     @Override

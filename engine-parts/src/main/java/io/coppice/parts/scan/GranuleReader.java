@@ -1,20 +1,26 @@
 package io.coppice.parts.scan;
 
+import io.coppice.base.error.EngineException;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.column.Codes;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.SharedDictionaries;
+import io.coppice.parts.column.SparseRows;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.compress.Decompressor;
 import io.coppice.parts.expression.Selector;
 import io.coppice.parts.table.ArrowMapping;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.UInt1Vector;
@@ -59,6 +65,10 @@ final class GranuleReader implements AutoCloseable {
   /** What patches say of columns of the part that is being read. */
   private final Map<String, PatchedColumn> patched = new HashMap<>();
 
+  private final Map<String, SparseRows> sparseScratch = new HashMap<>();
+  private FieldVector sizes;
+  private int[] identity = new int[0];
+  private int[] selected = new int[0];
   private long rowsRead;
 
   /**
@@ -127,8 +137,7 @@ final class GranuleReader implements AutoCloseable {
       if (filter.isEmpty() && !masked) {
         return readAll(batch, to);
       }
-      int[] selected = new int[rows];
-      int count = select(batch, masked, selected);
+      int count = select(batch, masked, to);
       if (count == 0) {
         for (FieldVector vector : to.getFieldVectors()) {
           Vectors.finish(vector, 0);
@@ -140,15 +149,14 @@ final class GranuleReader implements AutoCloseable {
         return readAll(batch, to);
       }
       List<GranuleRange> surviving = new ArrayList<>();
-      int[] restSelected = narrow(task, selected, count, surviving);
+      int[] restSelected = narrow(task, count, surviving);
       Task left = new Task(task.place(), surviving);
       Batch rest = new Batch(part, left, left.rows());
       try {
         for (FieldVector vector : to.getFieldVectors()) {
           ColumnPlan plan = plans.get(vector.getName());
           boolean have = batch.has(plan.name());
-          FieldVector from = have ? batch.vector(plan) : rest.vector(plan);
-          Gather.append(from, have ? selected : restSelected, 0, count, vector, 0);
+          (have ? batch : rest).gather(plan, have ? selected : restSelected, count, vector);
           Vectors.finish(vector, count);
         }
       } finally {
@@ -169,11 +177,15 @@ final class GranuleReader implements AutoCloseable {
     return batch.rows;
   }
 
-  private int select(Batch batch, boolean masked, int[] selected) throws IOException {
+  /** Puts the numbers of the rows that pass into {@link #selected}, and returns how many. */
+  private int select(Batch batch, boolean masked, VectorSchemaRoot wanted) throws IOException {
     int count = batch.rows;
-    for (int i = 0; i < count; i++) {
-      selected[i] = i;
+    if (identity.length < count) {
+      identity = new int[count];
+      Arrays.setAll(identity, row -> row);
+      selected = new int[count];
     }
+    System.arraycopy(identity, 0, selected, 0, count);
     // Deleted rows go first, so that the filter cannot fail on one of their values.
     if (masked) {
       UInt1Vector exists =
@@ -191,21 +203,18 @@ final class GranuleReader implements AutoCloseable {
         if (count == 0) {
           return 0;
         }
-        count = select(selector, batch, selected, count);
+        count = select(selector, batch, count, wanted);
       }
     }
     return count;
   }
 
-  private int select(Selector selector, Batch batch, int[] selected, int count) throws IOException {
-    if (selector.byValue()) {
-      String column = selector.columns().iterator().next();
-      ColumnPlan plan = plans.get(column);
-      if (!batch.has(column) && !batch.isComputed(plan) && plan.virtual().isEmpty()) {
-        CodeTest test = new CodeTest(filter.get(), selector, plan, batch.rows, allocator);
-        if (batch.readCodes(plan, test) && !test.failed()) {
-          return test.keep(selected, count);
-        }
+  private int select(Selector selector, Batch batch, int count, VectorSchemaRoot wanted)
+      throws IOException {
+    if (selector.columns().size() == 1 && selector.repeatable()) {
+      int kept = selectAsStored(selector, batch, count, wanted);
+      if (kept >= 0) {
+        return kept;
       }
     }
     List<FieldVector> vectors = new ArrayList<>();
@@ -215,6 +224,44 @@ final class GranuleReader implements AutoCloseable {
     return filter.get().select(selector, view(vectors, batch.rows), selected, count, allocator);
   }
 
+  /** Asks a condition of a column's dictionary, sparse values or sizes; -1 if that cannot be. */
+  private int selectAsStored(Selector selector, Batch batch, int count, VectorSchemaRoot wanted)
+      throws IOException {
+    RowFilter rows = filter.orElseThrow();
+    ColumnPlan plan = plans.get(selector.columns().iterator().next());
+    if (batch.read.containsKey(plan.name()) || !batch.isAsStored(plan)) {
+      return -1;
+    }
+    boolean onlySizes = wanted.getVector(plan.name()) == null && rows.onlyBySize(plan.name());
+    if (onlySizes && batch.part.hasSizes(plan.name(), plan.type())) {
+      return selector.selectBySize(batch.sizes(plan), selected, count);
+    }
+    if (batch.part.isSparse(plan.name(), plan.type())) {
+      SparseRows sparse = batch.sparse(plan);
+      try {
+        return sparse.select(
+            (values, indexes, size) ->
+                rows.select(
+                    selector,
+                    view(List.of(values), values.getValueCount()),
+                    indexes,
+                    size,
+                    allocator),
+            selected,
+            count);
+      } catch (EngineException e) {
+        return -1; // the error is to name the row
+      }
+    }
+    if (selector.byValue()) {
+      CodeTest test = new CodeTest(rows, selector, plan, batch.rows, allocator);
+      if (batch.readCodes(plan, test) && !test.failed()) {
+        return test.keep(selected, count);
+      }
+    }
+    return -1;
+  }
+
   private static VectorSchemaRoot view(List<FieldVector> vectors, int rows) {
     VectorSchemaRoot root =
         new VectorSchemaRoot(vectors.stream().map(FieldVector::getField).toList(), vectors, rows);
@@ -222,29 +269,34 @@ final class GranuleReader implements AutoCloseable {
   }
 
   /** The granules that hold selected rows, and the numbers of those rows among them. */
-  private static int[] narrow(Task task, int[] selected, int count, List<GranuleRange> surviving) {
-    int[] moved = new int[count];
+  private int[] narrow(Task task, int count, List<GranuleRange> surviving) {
+    int[] moved = selected;
     int next = 0;
     int row = 0;
-    int movedRow = 0;
+    int dropped = 0;
     for (GranuleRange range : task.ranges()) {
       for (int granule = range.from(); granule < range.to(); granule++) {
         int rows = task.part().rowsIn(granule);
-        int first = next;
-        while (next < count && selected[next] < row + rows) {
-          moved[next] = selected[next] - row + movedRow;
-          next++;
-        }
-        if (next > first) {
-          int last = surviving.size() - 1;
-          if (last >= 0 && surviving.get(last).to() == granule) {
-            surviving.set(last, new GranuleRange(surviving.get(last).from(), granule + 1));
-          } else {
-            surviving.add(new GranuleRange(granule, granule + 1));
-          }
-          movedRow += rows;
-        }
         row += rows;
+        int found = Arrays.binarySearch(selected, next, count, row);
+        int end = found >= 0 ? found : -found - 1;
+        if (end == next) {
+          dropped += rows;
+          continue;
+        }
+        int last = surviving.size() - 1;
+        if (last >= 0 && surviving.get(last).to() == granule) {
+          surviving.set(last, new GranuleRange(surviving.get(last).from(), granule + 1));
+        } else {
+          surviving.add(new GranuleRange(granule, granule + 1));
+        }
+        if (dropped > 0 && moved == selected) {
+          moved = Arrays.copyOf(selected, count);
+        }
+        for (int i = next; dropped > 0 && i < end; i++) {
+          moved[i] -= dropped;
+        }
+        next = end;
       }
     }
     return moved;
@@ -257,6 +309,7 @@ final class GranuleReader implements AutoCloseable {
     private final List<GranuleRange> ranges;
     private final int rows;
     private final Map<String, FieldVector> read = new LinkedHashMap<>();
+    private final Set<String> sparseRead = new HashSet<>();
     private final List<FieldVector> owned = new ArrayList<>();
 
     /** Those of the reader. */
@@ -270,14 +323,81 @@ final class GranuleReader implements AutoCloseable {
     }
 
     boolean has(String column) {
-      return read.containsKey(column);
+      return read.containsKey(column) || sparseRead.contains(column);
+    }
+
+    /** Whether the column's values are those of the part's files. */
+    boolean isAsStored(ColumnPlan plan) {
+      return plan.virtual().isEmpty()
+          && part.holds(plan.name())
+          && !isComputed(plan)
+          && !part.part().patched(plan.name());
+    }
+
+    /** The rows of a column that is sparse. Of a task's two batches, only one asks for a column. */
+    SparseRows sparse(ColumnPlan plan) throws IOException {
+      SparseRows values =
+          sparseScratch.computeIfAbsent(
+              plan.name(),
+              name ->
+                  new SparseRows(ArrowMapping.field(name, plan.type()).createVector(allocator)));
+      if (sparseRead.add(plan.name())) {
+        values.clear();
+        for (GranuleRange range : ranges) {
+          part.readSparse(plan.name(), plan.type(), range.from(), range.to(), values);
+        }
+      }
+      return values;
+    }
+
+    /** The sizes of a column that has them apart, in the reader's vector until the next call. */
+    FieldVector sizes(ColumnPlan plan) throws IOException {
+      if (sizes == null) {
+        sizes = ArrowMapping.field("size", PlainType.UINT64).createVector(allocator);
+      }
+      readSizes(plan.name(), sizes);
+      return sizes;
+    }
+
+    private void readSizes(String column, FieldVector vector) throws IOException {
+      int at = 0;
+      for (GranuleRange range : ranges) {
+        part.readSizes(column, range.from(), range.to(), vector, at);
+        at += rowsIn(range);
+      }
+      Vectors.finish(vector, rows);
+    }
+
+    /** Whether a column is the sizes of another, and they are best read from their own stream. */
+    private boolean isSizes(ColumnPlan plan) throws IOException {
+      ColumnPlan of = plan.sizesOf().map(plans::get).orElse(null);
+      return of != null && !has(of.name()) && isAsStored(of) && part.hasSizes(of.name(), of.type());
+    }
+
+    private int rowsIn(GranuleRange range) {
+      return Math.toIntExact(
+          part.part().granuleStart(range.to()) - part.part().granuleStart(range.from()));
+    }
+
+    /** Fills a vector with some rows of a column, which are not decoded where that is needless. */
+    void gather(ColumnPlan plan, int[] chosen, int count, FieldVector to) throws IOException {
+      if (!read.containsKey(plan.name()) && isAsStored(plan)) {
+        if (part.isSparse(plan.name(), plan.type())) {
+          sparse(plan).gather(chosen, count, to);
+          return;
+        }
+        if (readCodes(plan, new ChosenCodes(chosen, count, to))) {
+          return;
+        }
+      }
+      Gather.append(vector(plan), chosen, 0, count, to, 0);
     }
 
     /** The column's values, owned by the batch or the reader. */
     FieldVector vector(ColumnPlan plan) throws IOException {
       FieldVector vector = read.get(plan.name());
       if (vector == null) {
-        vector = isComputed(plan) ? compute(plan) : readStored(plan);
+        vector = isComputed(plan) && !isSizes(plan) ? compute(plan) : readStored(plan);
         if (part.part().patched(plan.name())) {
           vector = patch(plan, vector);
           owned.add(vector);
@@ -322,7 +442,12 @@ final class GranuleReader implements AutoCloseable {
     }
 
     private void read(ColumnPlan plan, FieldVector vector) throws IOException {
-      if (plan.virtual().isPresent() && !part.holds(plan.name())) {
+      if (plan.sizesOf().isPresent()) {
+        readSizes(plan.sizesOf().get(), vector);
+      } else if (sparseRead.contains(plan.name())) {
+        sparse(plan).expand(vector, 0);
+        Vectors.finish(vector, rows);
+      } else if (plan.virtual().isPresent() && !part.holds(plan.name())) {
         plan.virtual().get().fill(plan.name(), place, ranges, rows, vector, allocator);
         Vectors.finish(vector, rows);
       } else if (plan.name().equals(ROW_EXISTS) && !part.holds(ROW_EXISTS)) {
@@ -337,20 +462,18 @@ final class GranuleReader implements AutoCloseable {
       int at = 0;
       for (GranuleRange range : ranges) {
         part.read(column, type, range.from(), range.to(), vector, at);
-        at +=
-            Math.toIntExact(
-                part.part().granuleStart(range.to()) - part.part().granuleStart(range.from()));
+        at += rowsIn(range);
       }
       Vectors.finish(vector, rows);
     }
 
-    /** Tells a test the places of a column's values in dictionaries; false if it has none. */
-    boolean readCodes(ColumnPlan plan, CodeTest test) throws IOException {
+    /** Tells the places of a column's values in dictionaries; false if it has none. */
+    boolean readCodes(ColumnPlan plan, Codes codes) throws IOException {
       if (part.part().patched(plan.name()) || !part.hasCodes(plan.name(), plan.type())) {
         return false;
       }
       for (GranuleRange range : ranges) {
-        part.readCodes(plan.name(), plan.type(), range.from(), range.to(), test);
+        part.readCodes(plan.name(), plan.type(), range.from(), range.to(), codes);
       }
       return true;
     }
@@ -367,7 +490,7 @@ final class GranuleReader implements AutoCloseable {
     }
 
     void readInto(ColumnPlan plan, FieldVector vector) throws IOException {
-      boolean asStored = !isComputed(plan) && !part.part().patched(plan.name());
+      boolean asStored = isSizes(plan) || (!isComputed(plan) && !part.part().patched(plan.name()));
       if (asStored && !read.containsKey(plan.name())) {
         read(plan, vector);
         return;
@@ -384,7 +507,7 @@ final class GranuleReader implements AutoCloseable {
     }
   }
 
-  private final java.util.Set<FieldVector> inUse =
+  private final Set<FieldVector> inUse =
       java.util.Collections.newSetFromMap(new java.util.IdentityHashMap<>());
 
   @Override
@@ -401,6 +524,10 @@ final class GranuleReader implements AutoCloseable {
         vector.close();
       }
       scratch.clear();
+      sparseScratch.values().forEach(SparseRows::close);
+      if (sizes != null) {
+        sizes.close();
+      }
       decompressor.close();
     }
   }

@@ -13,6 +13,7 @@ import io.coppice.parts.column.Encoding.Substream;
 import io.coppice.parts.column.Encodings;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.SharedDictionaries;
+import io.coppice.parts.column.SparseRows;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.compress.Decompressor;
 import io.coppice.parts.expression.ColumnExpression;
@@ -50,6 +51,7 @@ final class PartCursor implements AutoCloseable {
   private final Decompressor decompressor;
   private final FrameSource.Counters counters;
   private final Map<String, Column> columns = new HashMap<>();
+  private final Map<String, Column> sizes = new HashMap<>();
   private Optional<FrameSource> compactSource = Optional.empty();
 
   private static final class Column {
@@ -181,6 +183,53 @@ final class PartCursor implements AutoCloseable {
     Column opened = opened(column, wanted);
     ColumnReader reader = opened.reader.orElseThrow();
     read(column, opened, from, to, (count, row) -> reader.readCodes(count, codes));
+  }
+
+  /** Whether a column can be read without filling in its defaults. */
+  boolean isSparse(String column, DataType wanted) throws IOException {
+    Column opened = opened(column, wanted);
+    return opened.conversion.isEmpty() && opened.reader.filter(ColumnReader::sparse).isPresent();
+  }
+
+  /** Appends granules [from, to) of a column that {@link #isSparse}. */
+  void readSparse(String column, DataType wanted, int from, int to, SparseRows rows)
+      throws IOException {
+    Column opened = opened(column, wanted);
+    ColumnReader reader = opened.reader.orElseThrow();
+    read(column, opened, from, to, (count, row) -> reader.readSparse(count, rows));
+  }
+
+  /** Whether the sizes of a column's strings or arrays can be read without their contents. */
+  boolean hasSizes(String column, DataType wanted) throws IOException {
+    if (!sizes.containsKey(column)) {
+      sizes.put(column, new Column(openSizes(column, wanted), null, Optional.empty()));
+    }
+    return sizes.get(column).reader.isPresent();
+  }
+
+  private Optional<ColumnReader> openSizes(String column, DataType wanted) throws IOException {
+    if (part.compact() || !holds(column)) {
+      return Optional.empty();
+    }
+    part.checkReadable(column);
+    LoadedPart.Seen stored = part.stored(column);
+    if (stored.conversion().isPresent() || !stored.storedType().equals(wanted)) {
+      return Optional.empty();
+    }
+    try (Encoding whole =
+        Encodings.of(stored.storedName(), wanted, part.options(column, Mode.WIDE), allocator)) {
+      Optional<Encoding> alone = whole.sizes();
+      return alone.isEmpty()
+          ? Optional.empty()
+          : Optional.of(new ColumnReader.Wide(alone.get(), new WideStreams(column)));
+    } catch (EngineException e) {
+      throw part.unreadable(column, e);
+    }
+  }
+
+  /** As {@link #read}, for the sizes of a column that {@link #hasSizes}, as UInt64. */
+  void readSizes(String column, int from, int to, FieldVector vector, int at) throws IOException {
+    read(column, sizes.get(column), from, to, vector, at);
   }
 
   private interface Reading {
@@ -372,12 +421,14 @@ final class PartCursor implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    for (Column column : columns.values()) {
-      if (column.reader.isPresent()) {
-        column.reader.get().close();
+    for (Map<String, Column> opened : List.of(columns, sizes)) {
+      for (Column column : opened.values()) {
+        if (column.reader.isPresent()) {
+          column.reader.get().close();
+        }
       }
+      opened.clear();
     }
-    columns.clear();
     if (compactSource.isPresent()) {
       compactSource.get().close();
       compactSource = Optional.empty();

@@ -28,6 +28,11 @@ final class RowFilter {
     return selectors;
   }
 
+  /** Whether it looks at nothing of a column but the sizes of its strings or arrays. */
+  boolean onlyBySize(String column) {
+    return selectors.stream().allMatch(one -> one.bySize() || !one.columns().contains(column));
+  }
+
   /** The columns that it looks at. */
   Set<String> columns() {
     Set<String> columns = new LinkedHashSet<>();

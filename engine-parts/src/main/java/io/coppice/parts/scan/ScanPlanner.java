@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ColumnExpression;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
@@ -59,6 +60,17 @@ final class ScanPlanner {
       return plan;
     }
     DataType type = types.get(column);
+    Optional<String> sized = type == null ? SizeColumns.of(column, types) : Optional.empty();
+    if (sized.isPresent()) {
+      need(sized.get());
+      Expression length =
+          Expression.FunctionCall.of("length", Expression.Identifier.of(sized.get()));
+      ColumnPlan.Computed sizes = computed(column, DefaultKind.ALIAS, PlainType.UINT64, length);
+      plans.put(
+          column,
+          new ColumnPlan(column, PlainType.UINT64, Optional.of(sizes), Optional.empty(), sized));
+      return plans.get(column);
+    }
     if (type == null) {
       throw EngineException.of(
           ErrorCode.THERE_IS_NO_COLUMN,
@@ -73,23 +85,26 @@ final class ScanPlanner {
         table
             .flatMap(t -> t.column(column))
             .filter(c -> c.expression().isPresent())
-            .map(this::computed);
+            .map(c -> computed(column, c.defaultKind(), type, c.expression().orElseThrow()));
     ColumnPlan plan = new ColumnPlan(column, type, computed, Optional.empty());
     plans.put(column, plan);
     computed.ifPresent(c -> c.columns().forEach(this::need));
     return plan;
   }
 
-  private ColumnPlan.Computed computed(ColumnDefinition column) {
+  private ColumnPlan.Computed computed(
+      String name, DefaultKind kind, DataType type, Expression expression) {
+    boolean alias = kind == DefaultKind.ALIAS;
+    boolean stored =
+        table.flatMap(t -> t.column(name)).filter(ColumnDefinition::stored).isPresent();
     ColumnExpression compiled =
         ColumnExpression.of(
-            column.name(),
-            column.defaultKind().name(),
-            column.type(),
-            column.expression().orElseThrow(),
-            ExpressionCompiler.of(types).in(column.stored() ? ofDefaults : surroundings));
-    Field field = ArrowMapping.field(column.name(), column.type());
-    boolean alias = column.defaultKind() == DefaultKind.ALIAS;
+            name,
+            kind.name(),
+            type,
+            expression,
+            ExpressionCompiler.of(types).in(stored ? ofDefaults : surroundings));
+    Field field = ArrowMapping.field(name, type);
     return new ColumnPlan.Computed() {
       @Override
       public List<String> columns() {

@@ -1,0 +1,169 @@
+package io.coppice.parts.column;
+
+import io.coppice.base.bytes.Memory;
+import java.util.Arrays;
+import org.apache.arrow.vector.BaseFixedWidthVector;
+import org.apache.arrow.vector.BaseVariableWidthVector;
+import org.apache.arrow.vector.BitVector;
+import org.apache.arrow.vector.FieldVector;
+
+/**
+ * Rows of a sparse column, kept sparse: the values that are not the default, and their rows. It is
+ * filled by {@link Encoding#readSparse} and used again after {@link #clear}.
+ *
+ * <p>Internal API. Confined to one thread; the owner closes it.
+ */
+public final class SparseRows implements AutoCloseable {
+  /** Narrows a selection of values, as a condition narrows a selection of rows. */
+  public interface Test {
+    int select(FieldVector values, int[] indexes, int count);
+  }
+
+  /** The values, and the default behind them. */
+  final FieldVector values;
+
+  /** The row of each value, ascending. */
+  int[] places = new int[0];
+
+  int found;
+  int rows;
+  private int[] indexes = new int[0];
+
+  /** Takes over an empty vector of the column's type. */
+  public SparseRows(FieldVector values) {
+    this.values = values;
+  }
+
+  /** Forgets all rows. */
+  public void clear() {
+    found = 0;
+    rows = 0;
+  }
+
+  void reserve(int more) {
+    if (places.length <= found + more) {
+      places = Arrays.copyOf(places, Math.max(found + more + 1, places.length * 2));
+    }
+  }
+
+  private int[] indexes(int count) {
+    if (indexes.length < count) {
+      indexes = new int[Math.max(count, indexes.length * 2)];
+    }
+    return indexes;
+  }
+
+  /** Puts all rows from row {@code at} on into a vector that is being filled. */
+  public void expand(FieldVector to, int at) {
+    boolean plain = !to.getField().isNullable() && !(to instanceof BitVector);
+    if (plain && to instanceof BaseFixedWidthVector fixed) {
+      Vectors.reserve(to, at + rows);
+      scatter(Vectors.data(to) + (long) at * fixed.getTypeWidth(), fixed.getTypeWidth());
+    } else if (plain && to instanceof BaseVariableWidthVector strings) {
+      expandStrings(strings, at);
+    } else {
+      int[] all = indexes(rows);
+      Arrays.fill(all, 0, rows, found);
+      for (int i = 0; i < found; i++) {
+        all[places[i]] = i;
+      }
+      Gather.append(values, all, 0, rows, to, at);
+    }
+  }
+
+  private void scatter(long target, int width) {
+    Memory.fill(target, (long) rows * width, (byte) 0);
+    long source = Vectors.data(values);
+    for (int i = 0; i < found; i++) {
+      Memory.copy(source + (long) i * width, target + (long) places[i] * width, width);
+    }
+  }
+
+  /** The default has no bytes, so the bytes stay as they are and only offsets are repeated. */
+  private void expandStrings(BaseVariableWidthVector to, int at) {
+    Vectors.reserve(to, at + rows);
+    long source = Vectors.offsets(values);
+    long target = Vectors.offsets(to) + at * 4L;
+    int first = at == 0 ? 0 : Memory.getInt(target);
+    int sizeBytes = Memory.getInt(source + found * 4L);
+    Vectors.reserveBytes(to, (long) first + sizeBytes, to.getName());
+    Memory.copy(Vectors.data(values), Vectors.data(to) + first, sizeBytes);
+    int[] marks = indexes(rows);
+    Arrays.fill(marks, 0, rows, 0);
+    for (int i = 0; i < found; i++) {
+      marks[places[i]] = 1;
+    }
+    Memory.putInt(target, first);
+    int seen = 0;
+    for (int row = 0; row < rows; row++) {
+      seen += marks[row];
+      Memory.putInt(target + (row + 1) * 4L, first + Memory.getInt(source + seen * 4L));
+    }
+  }
+
+  /** Fills a vector with the selected rows, which ascend. */
+  public void gather(int[] selected, int count, FieldVector to) {
+    int[] chosen = indexes(count);
+    places[found] = Integer.MAX_VALUE;
+    int next = 0;
+    for (int i = 0; i < count; i++) {
+      while (places[next] < selected[i]) {
+        next++;
+      }
+      chosen[i] = places[next] == selected[i] ? next : found;
+    }
+    Gather.append(values, chosen, 0, count, to, 0);
+  }
+
+  /**
+   * Keeps the selected rows that pass a test at the start of {@code selected}, and returns how
+   * many. The default is tested once. If the test throws, the selection is unchanged.
+   */
+  public int select(Test test, int[] selected, int count) {
+    int[] asked = indexes(found + 1);
+    int size = 0;
+    int next = 0;
+    for (int i = 0; i < found; i++) {
+      while (count < rows && next < count && selected[next] < places[i]) {
+        next++;
+      }
+      asked[size] = i;
+      size += count == rows || (next < count && selected[next] == places[i]) ? 1 : 0;
+    }
+    if (size < count) {
+      asked[size++] = found;
+    }
+    int passed = test.select(values, asked, size);
+    if (passed == 0 || asked[passed - 1] != found) {
+      for (int i = 0; i < passed; i++) {
+        selected[i] = places[asked[i]];
+      }
+      return passed;
+    }
+    return withoutFailed(asked, selected, count);
+  }
+
+  /** Drops the rows of the values that are not among those that passed, which the default ends. */
+  private int withoutFailed(int[] passed, int[] selected, int count) {
+    int kept = 0;
+    int from = 0;
+    int next = 0;
+    for (int i = 0; i < found; i++) {
+      if (passed[next] == i) {
+        next++;
+        continue;
+      }
+      while (from < count && selected[from] < places[i]) {
+        selected[kept++] = selected[from++];
+      }
+      from += from < count && selected[from] == places[i] ? 1 : 0;
+    }
+    System.arraycopy(selected, from, selected, kept, count - from);
+    return kept + count - from;
+  }
+
+  @Override
+  public void close() {
+    values.close();
+  }
+}
