@@ -84,7 +84,10 @@ class FullHeapTest {
 
   private CompletableFuture<HttpResponse<String>> send(String statement) {
     return HTTP.sendAsync(
-        HttpRequest.newBuilder(address.resolve("?max_query_size=16000000&default_format=Null"))
+        HttpRequest.newBuilder(
+                address.resolve(
+                    "?max_query_size=16000000&default_format=Null"
+                        + "&max_bytes_ratio_before_external_group_by=0"))
             .POST(HttpRequest.BodyPublishers.ofString(statement))
             .build(),
         HttpResponse.BodyHandlers.ofString());

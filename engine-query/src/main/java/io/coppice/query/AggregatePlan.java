@@ -16,6 +16,7 @@ import io.coppice.query.exec.AddedCounts;
 import io.coppice.query.exec.Batches;
 import io.coppice.query.exec.ColumnNames;
 import io.coppice.query.exec.FixedRows;
+import io.coppice.query.exec.GroupResources;
 import io.coppice.query.exec.GroupRows;
 import io.coppice.query.exec.GroupStates;
 import io.coppice.query.exec.OutputColumn;
@@ -194,16 +195,16 @@ final class AggregatePlan {
   Rows open(Source source, Optional<Expression> where) throws IOException {
     Supplier<GroupStates> states =
         () -> new GroupStates(compiledKeys, aggregates, context.allocator());
+    GroupResources resources = context.groupResources();
     boolean counting = where.isPresent() && onlyCounts();
     Optional<RunStates> runs =
         RunStates.of(
-            sinks -> source.openRuns(columns(), where, counting, sinks), states, context.read());
+            sinks -> source.openRuns(columns(), where, counting, sinks), states, resources);
     long counted = runs.map(RunStates::countedUnread).orElse(0L);
     GroupRows.States all =
         runs.isPresent()
             ? runs.get()
-            : GroupRows.ofRows(
-                source.open(columns(), where), compiledKeys, aggregates, context.allocator());
+            : GroupRows.ofRows(source.open(columns(), where), compiledKeys, aggregates, resources);
     Rows rows = new GroupRows(all, keyColumns, aggregates);
     return counted > 0 ? new AddedCounts(rows, counted) : rows;
   }

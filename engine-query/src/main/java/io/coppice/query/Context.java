@@ -9,8 +9,10 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.text.FormatSettings;
+import io.coppice.query.exec.GroupResources;
 import io.coppice.query.exec.ReadProgress;
 import io.coppice.query.exec.SpillFiles;
+import io.coppice.query.exec.SpillThreshold;
 import io.coppice.query.settings.InsertSetting;
 import io.coppice.query.settings.Settings;
 import io.coppice.query.system.SystemTables;
@@ -112,6 +114,16 @@ record Context(
         client.map(Caller::server),
         values,
         column -> filter.flatMap(condition -> Conditions.values(this, condition, column)));
+  }
+
+  /** What GROUP BY and DISTINCT may use. */
+  GroupResources groupResources() {
+    return new GroupResources(
+        engine.workers(),
+        SpillThreshold.ofGroupBy(settings, allocator),
+        this::spillFiles,
+        read,
+        allocator);
   }
 
   /** Temporary files for one operator, which closes them. */

@@ -6,6 +6,7 @@ import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.query.exec.DistinctRows;
 import io.coppice.query.exec.FilterRows;
 import io.coppice.query.exec.LimitByRows;
 import io.coppice.query.exec.LimitRows;
@@ -83,7 +84,7 @@ final class PhysicalPlanner {
     }
     if (node instanceof PlanNode.Distinct distinct) {
       int[] keys = IntStream.range(0, distinct.columnCount()).toArray();
-      return new LimitByRows(input, keys, 1, 0, allocator);
+      return new DistinctRows(input, keys, context.groupResources());
     }
     if (node instanceof PlanNode.Sort sort) {
       return new SortRows(input, sort.keys(), sort.limit(), allocator);

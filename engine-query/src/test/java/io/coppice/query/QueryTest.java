@@ -288,6 +288,7 @@ class QueryTest {
                 .withBackgroundThreads(0));
     session = new Session(engine);
     assertThat(tsv("SELECT count(), sum(id) FROM wide")).isEqualTo("1500000\t1124999250000");
+    session.execute("SET max_bytes_ratio_before_external_group_by = 0").close();
     for (String query :
         List.of(
             "SELECT id * 3 AS k, count(), sum(id) FROM wide GROUP BY k ORDER BY k LIMIT 1",

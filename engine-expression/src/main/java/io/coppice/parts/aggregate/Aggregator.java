@@ -66,6 +66,12 @@ public abstract class Aggregator implements AutoCloseable {
     return false;
   }
 
+  /** Lets it work on these threads when it is finished or compacted. */
+  public void use(Threads given) {}
+
+  /** Frees memory that was taken to put work off. The results stay the same. */
+  public void compact() {}
+
   /** Whether the results depend on the order in which rows are added or states merged. */
   public boolean ordered() {
     return true;

@@ -56,9 +56,8 @@ final class BaseFunctions {
         if (states) {
           yield new Resolved(name, PlainType.UINT64, allocator -> new ExactSets(arguments));
         }
-        if (types.size() == 1 && DistinctLongs.takes(types.get(0))) {
-          yield new Resolved(
-              name, PlainType.UINT64, allocator -> new DistinctLongs(arguments.get(0)));
+        if (types.stream().allMatch(DistinctValues::takes)) {
+          yield new Resolved(name, PlainType.UINT64, allocator -> new DistinctValues(arguments));
         }
         yield new Resolved(
             name,
@@ -306,7 +305,7 @@ final class BaseFunctions {
     if (type instanceof DataType.AggregateType) {
       throw illegal(name, type);
     }
-    if (Kinds.whole(type)) {
+    if (Kinds.whole(type) || type instanceof DecimalType && type.widthBytes() <= 8) {
       return new Resolved(name, type, allocator -> new LongExtremes(type, greatest));
     }
     if (Kinds.floating(type)) {

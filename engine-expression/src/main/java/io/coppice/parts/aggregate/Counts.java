@@ -12,12 +12,16 @@ import org.apache.arrow.vector.FieldVector;
 final class Counts extends Aggregator {
   private long[] counts = new long[0];
 
+  /** Whether there are several groups; the rows of a single one are added up in a register. */
+  private boolean several;
+
   Counts() {
     super(PlainType.UINT64);
   }
 
   @Override
   void grow(int groups) {
+    several |= groups > 1;
     if (groups > counts.length) {
       counts = Heap.copyOf(counts, capacity(counts.length, groups));
     }
@@ -25,10 +29,25 @@ final class Counts extends Aggregator {
 
   @Override
   void take(List<FieldVector> arguments, int[] groups, int rows) {
-    for (int row = 0; row < rows; row++) {
-      if (groups[row] >= 0) {
-        counts[groups[row]]++;
+    count(groups, rows, several, counts);
+  }
+
+  /** Adds to the count of each row's group. Rows are left out without a branch. */
+  static void count(int[] groups, int rows, boolean several, long[] counts) {
+    if (counts.length == 0) {
+      return;
+    }
+    if (!several) {
+      int leftOut = 0;
+      for (int row = 0; row < rows; row++) {
+        leftOut -= groups[row];
       }
+      counts[0] += rows - leftOut;
+      return;
+    }
+    for (int row = 0; row < rows; row++) {
+      int taken = ~groups[row] >> 31;
+      counts[groups[row] & taken] -= taken;
     }
   }
 

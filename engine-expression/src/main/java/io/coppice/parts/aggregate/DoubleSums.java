@@ -13,7 +13,10 @@ final class DoubleSums extends Aggregator {
   private final boolean average;
   private double[] sums = new double[0];
   private long[] counts = new long[0];
-  private double[] values = new double[0];
+  private final double[] values = new double[KeyColumns.BLOCK];
+
+  /** Whether there are several groups; the rows of a single one are added up in a register. */
+  private boolean several;
 
   DoubleSums(boolean average) {
     super(PlainType.FLOAT64);
@@ -28,6 +31,7 @@ final class DoubleSums extends Aggregator {
 
   @Override
   void grow(int groups) {
+    several |= groups > 1;
     if (groups > sums.length) {
       int size = capacity(sums.length, groups);
       sums = Heap.copyOf(sums, size);
@@ -37,18 +41,36 @@ final class DoubleSums extends Aggregator {
 
   @Override
   void take(List<FieldVector> arguments, int[] groups, int rows) {
-    if (values.length < rows) {
-      values = Heap.doubles(rows);
-    }
-    Numbers.doubles(arguments.get(0), rows, values);
-    for (int row = 0; row < rows; row++) {
-      if (groups[row] >= 0) {
-        sums[groups[row]] += values[row];
-        if (average) {
-          counts[groups[row]]++;
-        }
+    for (int first = 0; first < rows && sums.length > 0; first += KeyColumns.BLOCK) {
+      int size = Math.min(KeyColumns.BLOCK, rows - first);
+      Numbers.doubles(arguments.get(0), first, size, values);
+      if (several) {
+        add(values, size, groups, first, sums);
+      } else {
+        sums[0] = sum(sums[0], values, size, groups, first);
       }
     }
+    if (average) {
+      Counts.count(groups, rows, several, counts);
+    }
+  }
+
+  private static void add(double[] values, int size, int[] groups, int first, double[] sums) {
+    for (int i = 0; i < size; i++) {
+      if (groups[first + i] >= 0) {
+        sums[groups[first + i]] += values[i];
+      }
+    }
+  }
+
+  private static double sum(double before, double[] values, int size, int[] groups, int first) {
+    double sum = before;
+    for (int i = 0; i < size; i++) {
+      if (groups[first + i] >= 0) {
+        sum += values[i];
+      }
+    }
+    return sum;
   }
 
   @Override

@@ -1,7 +1,6 @@
 package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.Heap;
-import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.KeyTable;
@@ -11,7 +10,6 @@ import io.coppice.parts.table.ArrowMapping;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.FieldVector;
 
 /**
@@ -21,24 +19,46 @@ import org.apache.arrow.vector.FieldVector;
  * <p>Confined to one thread. Vectors given are borrowed; what {@link #keys} gives stays owned here.
  */
 public final class Groups implements AutoCloseable {
+  /** How keys are looked up. A way that fails for some rows is left for the next, for good. */
+  private enum Way {
+    /** By the keys themselves, packed into a long. Fails for strings that do not fit. */
+    PACKED,
+    /** By hashes of 64 bits; the keys are then compared. Fails when two keys share a hash. */
+    HASHED,
+    /** By the bytes of the keys, row by row. */
+    BYTES
+  }
+
   private final List<FieldVector> keys = new ArrayList<>();
+  private final boolean flat;
   private final PackedKeys packed;
-  private final LongTable longs = new LongTable();
-
-  /** Keys that are not packed, and the group of each. */
-  private KeyTable table = new KeyTable();
-
-  private int[] ofTable = new int[0];
-  private final RowBytes bytes = new RowBytes();
+  private final int[] fresh = new int[KeyColumns.BLOCK];
+  private Way way;
+  private LongTable longs = new LongTable();
+  private KeyHashes hashes;
+  private KeyTable table;
+  private RowBytes bytes;
   private int[] groups = new int[0];
-  private int[] fresh = new int[0];
   private int count;
 
   /** Groups of rows by keys of these types, one or more. */
   public Groups(List<DataType> types, BufferAllocator allocator) {
-    packed = PackedKeys.of(types);
     for (DataType type : types) {
       keys.add(ArrowMapping.field("key", type).createVector(allocator));
+    }
+    flat = keys.stream().allMatch(KeyColumns::flat);
+    packed = flat ? PackedKeys.of(types) : null;
+    begin(packed != null ? Way.PACKED : flat ? Way.HASHED : Way.BYTES);
+  }
+
+  private void begin(Way next) {
+    way = next;
+    longs = new LongTable();
+    if (next == Way.HASHED) {
+      hashes = new KeyHashes();
+    } else if (next == Way.BYTES) {
+      table = new KeyTable();
+      bytes = new RowBytes();
     }
   }
 
@@ -49,7 +69,7 @@ public final class Groups implements AutoCloseable {
 
   /** Memory taken besides that of the allocator. */
   public long heapBytes() {
-    return longs.heapBytes() + table.memoryBytes() + 4L * ofTable.length;
+    return longs.heapBytes() + (table == null ? 0 : table.memoryBytes());
   }
 
   /**
@@ -58,92 +78,90 @@ public final class Groups implements AutoCloseable {
    * @param vectors a vector of {@code rows} rows for each key
    */
   public int[] of(List<FieldVector> vectors, int rows) {
+    return of(vectors, rows, Integer.MAX_VALUE);
+  }
+
+  /** The same, but it stops once there are more than {@code most} groups. */
+  public int[] of(List<FieldVector> vectors, int rows, int most) {
     if (groups.length < rows) {
-      groups = Heap.ints(rows);
-      fresh = Heap.ints(rows);
+      groups = Heap.ints(Aggregator.capacity(groups.length, rows));
     }
-    int before = count;
-    if (packed != null) {
-      byLong(vectors, rows);
-    } else if (vectors.size() == 1
-        && vectors.get(0) instanceof BaseVariableWidthVector
-        && !vectors.get(0).getField().isNullable()) {
-      byText(vectors.get(0), rows);
-    } else {
-      for (int row = 0; row < rows; row++) {
-        byBytes(vectors, row, before);
+    for (int first = 0; first < rows && count <= most; first += KeyColumns.BLOCK) {
+      int size = Math.min(KeyColumns.BLOCK, rows - first);
+      while (!add(vectors, first, size)) {
+        nextWay();
       }
-    }
-    for (int i = 0; i < keys.size(); i++) {
-      Gather.append(vectors.get(i), fresh, 0, count - before, keys.get(i), before);
     }
     return groups;
   }
 
-  private void byLong(List<FieldVector> vectors, int rows) {
-    packed.pack(vectors, rows);
-    if (packed.allFit()) {
-      count += longs.number(packed.keys(), rows, count, groups, fresh);
-      return;
+  /** Numbers a block of rows and keeps its new keys; false if the way fails. */
+  private boolean add(List<FieldVector> vectors, int first, int size) {
+    int found = number(vectors, first, size, groups);
+    if (found < 0) {
+      return false;
     }
-    int before = count;
-    int next = count;
-    for (int row = 0; row < rows; row++) {
-      if (packed.fits(row)) {
-        int group = longs.number(packed.key(row), next);
-        groups[row] = group;
-        if (group == next) {
-          fresh[next - before] = row;
-          next++;
-        }
-      } else {
-        count = next;
-        byBytes(vectors, row, before);
-        next = count;
+    for (int i = 0; found > 0 && i < keys.size(); i++) {
+      Gather.append(vectors.get(i), fresh, 0, found, keys.get(i), count);
+    }
+    for (int i = 0; way == Way.HASHED && found < size && i < keys.size(); i++) {
+      if (!KeyColumns.equal(vectors.get(i), first, size, keys.get(i), groups)) {
+        return false;
       }
     }
-    count = next;
+    count += found;
+    return true;
   }
 
-  private void byText(FieldVector vector, int rows) {
-    int before = count;
-    long data = rows == 0 ? 0 : Vectors.data(vector);
-    long offsets = rows == 0 ? 0 : Vectors.offsets(vector);
-    for (int row = 0; row < rows; row++) {
-      int begin = Memory.getInt(offsets + row * 4L);
-      int size = Memory.getInt(offsets + row * 4L + 4) - begin;
-      number(data + begin, size, row, before);
+  /** How many keys are new, whose rows are in {@link #fresh}; -1 if the way fails. */
+  private int number(List<FieldVector> vectors, int first, int size, int[] numbers) {
+    if (way != Way.BYTES) {
+      long[] words =
+          way == Way.PACKED ? packed.pack(vectors, first, size) : hashes.of(vectors, first, size);
+      return words == null ? -1 : longs.number(words, size, first, numbers, fresh);
     }
-  }
-
-  private void byBytes(List<FieldVector> vectors, int row, int before) {
-    bytes.clear();
-    bytes.put(vectors, row);
-    number(bytes.address(), bytes.sizeBytes(), row, before);
-  }
-
-  private void number(long at, int size, int row, int before) {
-    long hash = KeyTable.hash(at, size);
-    int key = table.find(at, size, hash);
-    if (key < 0) {
-      key = table.add(at, size, hash);
-      if (key == ofTable.length) {
-        ofTable = Heap.copyOf(ofTable, Aggregator.capacity(key, key + 1));
+    int found = 0;
+    for (int row = first; row < first + size; row++) {
+      bytes.clear();
+      bytes.put(vectors, row);
+      long hash = KeyTable.hash(bytes.address(), bytes.sizeBytes());
+      int number = table.find(bytes.address(), bytes.sizeBytes(), hash);
+      if (number < 0) {
+        number = table.add(bytes.address(), bytes.sizeBytes(), hash);
+        fresh[found++] = row;
       }
-      ofTable[key] = count;
-      fresh[count - before] = row;
-      count++;
+      numbers[row] = number;
     }
-    groups[row] = ofTable[key];
+    return found;
+  }
+
+  /** Enters the keys that there are into the table of the next way. */
+  private void nextWay() {
+    begin(way == Way.PACKED ? Way.HASHED : Way.BYTES);
+    List<FieldVector> known = count == 0 ? List.of() : keys();
+    int[] numbers = Heap.ints(count);
+    for (int first = 0; first < count; first += KeyColumns.BLOCK) {
+      int size = Math.min(KeyColumns.BLOCK, count - first);
+      if (number(known, first, size, numbers) < size) {
+        nextWay();
+        return;
+      }
+    }
   }
 
   /** Forgets all groups and keeps the memory. */
   public void clear() {
     longs.clear();
-    if (table.count() > 0) {
+    if (table != null && table.count() > 0) {
       table = new KeyTable();
     }
-    keys.forEach(FieldVector::reset);
+    for (FieldVector key : keys) {
+      if (flat) {
+        Vectors.finish(key, 0);
+      } else {
+        key.reset();
+      }
+    }
     count = 0;
   }
 

@@ -11,7 +11,8 @@ import java.util.List;
 import org.apache.arrow.vector.FieldVector;
 
 /**
- * {@code min} and {@code max} of whole numbers of up to eight bytes, dates and times among them.
+ * {@code min} and {@code max} of whole numbers of up to eight bytes, dates, times and decimals
+ * among them.
  */
 final class LongExtremes extends Aggregator {
   private final boolean greatest;
@@ -20,7 +21,10 @@ final class LongExtremes extends Aggregator {
   private final long flip;
   private long[] best = new long[0];
   private boolean[] seen = new boolean[0];
-  private long[] values = new long[0];
+  private final long[] values = new long[KeyColumns.BLOCK];
+
+  /** Whether there are several groups; the rows of a single one are compared in a register. */
+  private boolean several;
 
   LongExtremes(DataType type, boolean greatest) {
     super(type);
@@ -32,6 +36,7 @@ final class LongExtremes extends Aggregator {
 
   @Override
   void grow(int groups) {
+    several |= groups > 1;
     if (groups > best.length) {
       int size = capacity(best.length, groups);
       best = Heap.copyOf(best, size);
@@ -41,14 +46,36 @@ final class LongExtremes extends Aggregator {
 
   @Override
   void take(List<FieldVector> arguments, int[] groups, int rows) {
-    if (values.length < rows) {
-      values = Heap.longs(rows);
-    }
-    Numbers.longs(arguments.get(0), type(), rows, values);
-    for (int row = 0; row < rows; row++) {
-      if (groups[row] >= 0) {
-        take(groups[row], values[row]);
+    for (int first = 0; first < rows; first += KeyColumns.BLOCK) {
+      int size = Math.min(KeyColumns.BLOCK, rows - first);
+      Numbers.longs(arguments.get(0), type(), first, size, values);
+      if (!several) {
+        takeOfOne(groups, first, size);
+        continue;
       }
+      for (int i = 0; i < size; i++) {
+        if (groups[first + i] >= 0) {
+          take(groups[first + i], values[i]);
+        }
+      }
+    }
+  }
+
+  private void takeOfOne(int[] groups, int first, int size) {
+    long[] block = values;
+    long order = greatest ? ~flip : flip; // makes the best value the least
+    long least = Long.MAX_VALUE;
+    int none = -1;
+    for (int i = 0; i < size; i++) {
+      int leftOut = groups[first + i];
+      long value = (block[i] ^ order) & ~leftOut | Long.MAX_VALUE & leftOut;
+      none &= leftOut;
+      if (value < least) {
+        least = value;
+      }
+    }
+    if (none == 0) {
+      take(0, least ^ order);
     }
   }
 

@@ -18,7 +18,10 @@ final class LongSums extends Aggregator {
   private final boolean average;
   private long[] sums = new long[0];
   private long[] counts = new long[0];
-  private long[] values = new long[0];
+  private final long[] values = new long[KeyColumns.BLOCK];
+
+  /** Whether there are several groups; the rows of a single one are added up in a register. */
+  private boolean several;
 
   private LongSums(DataType argument, DataType result, boolean average) {
     super(result);
@@ -37,6 +40,7 @@ final class LongSums extends Aggregator {
 
   @Override
   void grow(int groups) {
+    several |= groups > 1;
     if (groups > sums.length) {
       int size = capacity(sums.length, groups);
       sums = Heap.copyOf(sums, size);
@@ -46,22 +50,34 @@ final class LongSums extends Aggregator {
 
   @Override
   void take(List<FieldVector> arguments, int[] groups, int rows) {
-    if (values.length < rows) {
-      values = Heap.longs(rows);
-    }
-    Numbers.longs(arguments.get(0), argument, rows, values);
-    for (int row = 0; row < rows; row++) {
-      if (groups[row] >= 0) {
-        sums[groups[row]] += values[row];
+    for (int first = 0; first < rows && sums.length > 0; first += KeyColumns.BLOCK) {
+      int size = Math.min(KeyColumns.BLOCK, rows - first);
+      Numbers.longs(arguments.get(0), argument, first, size, values);
+      if (several) {
+        add(values, size, groups, first, sums);
+      } else {
+        sums[0] += sum(values, size, groups, first);
       }
     }
     if (average) {
-      for (int row = 0; row < rows; row++) {
-        if (groups[row] >= 0) {
-          counts[groups[row]]++;
-        }
-      }
+      Counts.count(groups, rows, several, counts);
     }
+  }
+
+  private static void add(long[] values, int size, int[] groups, int first, long[] sums) {
+    for (int i = 0; i < size; i++) {
+      int taken = ~groups[first + i] >> 31;
+      sums[groups[first + i] & taken] += values[i] & taken;
+    }
+  }
+
+  /** The sum of the values whose group is 0 and not -1. */
+  private static long sum(long[] values, int size, int[] groups, int first) {
+    long sum = 0;
+    for (int i = 0; i < size; i++) {
+      sum += values[i] & ~groups[first + i];
+    }
+    return sum;
   }
 
   @Override

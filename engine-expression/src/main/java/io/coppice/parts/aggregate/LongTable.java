@@ -4,160 +4,226 @@ import io.coppice.base.bytes.Heap;
 import java.util.Arrays;
 
 /**
- * Gives distinct longs the numbers that its user counts: open hash tables whose slots hold key and
- * number side by side. Keys of 32 bits have a table of their own, with slots half as large.
+ * Numbers distinct longs from 0, in the order in which they first come. The layout follows the
+ * widest key so far: an array indexed by keys of 16 bits, an open hash table with one word a slot
+ * for keys of 32 bits, or one with two words a slot.
+ *
+ * <p>Confined to one thread.
  */
 final class LongTable {
+  private static final int DIRECT_BITS = 16;
+  private static final int NARROW_BITS = 32;
   private static final long NARROW = 0xFFFFFFFFL;
 
   /** Keys whose slots are read ahead at once. */
-  private static final int AHEAD = 32;
+  private static final int AHEAD = 64;
 
-  /** A key in the low half, its number plus one in the high half; 0 is an empty slot. */
-  private long[] narrow = Heap.longs(64);
+  /** Tables of up to so many words stay in a core's cache, and are kept emptier. */
+  private static final int CACHED_WORDS = 1 << 16;
 
-  /** A key, then its number plus one; there the empty slot has 0. */
-  private long[] wide = Heap.longs(128);
+  /** The bits that keys may have in the present layout. */
+  private int keyBits = DIRECT_BITS;
+
+  /** The number plus one of each key; 0 where there is none. */
+  private int[] direct = new int[0];
+
+  /**
+   * Narrow: a key in the low half, its number plus one in the high half. Wide: a key, then its
+   * number plus one. An empty slot has 0 for that.
+   */
+  private long[] slots = new long[0];
+
+  /** Turns a hash into a slot. */
+  private int shift;
+
+  private int count;
 
   /** Nobody reads it; written so that what {@link #touch} reads is read. */
   @SuppressWarnings("UnusedVariable") // the write is its use
   private long touched;
 
-  private int narrowCount;
-  private int wideCount;
-
-  /** The number of {@code key}; if it is new, {@code next}, which is its number from now on. */
-  int number(long key, int next) {
-    return key >>> 32 == 0 ? narrow(key, next) : wide(key, next);
-  }
-
   /**
-   * Numbers keys [0, {@code count}), new ones from {@code next} on.
+   * Numbers keys [0, {@code size}), which are those of the rows from {@code first} on.
    *
-   * @param numbers takes the number of each
-   * @param fresh takes the places of the new ones
+   * @param numbers takes the number of each row
+   * @param fresh takes the rows whose keys are new
    * @return how many are new
    */
-  int number(long[] keys, int count, int next, int[] numbers, int[] fresh) {
+  int number(long[] keys, int size, int first, int[] numbers, int[] fresh) {
     long all = 0;
-    for (int i = 0; i < count; i++) {
+    for (int i = 0; i < size; i++) {
       all |= keys[i];
     }
-    boolean isNarrow = all >>> 32 == 0;
-    int found = 0;
-    for (int from = 0; from < count; from += AHEAD) {
-      int to = Math.min(count, from + AHEAD);
-      if (isNarrow) {
+    int bits = Math.max(keyBits, all >>> NARROW_BITS != 0 ? 64 : all >>> DIRECT_BITS != 0 ? 32 : 0);
+    int before = count;
+    if (bits == DIRECT_BITS) {
+      if (all >= direct.length) {
+        direct = Heap.copyOf(direct, Integer.highestOneBit((int) all | 1) * 2);
+      }
+      direct(keys, size, first, numbers, fresh);
+      return count - before;
+    }
+    reserve(bits, count + (long) size);
+    int step = slots.length > CACHED_WORDS ? AHEAD : size;
+    for (int from = 0; from < size; from += step) {
+      int to = Math.min(size, from + step);
+      if (slots.length > CACHED_WORDS) {
         touch(keys, from, to);
       }
-      for (int i = from; i < to; i++) {
-        int number = isNarrow ? narrow(keys[i], next + found) : number(keys[i], next + found);
-        numbers[i] = number;
-        if (number == next + found) {
-          fresh[found++] = i;
-        }
+      if (bits == NARROW_BITS) {
+        narrow(keys, from, to, first, numbers, fresh, before);
+      } else {
+        wide(keys, from, to, first, numbers, fresh, before);
       }
     }
-    return found;
+    return count - before;
+  }
+
+  private void direct(long[] keys, int size, int first, int[] numbers, int[] fresh) {
+    int[] table = direct;
+    int before = count;
+    int next = before;
+    for (int i = 0; i < size; i++) {
+      int number = table[(int) keys[i]];
+      if (number == 0) {
+        fresh[next - before] = first + i;
+        number = ++next;
+        table[(int) keys[i]] = number;
+      }
+      numbers[first + i] = number - 1;
+    }
+    count = next;
   }
 
   /** Reads the slots that come next: their cache misses overlap, which those of a search do not. */
   private void touch(long[] keys, int from, int to) {
-    long[] slots = narrow;
-    int mask = slots.length - 1;
+    long[] table = slots;
+    int doubling = keyBits == NARROW_BITS ? 0 : 1;
     long seen = 0;
     for (int i = from; i < to; i++) {
-      seen += slots[slot(keys[i]) & mask];
+      seen += table[slot(keys[i], shift) << doubling];
     }
     touched = seen;
   }
 
+  private void narrow(
+      long[] keys, int from, int to, int first, int[] numbers, int[] fresh, int before) {
+    long[] table = slots;
+    int mask = table.length - 1;
+    int by = shift;
+    int next = count;
+    for (int i = from; i < to; i++) {
+      long key = keys[i];
+      int slot = slot(key, by);
+      long there = table[slot];
+      while ((there & NARROW) != key && there != 0) {
+        slot = slot + 1 & mask;
+        there = table[slot];
+      }
+      if (there == 0) {
+        fresh[next++ - before] = first + i;
+        there = (long) next << 32 | key;
+        table[slot] = there;
+      }
+      numbers[first + i] = (int) (there >>> 32) - 1;
+    }
+    count = next;
+  }
+
+  private void wide(
+      long[] keys, int from, int to, int first, int[] numbers, int[] fresh, int before) {
+    long[] table = slots;
+    int mask = table.length - 2;
+    int by = shift;
+    int next = count;
+    for (int i = from; i < to; i++) {
+      long key = keys[i];
+      int slot = slot(key, by) * 2;
+      long number = table[slot + 1];
+      while (table[slot] != key && number != 0) {
+        slot = slot + 2 & mask;
+        number = table[slot + 1];
+      }
+      if (number == 0) {
+        fresh[next++ - before] = first + i;
+        number = next;
+        table[slot] = key;
+        table[slot + 1] = number;
+      }
+      numbers[first + i] = (int) number - 1;
+    }
+    count = next;
+  }
+
+  /** Makes the table one for so many keys of so many bits. */
+  private void reserve(int bits, long keys) {
+    int words = bits == NARROW_BITS ? 1 : 2;
+    long wanted = Math.max(64, Long.highestOneBit(keys * 2) * 2) * words;
+    if (wanted < CACHED_WORDS) {
+      wanted *= 2;
+    }
+    if (bits == keyBits && wanted <= slots.length) {
+      return;
+    }
+    long[] old = slots;
+    int oldBits = keyBits;
+    Heap.taking(wanted > 1 << 30 ? Long.MAX_VALUE / 2 : 0); // no array is that long
+    slots = Heap.longs((int) wanted);
+    shift = Long.numberOfLeadingZeros(wanted / words) + 1;
+    keyBits = bits;
+    if (oldBits == DIRECT_BITS) {
+      for (int key = 0; key < direct.length; key++) {
+        put(key, direct[key]);
+      }
+      direct = new int[0];
+    } else if (oldBits == NARROW_BITS) {
+      for (long there : old) {
+        put(there & NARROW, there >>> 32);
+      }
+    } else {
+      for (int i = 0; i < old.length; i += 2) {
+        put(old[i], old[i + 1]);
+      }
+    }
+  }
+
+  private void put(long key, long numberPlusOne) {
+    if (numberPlusOne == 0) {
+      return;
+    }
+    long[] table = slots;
+    if (keyBits == NARROW_BITS) {
+      int slot = slot(key, shift);
+      while (table[slot] != 0) {
+        slot = slot + 1 & table.length - 1;
+      }
+      table[slot] = numberPlusOne << 32 | key;
+    } else {
+      int slot = slot(key, shift) * 2;
+      while (table[slot + 1] != 0) {
+        slot = slot + 2 & table.length - 2;
+      }
+      table[slot] = key;
+      table[slot + 1] = numberPlusOne;
+    }
+  }
+
   /** Forgets all keys and keeps the memory. */
   void clear() {
-    if (narrowCount > 0) {
-      Arrays.fill(narrow, 0);
-      narrowCount = 0;
-    }
-    if (wideCount > 0) {
-      Arrays.fill(wide, 0);
-      wideCount = 0;
-    }
-  }
-
-  private int narrow(long key, int next) {
-    long[] slots = narrow;
-    int mask = slots.length - 1;
-    int slot = slot(key) & mask;
-    for (long there = slots[slot]; there != 0; there = slots[slot]) {
-      if ((there & NARROW) == key) {
-        return (int) (there >>> 32) - 1;
-      }
-      slot = slot + 1 & mask;
-    }
-    slots[slot] = next + 1L << 32 | key;
-    if (++narrowCount * 2 > slots.length) {
-      growNarrow();
-    }
-    return next;
-  }
-
-  private int wide(long key, int next) {
-    long[] slots = wide;
-    int mask = slots.length - 2;
-    int slot = slot(key) * 2 & mask;
-    for (long number = slots[slot + 1]; number != 0; number = slots[slot + 1]) {
-      if (slots[slot] == key) {
-        return (int) number - 1;
-      }
-      slot = slot + 2 & mask;
-    }
-    slots[slot] = key;
-    slots[slot + 1] = next + 1L;
-    if (++wideCount * 4 > slots.length) {
-      growWide();
-    }
-    return next;
-  }
-
-  private void growNarrow() {
-    long[] old = narrow;
-    narrow = Heap.longs(Math.multiplyExact(old.length, 2));
-    int mask = narrow.length - 1;
-    for (long there : old) {
-      if (there != 0) {
-        int slot = slot(there & NARROW) & mask;
-        while (narrow[slot] != 0) {
-          slot = slot + 1 & mask;
-        }
-        narrow[slot] = there;
-      }
-    }
-  }
-
-  private void growWide() {
-    long[] old = wide;
-    wide = Heap.longs(Math.multiplyExact(old.length, 2));
-    int mask = wide.length - 2;
-    for (int i = 0; i < old.length; i += 2) {
-      if (old[i + 1] != 0) {
-        int slot = slot(old[i]) * 2 & mask;
-        while (wide[slot + 1] != 0) {
-          slot = slot + 2 & mask;
-        }
-        wide[slot] = old[i];
-        wide[slot + 1] = old[i + 1];
-      }
+    if (count > 0) {
+      Arrays.fill(direct, 0);
+      Arrays.fill(slots, 0);
+      count = 0;
     }
   }
 
   long heapBytes() {
-    return 8L * narrow.length + 8L * wide.length;
+    return 4L * direct.length + 8L * slots.length;
   }
 
-  static int slot(long key) {
+  /** The highest bits of a hash, so that a growing table is written from one end to the other. */
+  private static int slot(long key, int shift) {
     long h = key * 0x9E3779B97F4A7C15L;
-    h ^= h >>> 32;
-    h *= 0xBF58476D1CE4E5B9L;
-    return (int) (h >>> 32);
+    return (int) ((h ^ h >>> 32) * 0xBF58476D1CE4E5B9L >>> shift);
   }
 }

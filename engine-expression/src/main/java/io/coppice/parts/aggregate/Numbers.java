@@ -16,41 +16,33 @@ final class Numbers {
 
   /** Widens the values of the first {@code rows} rows, by sign where the type has one. */
   static void longs(FieldVector vector, DataType type, int rows, long[] to) {
-    if (rows == 0) {
+    longs(vector, type, 0, rows, to);
+  }
+
+  /** The same of rows [first, first + size). Decimals of up to 64 bits are whole numbers here. */
+  static void longs(FieldVector vector, DataType type, int first, int size, long[] to) {
+    if (size == 0) {
       return;
     }
-    long data = Vectors.data(vector);
-    if (vector instanceof BitVector) {
-      for (int row = 0; row < rows; row++) {
-        to[row] = Memory.getByte(data + (row >>> 3)) >>> (row & 7) & 1L;
-      }
-      return;
-    }
-    boolean signed = Kinds.signed(type);
-    switch (((BaseFixedWidthVector) vector).getTypeWidth()) {
+    int stride = ((BaseFixedWidthVector) vector).getTypeWidth();
+    long at = Vectors.data(vector) + (long) first * stride;
+    switch (Kinds.signed(type) ? stride : 0) {
       case 1 -> {
-        for (int row = 0; row < rows; row++) {
-          byte value = Memory.getByte(data + row);
-          to[row] = signed ? value : value & 0xFF;
+        for (int i = 0; i < size; i++) {
+          to[i] = Memory.getByte(at + i);
         }
       }
       case 2 -> {
-        for (int row = 0; row < rows; row++) {
-          short value = Memory.getShort(data + row * 2L);
-          to[row] = signed ? value : value & 0xFFFF;
+        for (int i = 0; i < size; i++) {
+          to[i] = Memory.getShort(at + i * 2L);
         }
       }
       case 4 -> {
-        for (int row = 0; row < rows; row++) {
-          int value = Memory.getInt(data + row * 4L);
-          to[row] = signed ? value : value & 0xFFFFFFFFL;
+        for (int i = 0; i < size; i++) {
+          to[i] = Memory.getInt(at + i * 4L);
         }
       }
-      default -> {
-        for (int row = 0; row < rows; row++) {
-          to[row] = Memory.getLong(data + row * 8L);
-        }
-      }
+      default -> KeyColumns.words(vector, first, size, to);
     }
   }
 
@@ -68,30 +60,36 @@ final class Numbers {
 
   /** The values of the first {@code rows} rows of a vector of floats of any width. */
   static void doubles(FieldVector vector, int rows, double[] to) {
-    if (rows == 0) {
+    doubles(vector, 0, rows, to);
+  }
+
+  /** The same of rows [first, first + size). */
+  static void doubles(FieldVector vector, int first, int size, double[] to) {
+    if (size == 0) {
       return;
     }
-    long data = Vectors.data(vector);
-    switch (((BaseFixedWidthVector) vector).getTypeWidth()) {
+    int stride = ((BaseFixedWidthVector) vector).getTypeWidth();
+    long at = Vectors.data(vector) + (long) first * stride;
+    switch (stride) {
       case 2 -> {
-        for (int row = 0; row < rows; row++) {
-          to[row] = Float.intBitsToFloat(Memory.getShort(data + row * 2L) << 16);
+        for (int i = 0; i < size; i++) {
+          to[i] = Float.intBitsToFloat(Memory.getShort(at + i * 2L) << 16);
         }
       }
       case 4 -> {
-        for (int row = 0; row < rows; row++) {
-          to[row] = Float.intBitsToFloat(Memory.getInt(data + row * 4L));
+        for (int i = 0; i < size; i++) {
+          to[i] = Float.intBitsToFloat(Memory.getInt(at + i * 4L));
         }
       }
       default -> {
-        for (int row = 0; row < rows; row++) {
-          to[row] = Double.longBitsToDouble(Memory.getLong(data + row * 8L));
+        for (int i = 0; i < size; i++) {
+          to[i] = Double.longBitsToDouble(Memory.getLong(at + i * 8L));
         }
       }
     }
   }
 
-  /** Fills an empty vector with {@code count} values, cut to its width. */
+  /** Fills an empty vector with {@code count} values, cut or widened to its width. */
   static void write(long[] values, int count, FieldVector to) {
     begin(to, count);
     long data = Vectors.data(to);
@@ -106,6 +104,10 @@ final class Numbers {
           case 1 -> Memory.putByte(data + i, (byte) values[i]);
           case 2 -> Memory.putShort(data + i * 2L, (short) values[i]);
           case 4 -> Memory.putInt(data + i * 4L, (int) values[i]);
+          case 16 -> {
+            Memory.putLong(data + i * 16L, values[i]);
+            Memory.putLong(data + i * 16L + 8, values[i] >> 63);
+          }
           default -> Memory.putLong(data + i * 8L, values[i]);
         }
       }

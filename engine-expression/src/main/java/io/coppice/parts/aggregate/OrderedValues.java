@@ -3,11 +3,9 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
-import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.column.Vectors;
 import org.apache.arrow.vector.FieldVector;
 
 /**
@@ -38,6 +36,11 @@ final class OrderedValues {
 
   /** Takes the values of rows; {@link #get} gives them. */
   void read(FieldVector vector, int rows) {
+    read(vector, 0, rows);
+  }
+
+  /** The same of the rows from {@code first} on, which are then counted from 0. */
+  void read(FieldVector vector, int first, int rows) {
     if (longs.length < rows) {
       longs = Heap.longs(rows);
     }
@@ -45,16 +48,12 @@ final class OrderedValues {
       if (doubles.length < rows) {
         doubles = Heap.doubles(rows);
       }
-      Numbers.doubles(vector, rows, doubles);
+      Numbers.doubles(vector, first, rows, doubles);
       for (int row = 0; row < rows; row++) {
         longs[row] = ordered(Double.doubleToRawLongBits(doubles[row]));
       }
-    } else if (type instanceof DecimalType) { // 16 bytes in vectors
-      for (int row = 0; row < rows; row++) {
-        longs[row] = Memory.getLong(Vectors.data(vector) + row * 16L);
-      }
     } else {
-      Numbers.longs(vector, type, rows, longs);
+      Numbers.longs(vector, type, first, rows, longs);
       for (int row = 0; row < rows; row++) {
         longs[row] ^= flip;
       }

@@ -7,8 +7,8 @@ import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
-import java.util.Arrays;
 import java.util.List;
+import java.util.function.IntFunction;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.complex.ListVector;
 
@@ -41,33 +41,36 @@ record QuantileLevels(
   /**
    * Fills an empty vector with the quantiles of groups.
    *
-   * @param sorted values of the groups one behind the other, which are sorted here
-   * @param ends where the values of each group end, from the second element on
+   * @param valuesOf the last segment of each group's values; null where it has none
    */
-  void write(FieldVector to, int groups, long[] sorted, int[] ends) {
+  void write(FieldVector to, int groups, IntFunction<Segment> valuesOf, Threads threads) {
     OrderedValues values = new OrderedValues(argument);
     int count = levels.size();
-    long[] whole = Heap.longs(groups * count);
+    long[] whole = Heap.longs(Math.multiplyExact(groups, count));
     double[] fractions = Heap.doubles(groups * count);
-    for (int group = 0; group < groups; group++) {
-      int from = ends[group];
-      int size = ends[group + 1] - from;
-      Arrays.sort(sorted, from, from + size);
-      for (int i = 0; i < count; i++) {
-        int place = group * count + i;
-        double level = levels.get(i);
-        if (size == 0) {
-          fractions[place] = exact && several ? 0 : Double.NaN; // as 26.7 has it
-        } else if (exact) {
-          long value = sorted[from + (level < 1 ? (int) (level * size) : size - 1)];
-          whole[place] = values.plain(value);
-          fractions[place] = values.number(value);
-        } else {
-          fractions[place] = between(values, sorted, from, size, level);
-          whole[place] = (long) fractions[place];
-        }
-      }
-    }
+    int stripes = Math.min(groups, threads.count() * 8);
+    threads.forEach(
+        stripes,
+        stripe -> {
+          Selection selection = new Selection();
+          for (int group = stripe; group < groups; group += stripes) {
+            long size = selection.among(valuesOf.apply(group));
+            for (int i = 0; i < count; i++) {
+              int place = group * count + i;
+              double level = levels.get(i);
+              if (size == 0) {
+                fractions[place] = exact && several ? 0 : Double.NaN; // as 26.7 has it
+              } else if (exact) {
+                long value = selection.at(level < 1 ? (long) (level * size) : size - 1);
+                whole[place] = values.plain(value);
+                fractions[place] = values.number(value);
+              } else {
+                fractions[place] = between(values, selection, size, level);
+                whole[place] = (long) fractions[place];
+              }
+            }
+          }
+        });
     write(to, groups, whole, fractions);
   }
 
@@ -99,14 +102,14 @@ record QuantileLevels(
   }
 
   private static double between(
-      OrderedValues values, long[] sorted, int from, int size, double level) {
+      OrderedValues values, Selection selection, long size, double level) {
     double index = Math.max(0, Math.min(size - 1.0, level * (size - 1)));
-    int left = (int) index;
-    int right = left + 1;
+    long left = (long) index;
+    long right = left + 1;
     if (right == size) {
-      return values.number(sorted[from + left]);
+      return values.number(selection.at(left));
     }
-    return values.number(sorted[from + left]) * (right - index)
-        + values.number(sorted[from + right]) * (index - left);
+    return values.number(selection.at(left)) * (right - index)
+        + values.number(selection.at(right)) * (index - left);
   }
 }

@@ -3,6 +3,7 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
 
@@ -13,19 +14,27 @@ import org.apache.arrow.vector.FieldVector;
  * the exact functions: how many values, and the values as they came.
  */
 final class Quantiles extends Aggregator {
+  private static final int FIRST_VALUES = 2;
+  private static final int MOST_VALUES = 1 << 14;
+
+  /** A segment and the header of its array. */
+  private static final int SEGMENT_BYTES = 40;
+
+  /** Fewer values are selected from sooner than another thread wakes up. */
+  private static final long PARALLEL_BYTES = 1 << 19;
+
+  private static final long[] NONE = new long[0];
+
   private final QuantileLevels levels;
   private final OrderedValues incoming;
 
-  /** Values in the order of signed longs. */
-  private long[] values = new long[0];
+  /** For each group the array that is being filled, how much of it is, and what came before. */
+  private long[][] open = new long[0][];
 
-  private int[] groupOf = new int[0];
-  private int used;
-
-  /** Values by groups, and where each group ends, from the second element on. */
-  private long[] arranged = new long[0];
-
-  private int[] ends = new int[1];
+  private int[] sizes = new int[0];
+  private Segment[] earlier = new Segment[0];
+  private long valueBytes;
+  private Threads threads = Threads.NONE;
 
   Quantiles(QuantileLevels levels) {
     super(levels.type());
@@ -34,84 +43,104 @@ final class Quantiles extends Aggregator {
   }
 
   @Override
-  void grow(int groups) {}
-
-  @Override
-  void take(List<FieldVector> arguments, int[] groups, int rows) {
-    reserve(used + rows);
-    incoming.read(arguments.get(0), rows);
-    for (int row = 0; row < rows; row++) {
-      if (groups[row] >= 0 && !incoming.isNaN(row)) {
-        add(groups[row], incoming.get(row));
-      }
+  void grow(int groups) {
+    int before = open.length;
+    if (groups > before) {
+      int size = capacity(before, groups);
+      open = Heap.copyOf(open, size);
+      Arrays.fill(open, before, size, NONE);
+      sizes = Heap.copyOf(sizes, size);
+      earlier = Heap.copyOf(earlier, size);
     }
   }
 
-  private void reserve(int wanted) {
-    if (wanted > values.length) {
-      int size = capacity(values.length, wanted);
-      values = Heap.copyOf(values, size);
-      groupOf = Heap.copyOf(groupOf, size);
+  @Override
+  void take(List<FieldVector> arguments, int[] groups, int rows) {
+    for (int first = 0; first < rows; first += KeyColumns.BLOCK) {
+      int size = Math.min(KeyColumns.BLOCK, rows - first);
+      incoming.read(arguments.get(0), first, size);
+      for (int i = 0; i < size; i++) {
+        if (groups[first + i] >= 0 && !incoming.isNaN(i)) {
+          add(groups[first + i], incoming.get(i));
+        }
+      }
     }
   }
 
   private void add(int group, long value) {
-    values[used] = value;
-    groupOf[used++] = group;
+    if (sizes[group] == open[group].length) {
+      int length = Math.max(FIRST_VALUES, Math.min(MOST_VALUES, 2 * sizes[group]));
+      seal(group);
+      open[group] = Heap.longs(length);
+      valueBytes += SEGMENT_BYTES + 8L * length;
+    }
+    open[group][sizes[group]++] = value;
   }
 
+  private void seal(int group) {
+    earlier[group] = all(group);
+    open[group] = NONE;
+    sizes[group] = 0;
+  }
+
+  private Segment all(int group) {
+    return sizes[group] == 0
+        ? earlier[group]
+        : new Segment(open[group], sizes[group], earlier[group]);
+  }
+
+  /** Values are not copied: arrays are shared, as far as they are filled. */
   @Override
   void absorb(Aggregator other, int[] groups) {
     Quantiles theirs = (Quantiles) other;
-    reserve(used + theirs.used);
-    for (int i = 0; i < theirs.used; i++) {
-      if (groups[theirs.groupOf[i]] >= 0) {
-        add(groups[theirs.groupOf[i]], theirs.values[i]);
+    for (int i = 0; i < groups.length; i++) {
+      int group = groups[i];
+      if (group >= 0) {
+        seal(group);
+        for (Segment segment : Segment.inOrder(theirs.all(i))) {
+          earlier[group] = new Segment(segment.values(), segment.size(), earlier[group]);
+          valueBytes += SEGMENT_BYTES + 8L * segment.values().length;
+        }
       }
-    }
-  }
-
-  @Override
-  void arrange(int groups) {
-    ends = Heap.ints(groups + 1);
-    for (int i = 0; i < used; i++) {
-      ends[groupOf[i] + 1]++;
-    }
-    for (int group = 0; group < groups; group++) {
-      ends[group + 1] += ends[group];
-    }
-    arranged = Heap.longs(used);
-    int[] next = Heap.copyOf(ends, groups);
-    for (int i = 0; i < used; i++) {
-      arranged[next[groupOf[i]]++] = values[i];
     }
   }
 
   @Override
   void save(int group, ByteWriter to) {
-    to.varUInt(ends[group + 1] - ends[group]);
-    for (int i = ends[group]; i < ends[group + 1]; i++) {
-      incoming.save(arranged[i], to);
+    List<Segment> segments = Segment.inOrder(all(group));
+    to.varUInt(segments.stream().mapToLong(Segment::size).sum());
+    for (Segment segment : segments) {
+      for (int i = 0; i < segment.size(); i++) {
+        incoming.save(segment.values()[i], to);
+      }
     }
   }
 
   @Override
   void load(int group, ByteReader from) {
     int count = from.count("values of a state", from.remaining() / levels.argument().widthBytes());
-    reserve(used + count);
     for (int i = 0; i < count; i++) {
       add(group, incoming.load(from));
     }
   }
 
   @Override
+  public void use(Threads given) {
+    threads = given;
+  }
+
+  @Override
+  public boolean ordered() {
+    return false;
+  }
+
+  @Override
   public long heapBytes() {
-    return 12L * values.length;
+    return 12L * open.length + valueBytes;
   }
 
   @Override
   void write(FieldVector to, int groups) {
-    arrange(groups);
-    levels.write(to, groups, arranged, ends);
+    levels.write(to, groups, this::all, valueBytes < PARALLEL_BYTES ? Threads.NONE : threads);
   }
 }

@@ -205,14 +205,10 @@ final class Reservoirs extends Aggregator {
 
   @Override
   void write(FieldVector to, int groups) {
-    int[] ends = Heap.ints(groups + 1);
-    for (int group = 0; group < groups; group++) {
-      ends[group + 1] = Math.addExact(ends[group], sample(group).size());
-    }
-    long[] values = Heap.longs(ends[groups]);
-    for (int group = 0; group < groups; group++) {
-      System.arraycopy(samples[group].values, 0, values, ends[group], samples[group].size());
-    }
-    levels.write(to, groups, values, ends);
+    levels.write(
+        to,
+        groups,
+        group -> new Segment(sample(group).values, sample(group).size(), null),
+        Threads.NONE);
   }
 }

@@ -21,6 +21,11 @@ final class SomeRows extends Wrapping {
   private final Said said;
 
   private boolean[] seen = new boolean[0];
+  private int groupCount;
+
+  /** All groups before this one have had a row. */
+  private int firstUnseen;
+
   private int[] chosen = new int[0];
   private long[] holds = new long[0];
 
@@ -58,6 +63,7 @@ final class SomeRows extends Wrapping {
   @Override
   void grow(int groups) {
     of.grow(groups);
+    groupCount = Math.max(groupCount, groups);
     if (groups > seen.length) {
       seen = Heap.copyOf(seen, capacity(seen.length, groups));
     }
@@ -78,9 +84,7 @@ final class SomeRows extends Wrapping {
         }
         Numbers.longs(conditions, PlainType.UINT8, rows, holds);
         for (int row = 0; row < rows; row++) {
-          if (holds[row] == 0) {
-            chosen[row] = -1;
-          }
+          chosen[row] |= (int) holds[row] - 1 >> 31;
         }
       }
       leaveOutNulls(conditions, rows);
@@ -90,20 +94,28 @@ final class SomeRows extends Wrapping {
     for (FieldVector argument : arguments) {
       leaveOutNulls(argument, rows);
     }
-    for (int row = 0; row < rows; row++) {
-      if (chosen[row] >= 0) {
-        seen[chosen[row]] = true;
-      }
-    }
+    see(rows);
     of.take(arguments, chosen, rows);
   }
 
+  private void see(int rows) {
+    while (firstUnseen < groupCount && seen[firstUnseen]) {
+      firstUnseen++;
+    }
+    for (int row = 0; row < rows && firstUnseen < groupCount; row++) {
+      int taken = ~chosen[row] >> 31;
+      seen[chosen[row] & taken] |= taken != 0;
+    }
+  }
+
   private void leaveOutNulls(FieldVector argument, int rows) {
-    if (argument.getField().isNullable() && argument.getNullCount() > 0) {
+    if (argument instanceof NullVector) {
+      Arrays.fill(chosen, 0, rows, -1);
+    } else if (argument.getField().isNullable() && argument.getNullCount() > 0) {
+      long valid = KeyColumns.validity(argument);
+      int[] to = chosen;
       for (int row = 0; row < rows; row++) {
-        if (argument.isNull(row)) {
-          chosen[row] = -1;
-        }
+        to[row] |= KeyColumns.bit(valid, row) - 1;
       }
     }
   }
@@ -150,6 +162,8 @@ final class SomeRows extends Wrapping {
   @Override
   public boolean clear() {
     Arrays.fill(seen, false);
+    groupCount = 0;
+    firstUnseen = 0;
     return of.clear();
   }
 

@@ -10,6 +10,7 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.FieldVector;
@@ -24,6 +25,9 @@ final class WideSums extends Aggregator {
   private final int words;
   private long[] sums = new long[0];
   private long[] counts = new long[0];
+
+  /** Whether there are several groups; the rows of a single one are added up in a register. */
+  private boolean several;
 
   private WideSums(DataType argument, DataType result, boolean average) {
     super(result);
@@ -47,6 +51,7 @@ final class WideSums extends Aggregator {
 
   @Override
   void grow(int groups) {
+    several |= groups > 1;
     if (groups > counts.length) {
       int size = capacity(counts.length, groups);
       sums = Heap.copyOf(sums, Math.multiplyExact(size, words));
@@ -56,30 +61,62 @@ final class WideSums extends Aggregator {
 
   @Override
   void take(List<FieldVector> arguments, int[] groups, int rows) {
+    if (rows == 0 || counts.length == 0) {
+      return;
+    }
     FieldVector vector = arguments.get(0);
-    long data = rows == 0 ? 0 : Vectors.data(vector);
+    long data = Vectors.data(vector);
     int stride = ((BaseFixedWidthVector) vector).getTypeWidth();
-    for (int row = 0; row < rows; row++) {
-      int group = groups[row];
-      if (group < 0) {
-        continue;
-      }
-      counts[group]++;
-      long at = data + (long) row * stride;
-      if (words == 2) {
-        int place = group * 2;
-        long low = Memory.getLong(at);
-        long high = stride == 8 ? low >> 63 : Memory.getLong(at + 8);
-        long sum = sums[place] + low;
-        sums[place] = sum;
-        sums[place + 1] += high + (Long.compareUnsigned(sum, low) < 0 ? 1 : 0);
-      } else {
+    if (words > 2) {
+      for (int row = 0; row < rows; row++) {
         long carry = 0;
-        for (int word = 0; word < words; word++) {
-          carry = add(group * words + word, Memory.getLong(at + word * 8L), carry);
+        for (int word = 0; word < words && groups[row] >= 0; word++) {
+          long value = Memory.getLong(data + (long) row * stride + word * 8L);
+          carry = add(groups[row] * words + word, value, carry);
         }
       }
+    } else if (several) {
+      addToSeveral(data, stride, groups, rows);
+    } else {
+      addToOne(data, stride, groups, rows);
     }
+    if (average) {
+      Counts.count(groups, rows, several, counts);
+    }
+  }
+
+  private void addToSeveral(long data, int stride, int[] groups, int rows) {
+    long[] to = sums;
+    for (int row = 0; row < rows; row++) {
+      if (groups[row] >= 0) {
+        long at = data + (long) row * stride;
+        int place = groups[row] * 2;
+        long low = Memory.getLong(at);
+        long high = stride == 8 ? low >> 63 : Memory.getLong(at + 8);
+        long before = to[place];
+        to[place] = before + low;
+        to[place + 1] += high + carry(before, low);
+      }
+    }
+  }
+
+  private void addToOne(long data, int stride, int[] groups, int rows) {
+    long lowSum = sums[0];
+    long highSum = sums[1];
+    for (int row = 0; row < rows; row++) {
+      long at = data + (long) row * stride;
+      long low = Memory.getLong(at) & ~groups[row];
+      long high = stride == 8 ? low >> 63 : Memory.getLong(at + 8) & ~groups[row];
+      highSum += high + carry(lowSum, low);
+      lowSum += low;
+    }
+    sums[0] = lowSum;
+    sums[1] = highSum;
+  }
+
+  /** The 65th bit of a sum. */
+  private static long carry(long a, long b) {
+    return (a & b | (a | b) & ~(a + b)) >>> 63;
   }
 
   private long add(int place, long value, long carry) {
@@ -127,6 +164,18 @@ final class WideSums extends Aggregator {
   }
 
   @Override
+  public boolean clear() {
+    Arrays.fill(sums, 0);
+    Arrays.fill(counts, 0);
+    return true;
+  }
+
+  @Override
+  public boolean ordered() {
+    return false;
+  }
+
+  @Override
   public long heapBytes() {
     return 8L * sums.length + 8L * counts.length;
   }
@@ -150,6 +199,13 @@ final class WideSums extends Aggregator {
   }
 
   private double sum(int group) {
+    long low = sums[group * words];
+    boolean small = words == 2 && sums[group * 2 + 1] == low >> 63 && argument != PlainType.UINT128;
+    double whole = small ? (double) low : large(group);
+    return argument instanceof DecimalType decimal ? whole / Math.pow(10, decimal.scale()) : whole;
+  }
+
+  private double large(int group) {
     byte[] bytes = new byte[words * 8];
     for (int i = 0; i < bytes.length; i++) {
       long word = sums[group * words + words - 1 - i / 8];
@@ -157,7 +213,6 @@ final class WideSums extends Aggregator {
     }
     boolean unsigned = argument == PlainType.UINT128 || argument == PlainType.UINT256;
     BigInteger value = unsigned ? new BigInteger(1, bytes) : new BigInteger(bytes);
-    double whole = new BigDecimal(value).doubleValue();
-    return argument instanceof DecimalType decimal ? whole / Math.pow(10, decimal.scale()) : whole;
+    return new BigDecimal(value).doubleValue();
   }
 }

@@ -33,6 +33,16 @@ abstract class Wrapping extends Aggregator {
   }
 
   @Override
+  public void use(Threads given) {
+    of.use(given);
+  }
+
+  @Override
+  public void compact() {
+    of.compact();
+  }
+
+  @Override
   public boolean ordered() {
     return of.ordered();
   }

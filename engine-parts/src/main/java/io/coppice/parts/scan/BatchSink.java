@@ -8,6 +8,14 @@ public interface BatchSink extends AutoCloseable {
   /** Takes rows, one at least, which are borrowed for the call. */
   void add(VectorSchemaRoot batch) throws IOException;
 
+  /** Is told the number of the run, from 0, before its first batch. */
+  default void begin(int run) {}
+
+  /** Whether it wants no more of the run's batches. */
+  default boolean full() {
+    return false;
+  }
+
   @Override
   void close();
 }

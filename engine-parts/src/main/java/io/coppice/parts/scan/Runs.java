@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -39,13 +38,15 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
   private final Schema schema;
   private final Supplier<GranuleReader> readers;
   private final Supplier<S> sinks;
-  private final Iterator<List<GranuleReader.Task>> runs;
+  private final List<GranuleReader.Task> tasks;
+  private final List<List<GranuleReader.Task>> runs;
   private final Optional<Executor> executor;
   private final int ahead;
   private final ScanReport chosen;
   private final Deque<CompletableFuture<S>> running = new ArrayDeque<>();
   private final ConcurrentLinkedDeque<GranuleReader> free = new ConcurrentLinkedDeque<>();
   private final ConcurrentLinkedDeque<GranuleReader> all = new ConcurrentLinkedDeque<>();
+  private int begun;
   private volatile boolean stopped;
   private boolean closed;
 
@@ -63,21 +64,44 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
       Optional<Executor> executor,
       int ahead,
       ScanReport chosen) {
+    this(
+        allocator,
+        lease,
+        schema,
+        readers,
+        sinks,
+        tasks,
+        Math.max(FEWEST_BATCHES, (tasks.size() + RUNS - 1) / RUNS),
+        executor,
+        ahead,
+        chosen);
+  }
+
+  private Runs(
+      BufferAllocator allocator,
+      AutoCloseable lease,
+      Schema schema,
+      Supplier<GranuleReader> readers,
+      Supplier<S> sinks,
+      List<GranuleReader.Task> tasks,
+      int runBatches,
+      Optional<Executor> executor,
+      int ahead,
+      ScanReport chosen) {
     this.allocator = allocator;
     this.lease = lease;
     this.schema = schema;
     this.readers = readers;
     this.sinks = sinks;
-    List<List<GranuleReader.Task>> cut = cut(tasks);
-    this.runs = cut.iterator();
+    this.tasks = tasks;
+    this.runs = cut(tasks, runBatches);
     // What is one run is done sooner by the thread that waits for it.
-    this.executor = cut.size() > 1 ? executor : Optional.empty();
+    this.executor = runs.size() > 1 ? executor : Optional.empty();
     this.ahead = ahead;
     this.chosen = chosen;
   }
 
-  private static List<List<GranuleReader.Task>> cut(List<GranuleReader.Task> tasks) {
-    int size = Math.max(FEWEST_BATCHES, (tasks.size() + RUNS - 1) / RUNS);
+  private static List<List<GranuleReader.Task>> cut(List<GranuleReader.Task> tasks, int size) {
     List<List<GranuleReader.Task>> runs = new ArrayList<>();
     for (int from = 0; from < tasks.size(); from += size) {
       runs.add(tasks.subList(from, Math.min(tasks.size(), from + size)));
@@ -85,13 +109,42 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
     return runs;
   }
 
+  /** How many runs there are. */
+  public int count() {
+    return runs.size();
+  }
+
+  /**
+   * Gives up these runs, and begins again with the same rows. The caller closes the new runs before
+   * these.
+   *
+   * @param runBatches batches of each new run
+   */
+  public <T extends BatchSink> Runs<T> again(Supplier<T> others, int runBatches)
+      throws IOException {
+    stop();
+    Closing.all(List.copyOf(all));
+    all.clear();
+    return new Runs<>(
+        allocator.newChildAllocator("scan", 0, Long.MAX_VALUE),
+        () -> {},
+        schema,
+        readers,
+        others,
+        tasks,
+        runBatches,
+        executor,
+        ahead,
+        chosen);
+  }
+
   /** What the next run's batches went into; the caller closes it. Empty at the end. */
   public Optional<S> next() throws IOException {
-    if (closed) {
+    if (stopped) {
       throw new IllegalStateException("the scan is closed");
     }
-    while (running.size() < ahead && runs.hasNext()) {
-      List<GranuleReader.Task> run = runs.next();
+    while (running.size() < (executor.isPresent() ? ahead : 1) && begun < runs.size()) {
+      int run = begun++;
       running.add(
           executor.isPresent()
               ? CompletableFuture.supplyAsync(() -> work(run), executor.get())
@@ -105,12 +158,14 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
     return Optional.of(done);
   }
 
-  private S work(List<GranuleReader.Task> run) {
+  private S work(int number) {
+    List<GranuleReader.Task> run = runs.get(number);
     S sink = sinks.get();
     List<FieldVector> vectors =
         schema.getFields().stream().map(f -> f.createVector(allocator)).toList();
     boolean done = false;
     try (VectorSchemaRoot root = new VectorSchemaRoot(schema, vectors, 0)) {
+      sink.begin(number);
       GranuleReader reader = free.pollFirst();
       if (reader == null) {
         reader = readers.get();
@@ -118,7 +173,7 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
       }
       try {
         for (GranuleReader.Task task : run) {
-          if (stopped) {
+          if (stopped || sink.full()) {
             break;
           }
           if (reader.fill(task, root) > 0) {
@@ -154,12 +209,7 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
     return Limits.report(chosen, rows, 0, compressed, uncompressed);
   }
 
-  @Override
-  public void close() throws IOException {
-    if (closed) {
-      return;
-    }
-    closed = true;
+  private void stop() {
     stopped = true;
     for (CompletableFuture<S> future : running) {
       try {
@@ -169,6 +219,15 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
       }
     }
     running.clear();
+  }
+
+  @Override
+  public void close() throws IOException {
+    if (closed) {
+      return;
+    }
+    closed = true;
+    stop();
     List<AutoCloseable> owned = new ArrayList<>(all);
     owned.add(lease);
     owned.add(allocator);

@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.expression.TypedExpression;
 import java.io.IOException;
@@ -7,14 +8,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
- * A row for each group of rows: the keys, then the results of aggregate functions. Groups come in
- * the order in which they first appear; without keys there is one, also of no rows. States of parts
- * of the rows are put together in the order of the rows, so that float sums do not depend on
- * threads.
+ * A row for each group of rows: the keys, then the results of aggregate functions. Without keys
+ * there is one, also of no rows. Few groups come in the order in which they first appear, many in
+ * the order of their {@linkplain PartitionedStates partitions}. States of parts of the rows are put
+ * together in the order of the rows, so that float sums do not depend on threads.
  */
 public final class GroupRows implements Rows {
   /** An aggregate function and what it is applied to. */
@@ -27,8 +28,14 @@ public final class GroupRows implements Rows {
 
   /** States of the groups of all rows; the caller closes them. */
   public interface States extends AutoCloseable {
-    /** The states of the rows, called once. */
+    /** The states of the first groups, called once. */
     GroupStates take() throws IOException;
+
+    /** Takes over the states that were given last, and gives those of further groups. */
+    default Optional<GroupStates> more(GroupStates used) throws IOException {
+      used.close();
+      return Optional.empty();
+    }
 
     @Override
     void close() throws IOException;
@@ -37,8 +44,9 @@ public final class GroupRows implements Rows {
   private final States from;
   private final List<OutputColumn> columns = new ArrayList<>();
   private Optional<GroupStates> states = Optional.empty();
+  private Schema schema;
   private VectorSchemaRoot batch;
-  private boolean done;
+  private boolean begun;
 
   public GroupRows(States from, List<OutputColumn> keyColumns, List<Aggregate> aggregates) {
     this.from = from;
@@ -50,33 +58,18 @@ public final class GroupRows implements Rows {
 
   /** The states of the rows of a chain, which is taken over. */
   public static States ofRows(
+      Rows rows, List<TypedExpression> keys, List<Aggregate> aggregates, GroupResources resources) {
+    return new ChainStates(rows, new Grouping(keys, aggregates), resources);
+  }
+
+  /** The same on one thread and in memory. */
+  public static States ofRows(
       Rows rows,
       List<TypedExpression> keys,
       List<Aggregate> aggregates,
       BufferAllocator allocator) {
-    return new States() {
-      @Override
-      public GroupStates take() throws IOException {
-        GroupStates states = new GroupStates(keys, aggregates, allocator);
-        boolean done = false;
-        try {
-          while (rows.next()) {
-            states.add(rows.batch());
-          }
-          done = true;
-          return states;
-        } finally {
-          if (!done) {
-            states.close();
-          }
-        }
-      }
-
-      @Override
-      public void close() throws IOException {
-        rows.close();
-      }
-    };
+    ReadProgress read = new ReadProgress(Cancellation.current(), () -> {});
+    return ofRows(rows, keys, aggregates, GroupResources.inMemory(read, allocator));
   }
 
   @Override
@@ -86,17 +79,21 @@ public final class GroupRows implements Rows {
 
   @Override
   public boolean next() throws IOException {
-    if (done) {
+    do {
+      Optional<GroupStates> used = states;
+      states = Optional.empty();
+      if (!begun) {
+        begun = true;
+        states = Optional.of(from.take());
+      } else if (used.isPresent()) {
+        states = from.more(used.get());
+      }
+    } while (states.isPresent() && states.get().count() == 0);
+    if (states.isEmpty()) {
       return false;
     }
-    done = true;
-    GroupStates all = from.take();
-    states = Optional.of(all);
-    if (all.count() == 0) {
-      return false;
-    }
-    List<FieldVector> vectors = all.finish();
-    batch = Batches.of(Batches.schema(columns), vectors, all.count());
+    schema = schema == null ? Batches.schema(columns) : schema;
+    batch = Batches.of(schema, states.get().finish(), states.get().count());
     return true;
   }
 

@@ -3,6 +3,7 @@ package io.coppice.query.exec;
 import io.coppice.parts.aggregate.Aggregator;
 import io.coppice.parts.aggregate.Groups;
 import io.coppice.parts.aggregate.Reserved;
+import io.coppice.parts.aggregate.Threads;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.scan.BatchSink;
@@ -18,102 +19,244 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  * be added as they are. Confined to one thread at a time.
  */
 public final class GroupStates implements BatchSink {
-  private final List<TypedExpression> keys;
-  private final List<GroupRows.Aggregate> aggregates;
+  /** States are compacted above this size at the latest. */
+  private static final long MOST_LOOSE_BYTES = 256L << 20;
+
+  /** The first runs of a scan show whether it has few groups. */
+  private static final int TRIAL_RUNS = 2;
+
+  /** Groups that each of the first batches of those runs may add, and still be few. */
+  private static final int[] TRIAL_GROUPS = {24_000, 40_000};
+
+  /** Without keys all rows are of the group 0; nobody changes the array. */
+  private static final int[] ZEROS = new int[1 << 17];
+
+  private final Grouping grouping;
   private final BufferAllocator allocator;
   private final Groups groups;
   private final Reserved reserved;
   private final List<Aggregator> states = new ArrayList<>();
   private final List<FieldVector> results = new ArrayList<>();
-  private int[] noKeys = new int[0];
+  private List<FieldVector> finished;
+  private Threads threads = Threads.NONE;
+  private long looseBytes = MOST_LOOSE_BYTES;
+  private long compactedBytes;
+  private long heapBytes;
+  private long mostBytes = Long.MAX_VALUE;
+  private boolean onTrial;
+  private int trialBatch = TRIAL_GROUPS.length;
+  private boolean full;
+  private long rowCount;
 
   /** States of no rows; memory is taken of an allocator that any thread may use. */
   public GroupStates(
       List<TypedExpression> keys, List<GroupRows.Aggregate> aggregates, BufferAllocator allocator) {
-    this.keys = keys;
-    this.aggregates = aggregates;
-    this.allocator = allocator;
+    this(new Grouping(keys, aggregates), allocator);
+  }
+
+  GroupStates(Grouping grouping, BufferAllocator parent) {
+    this.grouping = grouping;
+    this.allocator = parent.newChildAllocator("groups", 0, Long.MAX_VALUE);
     this.reserved = new Reserved(allocator, "GROUP BY");
-    this.groups = new Groups(keys.stream().map(TypedExpression::type).toList(), allocator);
-    for (GroupRows.Aggregate aggregate : aggregates) {
+    this.groups = grouping.keyed() ? new Groups(grouping.keyTypes(), allocator) : null;
+    for (GroupRows.Aggregate aggregate : grouping.aggregates()) {
       states.add(aggregate.function().create(allocator));
     }
   }
 
+  Grouping grouping() {
+    return grouping;
+  }
+
+  /** Lets the functions use threads, and put off work that takes up to so much memory. */
+  void use(Threads given, long spareBytes) {
+    threads = given;
+    looseBytes = Math.min(MOST_LOOSE_BYTES, spareBytes);
+    states.forEach(state -> state.use(given));
+  }
+
+  /**
+   * Makes it {@link #full} above this size.
+   *
+   * @param trying and also if the first rows of a scan have many groups
+   */
+  void expectFew(long sizeBytes, boolean trying) {
+    mostBytes = sizeBytes;
+    onTrial = trying;
+  }
+
+  @Override
+  public void begin(int run) {
+    trialBatch = onTrial && run < TRIAL_RUNS ? 0 : TRIAL_GROUPS.length;
+  }
+
+  /** Whether it has given up; its states are then of no use. */
+  @Override
+  public boolean full() {
+    return full;
+  }
+
   @Override
   public void add(VectorSchemaRoot rows) {
-    int count = rows.getRowCount();
     try (Evaluation evaluation = new Evaluation(rows, allocator)) {
-      int[] of = keys.isEmpty() ? oneGroup(count) : groups.of(evaluation.of(keys), count);
-      for (int i = 0; i < states.size(); i++) {
-        states.get(i).add(evaluation.of(aggregates.get(i).arguments()), of, count, count());
-      }
+      add(evaluation.of(grouping.inputs()), rows.getRowCount());
     }
+    full |= sizeBytes() > mostBytes;
+  }
+
+  /** Adds rows, given as the vectors of the {@linkplain Grouping#inputs inputs}. */
+  void add(List<FieldVector> inputs, int rows) {
+    int most = trialBatch < TRIAL_GROUPS.length ? TRIAL_GROUPS[trialBatch++] : Integer.MAX_VALUE;
+    int[] of = groups == null ? oneGroup(rows) : groups.of(grouping.keys(inputs), rows, most);
+    if (count() > most) {
+      full = true;
+      return;
+    }
+    for (int i = 0; i < states.size(); i++) {
+      states.get(i).add(grouping.arguments(i, inputs), of, rows, count());
+    }
+    rowCount += rows;
     reserve();
   }
 
   /** Adds the groups of rows that come behind; {@code later} stays as it is. */
   public void add(GroupStates later) {
-    int[] of = keys.isEmpty() ? oneGroup(1) : groups.of(later.groups.keys(), later.groups.count());
+    int[] of = groups == null ? ZEROS : groups.of(later.keys(), later.count());
     // What is merged needs an entry for each group, and no more.
-    int[] mapping = Arrays.copyOf(of, later.count());
+    merge(later, Arrays.copyOf(of, later.count()));
+    rowCount += later.rowCount;
+  }
+
+  /**
+   * Adds some groups of other states.
+   *
+   * @param mapping -1 for each group of the other, before and afterwards
+   */
+  void add(GroupStates other, int[] chosen, int[] mapping) {
+    List<FieldVector> keys = Batches.take(other.keys(), chosen, chosen.length, allocator);
+    try {
+      int[] of = groups.of(keys, chosen.length);
+      for (int i = 0; i < chosen.length; i++) {
+        mapping[chosen[i]] = of[i];
+      }
+      merge(other, mapping);
+    } finally {
+      Vectors.close(keys);
+      for (int group : chosen) {
+        mapping[group] = -1;
+      }
+    }
+  }
+
+  private void merge(GroupStates other, int[] mapping) {
     for (int i = 0; i < states.size(); i++) {
-      states.get(i).merge(later.states.get(i), mapping, count());
+      states.get(i).merge(other.states.get(i), mapping, count());
     }
     reserve();
   }
 
-  /** Forgets all groups and keeps the memory; false when it can't, and this is of no use then. */
+  /** Forgets all groups and keeps what memory it can; always true. */
   public boolean clear() {
-    groups.clear();
-    return states.stream().allMatch(Aggregator::clear);
+    dropResults();
+    if (groups != null) {
+      groups.clear();
+    }
+    for (int i = 0; i < states.size(); i++) {
+      if (!states.get(i).clear()) {
+        states.get(i).close();
+        states.set(i, grouping.aggregates().get(i).function().create(allocator));
+        states.get(i).use(threads);
+      }
+    }
+    rowCount = 0;
+    compactedBytes = 0;
+    return true;
   }
 
   /** Whether the results depend on the order in which rows are added or states merged. */
   public boolean ordered() {
-    return !keys.isEmpty() || states.stream().anyMatch(Aggregator::ordered);
+    return groups != null || states.stream().anyMatch(Aggregator::ordered);
   }
 
   private void reserve() {
-    long bytes = keys.isEmpty() ? 0 : groups.heapBytes();
+    long bytes = stateBytes();
+    if (bytes > looseBytes && bytes > 2 * compactedBytes) {
+      compact();
+      bytes = compactedBytes;
+    }
+    heapBytes = Math.max(heapBytes, bytes + (groups == null ? 0 : groups.heapBytes()));
+    reserved.growTo(heapBytes);
+  }
+
+  private long stateBytes() {
+    long bytes = 0;
     for (Aggregator state : states) {
       bytes += state.heapBytes();
     }
-    reserved.growTo(bytes);
+    return bytes;
+  }
+
+  private void compact() {
+    states.forEach(Aggregator::compact);
+    compactedBytes = stateBytes();
+  }
+
+  /** The memory that it holds, on the heap and off it. */
+  long sizeBytes() {
+    return allocator.getAllocatedMemory();
+  }
+
+  /** The part of that on the heap. */
+  long heapBytes() {
+    return heapBytes;
+  }
+
+  /** How many rows were added. */
+  long rowCount() {
+    return rowCount;
   }
 
   /** How many groups there are; without keys there is one, also of no rows. */
   public int count() {
-    return keys.isEmpty() ? 1 : groups.count();
+    return groups == null ? 1 : groups.count();
   }
 
-  /** Without keys all rows are of the group 0; nobody changes the array. */
-  private int[] oneGroup(int rows) {
-    if (noKeys.length < rows) {
-      noKeys = new int[rows];
-    }
-    return noKeys;
+  /** The keys, a row a group. */
+  List<FieldVector> keys() {
+    return groups == null ? List.of() : groups.keys();
   }
 
-  /** The keys and the results, a row a group; owned here. */
+  private static int[] oneGroup(int rows) {
+    return rows <= ZEROS.length ? ZEROS : new int[rows];
+  }
+
+  /** The keys and the results, a row a group; owned here, and the same when asked again. */
   public List<FieldVector> finish() {
-    List<FieldVector> vectors = new ArrayList<>();
-    if (!keys.isEmpty()) {
-      vectors.addAll(groups.keys());
+    if (finished == null) {
+      List<FieldVector> vectors = new ArrayList<>(keys());
+      for (int i = 0; i < states.size(); i++) {
+        results.add(states.get(i).finish(grouping.aggregates().get(i).name(), count(), allocator));
+      }
+      vectors.addAll(results);
+      finished = vectors;
     }
-    for (int i = 0; i < states.size(); i++) {
-      results.add(states.get(i).finish(aggregates.get(i).name(), count(), allocator));
-    }
-    vectors.addAll(results);
-    return vectors;
+    return finished;
+  }
+
+  private void dropResults() {
+    Vectors.close(results);
+    results.clear();
+    finished = null;
   }
 
   @Override
   public void close() {
-    Vectors.close(results);
-    results.clear();
+    dropResults();
     states.forEach(Aggregator::close);
-    groups.close();
+    if (groups != null) {
+      groups.close();
+    }
     reserved.close();
+    allocator.close();
   }
 }

@@ -11,7 +11,7 @@ import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
-/** So many rows for each value of some columns, after so many: LIMIT BY, and DISTINCT with one. */
+/** So many rows for each value of some columns, after so many: LIMIT BY. */
 public final class LimitByRows extends PickRows {
   private final int[] keys;
   private final long limit;
@@ -28,7 +28,7 @@ public final class LimitByRows extends PickRows {
     this.keys = keys;
     this.limit = limit;
     this.offset = offset;
-    this.reserved = new Reserved(allocator, "DISTINCT or LIMIT BY");
+    this.reserved = new Reserved(allocator, "LIMIT BY");
     this.groups =
         new Groups(
             Arrays.stream(keys).mapToObj(key -> from.columns().get(key).type()).toList(),

@@ -1,17 +1,46 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.error.Closing;
+import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.Runs;
 import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.function.Supplier;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
- * The states of groups over the runs of a scan, put together in the order of the rows. What was put
- * together is cleared and serves another run, so that tables do not grow anew in each. Where no
- * order matters, a run adds to the states of one that is done.
+ * The states of groups over the runs of a scan.
+ *
+ * <p>While groups are few, each run has its own states, and these are put together in the order of
+ * the rows. What was put together is cleared and serves another run, so that tables do not grow
+ * anew in each. Where no order matters, a run adds to the states of one that is done.
+ *
+ * <p>When groups turn out to be many or large, the scan begins again and {@linkplain
+ * PartitionedStates partitions} its rows. That mostly shows in the first batch. The number of
+ * groups at which it happens does not depend on threads.
  */
 public final class RunStates implements GroupRows.States {
+  /** More groups than this are many, whatever has been done so far. */
+  private static final int MOST_GROUPS = 2 << 20;
+
+  /** And more than this, early in a scan, if they have few rows each. */
+  private static final int MOST_EARLY_GROUPS = 1 << 17;
+
+  private static final int FEWEST_ROWS_OF_GROUP = 5;
+
+  /** Batches of a run whose rows are partitioned; they are held until the run is taken. */
+  private static final int PARTITIONED_BATCHES = 4;
+
+  /** Below this limit such runs have one batch. */
+  private static final long AMPLE_BYTES = 512L << 20;
+
   /** Opens the runs of a scan, whose sinks it is given. */
   public interface Source {
     /** Empty when the source has no runs. */
@@ -19,24 +48,40 @@ public final class RunStates implements GroupRows.States {
   }
 
   private final Supplier<GroupStates> make;
+  private final GroupResources resources;
   private final ReadProgress counter;
-  private final ConcurrentLinkedDeque<GroupStates> idle = new ConcurrentLinkedDeque<>();
+  private final Deque<GroupStates> idle = new ConcurrentLinkedDeque<>();
+  private final Deque<Chunk.Maker> makers = new ConcurrentLinkedDeque<>();
+  private long limitBytes = Long.MAX_VALUE;
   private Runs<GroupStates> runs;
+  private Runs<Scattered> again;
+  private PartitionedStates many;
   private long rowsCounted;
   private long bytesCounted;
 
-  private RunStates(Supplier<GroupStates> make, ReadProgress counter) {
+  /** {@code resources} is null where groups are never partitioned. */
+  private RunStates(Supplier<GroupStates> make, GroupResources resources, ReadProgress counter) {
     this.make = make;
+    this.resources = resources;
     this.counter = counter;
   }
 
   /** The states over a source that has runs; empty when it has none. */
   public static Optional<RunStates> of(
+      Source source, Supplier<GroupStates> make, GroupResources resources) throws IOException {
+    return new RunStates(make, resources, resources.read()).open(source);
+  }
+
+  /** The same in memory, and without partitions. */
+  public static Optional<RunStates> of(
       Source source, Supplier<GroupStates> make, ReadProgress counter) throws IOException {
-    RunStates states = new RunStates(make, counter);
-    Optional<Runs<GroupStates>> runs = source.open(states::sink);
-    states.runs = runs.orElse(null);
-    return runs.map(opened -> states);
+    return new RunStates(make, null, counter).open(source);
+  }
+
+  private Optional<RunStates> open(Source source) throws IOException {
+    Optional<Runs<GroupStates>> opened = source.open(this::sink);
+    runs = opened.orElse(null);
+    return opened.map(present -> this);
   }
 
   /** Rows that pass and are in no run, as only their number is wanted. */
@@ -47,17 +92,28 @@ public final class RunStates implements GroupRows.States {
   /** Called by the threads that work off runs. */
   private GroupStates sink() {
     GroupStates states = idle.pollFirst();
-    return states == null ? make.get() : states;
+    if (states != null) {
+      return states;
+    }
+    states = make.get();
+    if (resources != null) {
+      states.use(resources.threads(), limitBytes / 32);
+      if (states.grouping().keyed()) {
+        states.expectFew(limitBytes / 8, runs.count() > 1);
+      }
+    }
+    return states;
   }
 
-  private Optional<GroupStates> next() throws IOException {
-    Optional<GroupStates> next = runs.next();
-    long rows = runs.report().rowsRead();
-    long bytes = runs.report().uncompressedBytes();
+  private <S extends BatchSink> Optional<S> next(Runs<S> from) throws IOException {
+    Optional<S> next = from.next();
+    // Rows that are read a second time count once.
+    long rows = Math.max(rowsCounted, from.report().rowsRead());
+    long bytes = Math.max(bytesCounted, from.report().uncompressedBytes());
     try {
       counter.add(rows - rowsCounted, bytes - bytesCounted);
     } catch (RuntimeException e) { // the statement was killed, or its time is over
-      next.ifPresent(GroupStates::close);
+      next.ifPresent(BatchSink::close);
       throw e;
     }
     rowsCounted = rows;
@@ -67,32 +123,62 @@ public final class RunStates implements GroupRows.States {
 
   @Override
   public GroupStates take() throws IOException {
-    Optional<GroupStates> first = next();
+    limitBytes = resources == null ? Long.MAX_VALUE : resources.threshold().bytes();
+    Optional<GroupStates> first = next(runs);
     if (first.isEmpty()) {
       return make.get();
     }
     GroupStates states = first.get();
-    boolean done = false;
+    boolean few = false;
     try {
-      boolean ordered = states.ordered();
-      for (Optional<GroupStates> more = next(); more.isPresent(); more = next()) {
-        if (ordered) {
-          merge(states, more.get());
-        } else {
-          idle.addFirst(more.get());
-        }
-      }
-      // With an order, what is idle is cleared and of no more use.
-      while (!ordered && !idle.isEmpty()) {
-        merge(states, idle.removeFirst());
-      }
-      done = true;
-      return states;
+      few = !states.full() && mergeRuns(states);
     } finally {
-      if (!done) {
+      if (!few) {
         states.close();
       }
     }
+    return few ? states : partitioned(states.grouping());
+  }
+
+  /** Adds all further runs to the first; false if the groups are many or large. */
+  private boolean mergeRuns(GroupStates states) throws IOException {
+    boolean ordered = states.ordered();
+    if (resources != null) {
+      states.use(resources.threads(), limitBytes / 8);
+    }
+    int merged = 1;
+    for (Optional<GroupStates> more = next(runs); more.isPresent(); more = next(runs)) {
+      if (more.get().full()) {
+        more.get().close();
+        return false;
+      }
+      if (!ordered) {
+        idle.addFirst(more.get());
+        continue;
+      }
+      merge(states, more.get());
+      if (++merged < runs.count() && tooMany(states, merged)) {
+        return false;
+      }
+    }
+    // With an order, what is idle is cleared and of no more use.
+    while (!ordered && !idle.isEmpty()) {
+      merge(states, idle.removeFirst());
+    }
+    dropIdle();
+    return true;
+  }
+
+  private boolean tooMany(GroupStates states, int mergedRuns) {
+    int groups = states.count();
+    boolean early = 4 * mergedRuns <= runs.count();
+    return resources != null
+        && states.grouping().keyed()
+        && (states.sizeBytes() > limitBytes / 2
+            || groups > MOST_GROUPS
+            || (early
+                && groups > MOST_EARLY_GROUPS
+                && groups > states.rowCount() / FEWEST_ROWS_OF_GROUP));
   }
 
   private void merge(GroupStates states, GroupStates later) {
@@ -109,13 +195,74 @@ public final class RunStates implements GroupRows.States {
     }
   }
 
+  /** Reads all rows into partitions, and gives the states of the first. */
+  private GroupStates partitioned(Grouping grouping) throws IOException {
+    int bits = PartitionedStates.bitsFor(runs.report().rowsChosen());
+    boolean brief = limitBytes < AMPLE_BYTES || runs.count() < 2 * PARTITIONED_BATCHES;
+    again = runs.again(() -> new Scattered(grouping, bits), brief ? 1 : PARTITIONED_BATCHES);
+    dropIdle();
+    many = new PartitionedStates(grouping, bits, limitBytes, resources);
+    for (Optional<Scattered> run = next(again); run.isPresent(); run = next(again)) {
+      try (Scattered scattered = run.get()) {
+        while (!scattered.chunks.isEmpty()) {
+          many.add(scattered.chunks.remove());
+        }
+      }
+    }
+    return many.next().orElseThrow();
+  }
+
+  /** The batches of a run, each ordered by partitions. */
+  private final class Scattered implements BatchSink {
+    private final Grouping grouping;
+    private final int bits;
+    private final Deque<Chunk> chunks = new ArrayDeque<>();
+
+    Scattered(Grouping grouping, int bits) {
+      this.grouping = grouping;
+      this.bits = bits;
+    }
+
+    @Override
+    public void add(VectorSchemaRoot batch) {
+      BufferAllocator allocator = resources.allocator();
+      Chunk.Maker maker = makers.pollFirst();
+      maker = maker == null ? new Chunk.Maker(bits) : maker;
+      try (Evaluation evaluation = new Evaluation(batch, allocator)) {
+        List<FieldVector> inputs = evaluation.of(grouping.inputs());
+        chunks.add(maker.of(grouping.keys(inputs), inputs, batch.getRowCount(), allocator));
+      }
+      makers.addFirst(maker);
+    }
+
+    @Override
+    public void close() {
+      chunks.forEach(Chunk::close);
+      chunks.clear();
+    }
+  }
+
+  @Override
+  public Optional<GroupStates> more(GroupStates used) throws IOException {
+    if (many == null) {
+      return GroupRows.States.super.more(used);
+    }
+    many.giveBack(used);
+    return many.next();
+  }
+
+  private void dropIdle() {
+    idle.forEach(GroupStates::close);
+    idle.clear();
+  }
+
   @Override
   public void close() throws IOException {
-    try {
-      runs.close();
-    } finally {
-      idle.forEach(GroupStates::close);
-      idle.clear();
-    }
+    List<AutoCloseable> owned = new ArrayList<>();
+    Optional.ofNullable(many).ifPresent(owned::add);
+    Optional.ofNullable(again).ifPresent(owned::add);
+    owned.add(runs);
+    owned.add(this::dropIdle);
+    Closing.all(owned);
   }
 }

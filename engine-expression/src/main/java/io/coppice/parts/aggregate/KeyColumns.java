@@ -1,0 +1,189 @@
+package io.coppice.parts.aggregate;
+
+import io.coppice.base.bytes.Memory;
+import io.coppice.parts.column.Vectors;
+import org.apache.arrow.vector.BaseFixedWidthVector;
+import org.apache.arrow.vector.BaseVariableWidthVector;
+import org.apache.arrow.vector.BitVector;
+import org.apache.arrow.vector.FieldVector;
+
+/**
+ * Reads and compares the values of one key, a block of rows at a time. Only for {@linkplain #flat
+ * flat} vectors. Stateless.
+ */
+final class KeyColumns {
+  /** Rows of a block: what is worked out for them stays in the first-level cache. */
+  static final int BLOCK = 1024;
+
+  private KeyColumns() {}
+
+  /** Whether a vector holds numbers, or strings of any kind. */
+  static boolean flat(FieldVector vector) {
+    return vector instanceof BaseFixedWidthVector || vector instanceof BaseVariableWidthVector;
+  }
+
+  /** The address of the bits that say which rows have a value; 0 if the vector has no NULL. */
+  static long validity(FieldVector vector) {
+    return vector.getField().isNullable() ? vector.getValidityBuffer().memoryAddress() : 0;
+  }
+
+  /** A bit of a bitmap, 0 or 1. */
+  static int bit(long bits, int index) {
+    return Memory.getByte(bits + (index >>> 3)) >>> (index & 7) & 1;
+  }
+
+  /** The lowest eight bytes at most of the values of rows [first, first + size), without sign. */
+  static void words(FieldVector vector, int first, int size, long[] to) {
+    long data = Vectors.data(vector);
+    if (vector instanceof BitVector) {
+      for (int i = 0; i < size; i++) {
+        to[i] = bit(data, first + i);
+      }
+      return;
+    }
+    int stride = ((BaseFixedWidthVector) vector).getTypeWidth();
+    long at = data + (long) first * stride;
+    switch (stride) {
+      case 1 -> {
+        for (int i = 0; i < size; i++) {
+          to[i] = Memory.getByte(at + i) & 0xFFL;
+        }
+      }
+      case 2 -> {
+        for (int i = 0; i < size; i++) {
+          to[i] = Memory.getShort(at + i * 2L) & 0xFFFFL;
+        }
+      }
+      case 4 -> {
+        for (int i = 0; i < size; i++) {
+          to[i] = Memory.getInt(at + i * 4L) & 0xFFFFFFFFL;
+        }
+      }
+      case 3, 5, 6, 7 -> {
+        for (int i = 0; i < size; i++) {
+          to[i] = bytes(at + (long) i * stride, stride);
+        }
+      }
+      default -> {
+        for (int i = 0; i < size; i++) {
+          to[i] = Memory.getLong(at + (long) i * stride);
+        }
+      }
+    }
+  }
+
+  /** Up to eight bytes as a number; nothing is read from {@code limit} on. */
+  static long word(long at, int size, long limit) {
+    // Two shifts, as one by 64 bits would shift nothing.
+    return at + 8 <= limit
+        ? Memory.getLong(at) & (1L << 4 * size << 4 * size) - 1
+        : bytes(at, size);
+  }
+
+  private static long bytes(long at, int size) {
+    long value = 0;
+    for (int i = 0; i < size; i++) {
+      value |= (Memory.getByte(at + i) & 0xFFL) << 8 * i;
+    }
+    return value;
+  }
+
+  /** The address behind the memory of a vector's values. */
+  static long limit(FieldVector vector) {
+    return Vectors.data(vector) + vector.getDataBuffer().capacity();
+  }
+
+  /** Whether each of rows [first, first + size) equals the row of {@code kept} that it names. */
+  static boolean equal(FieldVector vector, int first, int size, FieldVector kept, int[] named) {
+    long valid = validity(vector);
+    long keptValid = validity(kept);
+    if (valid != 0 || keptValid != 0) {
+      int differ = 0;
+      for (int row = first; row < first + size; row++) {
+        differ |=
+            (valid == 0 ? 1 : bit(valid, row)) ^ (keptValid == 0 ? 1 : bit(keptValid, named[row]));
+      }
+      if (differ != 0) {
+        return false;
+      }
+    }
+    return vector instanceof BaseVariableWidthVector
+        ? equalStrings(vector, valid, first, first + size, kept, named)
+        : equalFixed(vector, valid, first, first + size, kept, named);
+  }
+
+  private static boolean equalFixed(
+      FieldVector vector, long valid, int from, int to, FieldVector kept, int[] named) {
+    long data = Vectors.data(vector);
+    long other = Vectors.data(kept);
+    int stride = ((BaseFixedWidthVector) vector).getTypeWidth();
+    long differ = 0;
+    if (valid == 0 && stride == 8) {
+      for (int row = from; row < to; row++) {
+        differ |= Memory.getLong(data + row * 8L) ^ Memory.getLong(other + named[row] * 8L);
+      }
+    } else if (valid == 0 && stride == 4) {
+      for (int row = from; row < to; row++) {
+        differ |= Memory.getInt(data + row * 4L) ^ Memory.getInt(other + named[row] * 4L);
+      }
+    } else {
+      boolean bits = vector instanceof BitVector;
+      long limit = limit(vector);
+      long otherLimit = limit(kept);
+      for (int row = from; row < to; row++) {
+        if (valid == 0 || bit(valid, row) != 0) {
+          long at = data + (long) row * stride;
+          differ |=
+              bits
+                  ? bit(data, row) ^ bit(other, named[row])
+                  : difference(at, limit, other + (long) named[row] * stride, otherLimit, stride);
+        }
+      }
+    }
+    return differ == 0;
+  }
+
+  private static boolean equalStrings(
+      FieldVector vector, long valid, int from, int to, FieldVector kept, int[] named) {
+    long data = Vectors.data(vector);
+    long offsets = Vectors.offsets(vector);
+    long limit = limit(vector);
+    long other = Vectors.data(kept);
+    long otherOffsets = Vectors.offsets(kept);
+    long otherLimit = limit(kept);
+    long differ = 0;
+    for (int row = from; row < to; row++) {
+      if (valid != 0 && bit(valid, row) == 0) {
+        continue;
+      }
+      int begin = Memory.getInt(offsets + row * 4L);
+      int size = Memory.getInt(offsets + row * 4L + 4) - begin;
+      long place = otherOffsets + named[row] * 4L;
+      int otherBegin = Memory.getInt(place);
+      if (Memory.getInt(place + 4) - otherBegin != size) {
+        return false;
+      }
+      differ |= difference(data + begin, limit, other + otherBegin, otherLimit, size);
+    }
+    return differ == 0;
+  }
+
+  /** 0 if the bytes at two addresses are equal. */
+  private static long difference(long a, long aLimit, long b, long bLimit, int size) {
+    if (size <= 16) {
+      int low = Math.min(size, 8);
+      return word(a, low, aLimit) ^ word(b, low, bLimit)
+          | word(a + low, size - low, aLimit) ^ word(b + low, size - low, bLimit);
+    }
+    long last = size - 16L;
+    long differ = sixteen(a + last, b + last);
+    for (long i = 0; i < last; i += 16) {
+      differ |= sixteen(a + i, b + i);
+    }
+    return differ;
+  }
+
+  private static long sixteen(long a, long b) {
+    return Memory.getLong(a) ^ Memory.getLong(b) | Memory.getLong(a + 8) ^ Memory.getLong(b + 8);
+  }
+}

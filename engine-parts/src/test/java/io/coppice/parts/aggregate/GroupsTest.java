@@ -1,0 +1,64 @@
+package io.coppice.parts.aggregate;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.table.ArrowMapping;
+import java.util.Arrays;
+import java.util.List;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.memory.RootAllocator;
+import org.apache.arrow.vector.BigIntVector;
+import org.apache.arrow.vector.FieldVector;
+import org.junit.jupiter.api.Test;
+
+/** Keys keep their numbers when the table changes its layout. */
+class GroupsTest {
+  private static BigIntVector vector(BufferAllocator allocator, long... values) {
+    BigIntVector vector =
+        (BigIntVector) ArrowMapping.field("x", PlainType.INT64).createVector(allocator);
+    for (int i = 0; i < values.length; i++) {
+      vector.setSafe(i, values[i]);
+    }
+    vector.setValueCount(values.length);
+    return vector;
+  }
+
+  private static int[] number(Groups groups, FieldVector... keys) {
+    int rows = keys[0].getValueCount();
+    return Arrays.copyOf(groups.of(List.of(keys), rows), rows);
+  }
+
+  @Test
+  void keysGetWiderFromBatchToBatch() {
+    try (BufferAllocator allocator = new RootAllocator();
+        Groups groups = new Groups(List.of(PlainType.INT64), allocator);
+        BigIntVector small = vector(allocator, 65_535, 0, 65_535);
+        BigIntVector narrow = vector(allocator, 0, 65_536, 0xFFFFFFFFL, 65_535);
+        BigIntVector wide = vector(allocator, -1, 0xFFFFFFFFL, 1L << 32, 0, 65_535)) {
+      assertThat(number(groups, small)).containsExactly(0, 1, 0);
+      assertThat(number(groups, narrow)).containsExactly(1, 2, 3, 0);
+      assertThat(number(groups, wide)).containsExactly(4, 3, 5, 1, 0);
+      groups.clear();
+      assertThat(number(groups, narrow)).containsExactly(0, 1, 2, 3);
+    }
+  }
+
+  @Test
+  void keysThatShareAHashAreToldApart() {
+    try (BufferAllocator allocator = new RootAllocator();
+        Groups groups = new Groups(List.of(PlainType.INT64, PlainType.INT64), allocator);
+        BigIntVector before = vector(allocator, 9, 1);
+        BigIntVector first = vector(allocator, 5, 1, 2, 1, 2, 9)) {
+      long[] ofFirst = new KeyHashes().of(List.of(first), 0, 6);
+      long twin = ofFirst[1] ^ ofFirst[2] ^ 1;
+      try (BigIntVector second = vector(allocator, 5, 1, twin, 1, twin, 9)) {
+        long[] ofBoth = new KeyHashes().of(List.of(first, second), 0, 6);
+        assertThat(ofBoth[1]).isEqualTo(ofBoth[2]);
+        assertThat(number(groups, before, before)).containsExactly(0, 1);
+        assertThat(number(groups, first, second)).containsExactly(2, 1, 3, 1, 3, 0);
+        assertThat(groups.keys().get(0).toString()).isEqualTo("[9, 1, 5, 2]");
+      }
+    }
+  }
+}

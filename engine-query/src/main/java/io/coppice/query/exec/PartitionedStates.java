@@ -1,0 +1,204 @@
+package io.coppice.query.exec;
+
+import io.coppice.parts.write.Workers;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Aggregation of many groups. Rows are put into {@link Partitions} first. Then each partition is
+ * aggregated by one thread, in a table that fits its cache, and nothing has to be merged.
+ *
+ * <p>When the waiting rows take too much memory, they are added to the states of their partitions.
+ * When those take too much, the rows go to disk instead. States are never written, so this serves
+ * every function. A group gets its rows in their order in any case, so neither the results nor
+ * their order depend on threads or memory.
+ *
+ * <p>Confined to one thread.
+ */
+final class PartitionedStates implements AutoCloseable {
+  private static final int ROWS_OF_PARTITION = 1 << 15;
+  private static final int FEWEST_BITS = 4;
+  private static final int MOST_BITS = 10;
+
+  /** For rows whose number is not known. */
+  static final int USUAL_BITS = 8;
+
+  /** What the functions of one partition may hold for work that they put off. */
+  private static final long LOOSE_BYTES = 64 << 10;
+
+  private final Grouping grouping;
+  private final GroupResources resources;
+  private final long limitBytes;
+  private final Partitions partitions;
+
+  /** The states of the rows that do not wait any more; null where there are none. */
+  private final GroupStates[] states;
+
+  private final AtomicLong stateBytes = new AtomicLong();
+  private final AtomicLong heapBytes = new AtomicLong();
+
+  /** The states of the first rows, from before there were partitions; may be null. */
+  private GroupStates head;
+
+  private int[] headOrder;
+  private int[] headStarts;
+  private int[] headMapping;
+  private final Object headLock = new Object();
+
+  private final Deque<FutureTask<GroupStates>> running = new ArrayDeque<>();
+  private final Deque<GroupStates> idle = new ConcurrentLinkedDeque<>();
+  private int ahead;
+  private int next;
+  private boolean spilled;
+  private volatile boolean stopped;
+
+  /**
+   * @param limitBytes the memory above which it spills
+   */
+  PartitionedStates(Grouping grouping, int bits, long limitBytes, GroupResources resources) {
+    this.grouping = grouping;
+    this.resources = resources;
+    this.limitBytes = limitBytes;
+    this.partitions = new Partitions(bits, resources);
+    this.states = new GroupStates[partitions.count()];
+  }
+
+  /** The binary logarithm of a good number of partitions for so many rows. */
+  static int bitsFor(long rows) {
+    int bits = 64 - Long.numberOfLeadingZeros(rows / ROWS_OF_PARTITION);
+    return Math.max(FEWEST_BITS, Math.min(MOST_BITS, bits));
+  }
+
+  /** Takes over the states of the rows before all others. */
+  void begin(GroupStates first) {
+    head = first;
+    Chunk.Maker maker = new Chunk.Maker(partitions.bits());
+    headStarts = maker.sort(first.keys(), first.count());
+    headOrder = maker.order();
+    headMapping = new int[first.count()];
+    Arrays.fill(headMapping, -1);
+    stateBytes.addAndGet(first.sizeBytes());
+    heapBytes.addAndGet(first.heapBytes());
+  }
+
+  /** Adds rows of the {@linkplain Grouping#inputs inputs}, which are taken over. */
+  void add(Chunk chunk) throws IOException {
+    partitions.add(chunk);
+    if (partitions.due(limitBytes / 3)) {
+      partitions.flush(partition -> roomForStates(), this::drain);
+    }
+  }
+
+  private boolean roomForStates() {
+    long held = stateBytes.get();
+    return held + partitions.heldBytes() < limitBytes / 3 * 2
+        && !resources.threshold().exceeded(held + partitions.heldBytes(), heapBytes.get());
+  }
+
+  /** Adds the rows that wait in memory to the states of their partition. */
+  private void drain(int partition) throws IOException {
+    GroupStates into = states[partition];
+    long before = into == null ? 0 : into.sizeBytes();
+    long heapBefore = into == null ? 0 : into.heapBytes();
+    if (into == null) {
+      into = new GroupStates(grouping, resources.allocator());
+      states[partition] = into;
+      into.use(resources.threads(), LOOSE_BYTES);
+      addHead(partition, into);
+    }
+    partitions.read(partition, into::add);
+    stateBytes.addAndGet(into.sizeBytes() - before);
+    heapBytes.addAndGet(into.heapBytes() - heapBefore);
+  }
+
+  private void addHead(int partition, GroupStates into) {
+    if (head != null && headStarts[partition] < headStarts[partition + 1]) {
+      int[] chosen =
+          Arrays.copyOfRange(headOrder, headStarts[partition], headStarts[partition + 1]);
+      synchronized (headLock) {
+        into.add(head, chosen, headMapping);
+      }
+    }
+  }
+
+  /** The finished states of the next partition, to be {@linkplain #giveBack given back}. */
+  Optional<GroupStates> next() throws IOException {
+    Workers workers = resources.workers().several() ? resources.workers() : Workers.NONE;
+    if (ahead == 0) {
+      spilled = partitions.finish();
+      ahead = spilled || !workers.several() ? workers.threads() : 3 * workers.threads();
+    }
+    while (running.size() < ahead && next < states.length) {
+      int partition = next++;
+      running.add(workers.begin(() -> finish(partition)));
+    }
+    return running.isEmpty() ? Optional.empty() : Optional.of(Workers.end(running.remove()));
+  }
+
+  /** Null when nobody wants it any more. */
+  private GroupStates finish(int partition) throws IOException {
+    if (stopped) {
+      return null;
+    }
+    GroupStates into = states[partition];
+    states[partition] = null;
+    boolean fresh = into == null;
+    boolean done = false;
+    try {
+      if (fresh) {
+        into = idle.pollFirst();
+        into = into == null ? new GroupStates(grouping, resources.allocator()) : into;
+        into.clear();
+        addHead(partition, into);
+      }
+      into.use(resources.threads(), limitBytes / 32);
+      partitions.read(partition, into::add);
+      if (into.count() > 0) {
+        into.finish();
+      }
+      done = true;
+      return into;
+    } finally {
+      if (!done && into != null) {
+        into.close();
+      }
+    }
+  }
+
+  /** Takes states back, whose tables serve another partition. */
+  void giveBack(GroupStates used) {
+    if (idle.isEmpty() || !spilled && idle.size() < ahead) {
+      idle.addFirst(used);
+    } else {
+      used.close();
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    stopped = true;
+    for (FutureTask<GroupStates> task : running) {
+      try {
+        Optional.ofNullable(Workers.end(task)).ifPresent(GroupStates::close);
+      } catch (IOException | RuntimeException | OutOfMemoryError ignored) {
+        // Its failure is of no interest any more; its states were closed where it failed.
+      }
+    }
+    running.clear();
+    idle.forEach(GroupStates::close);
+    idle.clear();
+    for (int partition = 0; partition < states.length; partition++) {
+      Optional.ofNullable(states[partition]).ifPresent(GroupStates::close);
+      states[partition] = null;
+    }
+    Optional.ofNullable(head).ifPresent(GroupStates::close);
+    head = null;
+    partitions.close();
+  }
+}
