@@ -44,7 +44,9 @@ class FullHeapTest {
           "SELECT uniqHLL12StateArray(range(20))" + BY_NUMBER,
           "SELECT count()" + MANY + " GROUP BY repeat(toString(number), 20)",
           "SELECT DISTINCT number" + MANY + " LIMIT 999999999, 1",
-          "SELECT number" + MANY + " ORDER BY -number",
+          "SELECT number"
+              + MANY
+              + " ORDER BY -number SETTINGS max_bytes_ratio_before_external_sort = 0",
           "SELECT 1 IN (SELECT number" + MANY + ")",
           "SELECT ('', 1) IN (SELECT toString(number), number" + MANY + ")",
           "SELECT length(range(400000000))",

@@ -11,6 +11,7 @@ import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.text.FormatSettings;
 import io.coppice.query.exec.GroupResources;
 import io.coppice.query.exec.ReadProgress;
+import io.coppice.query.exec.SortRows;
 import io.coppice.query.exec.SpillFiles;
 import io.coppice.query.exec.SpillThreshold;
 import io.coppice.query.settings.InsertSetting;
@@ -129,6 +130,17 @@ record Context(
   /** Temporary files for one operator, which closes them. */
   SpillFiles spillFiles() {
     return new SpillFiles(engine::newScratch, settings, read, allocator);
+  }
+
+  /** What one sort may use. */
+  SortRows.Resources sortResources() {
+    return new SortRows.Resources(
+        allocator,
+        engine.workers(),
+        SpillThreshold.ofSort(settings, allocator),
+        spillFiles(),
+        read.cancellation(),
+        blockRows());
   }
 
   /** Compiles expressions over columns. */

@@ -87,7 +87,7 @@ final class PhysicalPlanner {
       return new DistinctRows(input, keys, context.groupResources());
     }
     if (node instanceof PlanNode.Sort sort) {
-      return new SortRows(input, sort.keys(), sort.limit(), allocator);
+      return new SortRows(input, sort.keys(), sort.limit(), context.sortResources());
     }
     if (node instanceof PlanNode.LimitBy by) {
       return new LimitByRows(input, numbers(by.by()), by.limit(), by.offset(), allocator);

@@ -251,11 +251,23 @@ final class ReadExplanation {
       details.add("Prewhere filter");
       details.add("Prewhere filter column:  " + texts.of(all(first)));
     }
+    read.order().filter(order -> order.keyOrder().isEmpty()).ifPresent(top -> addTop(top, details));
     if (indexes && !readsNothing()) {
       details.addAll(indexes());
     }
     return PlanStep.leaf(
         "ReadFromMergeTree (" + table.database() + "." + table.name() + ")", details);
+  }
+
+  private void addTop(ReadOrder order, List<String> details) {
+    table.probed(order).ifPresent(column -> details.add("Top-N threshold column: " + column));
+    List<String> late =
+        read.names().stream()
+            .filter(name -> !order.expressions().contains(Identifier.of(name)))
+            .toList();
+    if (!late.isEmpty()) {
+      details.add("Lazily read columns: " + String.join(", ", late));
+    }
   }
 
   /** The columns that come of a table: those looked at first, then others in the order of use. */

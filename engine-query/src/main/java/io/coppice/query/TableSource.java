@@ -8,6 +8,7 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.merge.run.FinalRead;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.inspect.PartSizes;
@@ -19,6 +20,7 @@ import io.coppice.parts.scan.Runs;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.scan.ScanReport;
 import io.coppice.parts.set.Part;
+import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.query.exec.Batches;
@@ -32,6 +34,7 @@ import io.coppice.query.exec.Rows;
 import io.coppice.query.exec.ScanRows;
 import io.coppice.query.exec.SortKey;
 import io.coppice.query.exec.SortRows;
+import io.coppice.query.exec.TopScanRows;
 import io.coppice.query.plan.ReadOrder;
 import io.coppice.query.plan.Source;
 import io.coppice.query.settings.ReplicationSettings;
@@ -127,15 +130,65 @@ final class TableSource implements Source {
   @Override
   public Rows openOrdered(List<String> names, Optional<Expression> filter, ReadOrder order)
       throws IOException {
+    if (order.keyOrder().isEmpty()) {
+      return top(names, filter, order);
+    }
     List<SortKey> keys = new ArrayList<>();
     for (SortKey key : order.keys()) {
       keys.add(key.at(names.indexOf(((Identifier) order.expressions().get(key.column())).name())));
     }
     Optional<Rows> merged =
         mergeParts(names, filter, order.keyOrder().orElseThrow(), keys, order.limit());
-    return merged.isPresent()
-        ? merged.get()
-        : new SortRows(open(names, filter), keys, order.limit(), context.allocator());
+    return merged.isPresent() ? merged.get() : sorted(names, filter, keys, order.limit());
+  }
+
+  private Rows sorted(
+      List<String> names, Optional<Expression> filter, List<SortKey> keys, long limit)
+      throws IOException {
+    SortRows.Resources resources = context.sortResources();
+    return new SortRows(open(names, filter), keys, limit, resources);
+  }
+
+  private Rows top(List<String> names, Optional<Expression> filter, ReadOrder order)
+      throws IOException {
+    List<OutputColumn> read =
+        names.stream().map(name -> new OutputColumn(name, types.get(name))).toList();
+    if (filter.isPresent() && never(Conditions.compile(context, filter.get(), types))) {
+      return FixedRows.empty(read, context.allocator());
+    }
+    List<TypedExpression> keys =
+        order.expressions().stream().map(context.compiler(types)::compile).toList();
+    Scan scan = filter.map(scan(names)::where).orElseGet(() -> scan(names));
+    checkLimits(names, scan);
+    return RewrittenRows.of(
+        new TopScanRows(
+            scan.openTasks(context.allocator()),
+            read,
+            keys,
+            order.keys(),
+            probed(order),
+            order.limit(),
+            context.engine().workers(),
+            context.read(),
+            context.allocator()),
+        context.allocator());
+  }
+
+  private static boolean never(TypedExpression condition) {
+    return condition.constantValue().isPresent() && condition.filter(Batches.bare(1)).isEmpty();
+  }
+
+  /** The first key of a top-N, if it is a stored column that is cheap to read ahead of others. */
+  Optional<String> probed(ReadOrder order) {
+    if (!(order.expressions().get(0) instanceof Identifier key)) {
+      return Optional.empty();
+    }
+    return definition()
+        .column(key.name())
+        .filter(column -> column.defaultKind() != DefaultKind.ALIAS)
+        .filter(column -> ArrowMapping.field("", column.type()).getChildren().isEmpty())
+        .filter(column -> column.type().bare() != PlainType.STRING)
+        .map(ColumnDefinition::name);
   }
 
   /**
@@ -192,7 +245,7 @@ final class TableSource implements Source {
     if (compiled.isPresent() && compiled.get().columns().isEmpty()) {
       // A condition on nothing that is stored is no matter of the scan.
       boolean constant = compiled.get().constantValue().isPresent();
-      if (constant && compiled.get().filter(Batches.bare(1)).isEmpty()) {
+      if (never(compiled.get())) {
         return FixedRows.empty(read, context.allocator());
       }
       Rows all = rows(read, scan(names));

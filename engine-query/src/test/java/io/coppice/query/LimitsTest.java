@@ -62,6 +62,7 @@ class LimitsTest {
             "SELECT count() FROM numbers(10) WHERE toString(number) IN (SELECT toString(number)"
                 + " FROM numbers(100000000))",
             "SELECT number FROM numbers(100000000) ORDER BY number DESC"
+                + " SETTINGS max_bytes_ratio_before_external_sort = 0"
           }) {
         assertThatThrownBy(() -> Texts.tsv(session, engine.allocator(), query))
             .as(query)
@@ -76,21 +77,15 @@ class LimitsTest {
   }
 
   @Test
-  void whatSortingTakesOnTheHeapCounts() throws IOException {
+  void aSortByManyKeysStaysWithinTheBudget() throws IOException {
     String query =
         "SELECT number FROM numbers(2500000) ORDER BY number % 7, number % 5, number % 3, number"
             + " DESC";
-    // 2,500,000 rows of five numbers fit; what sorts them by four keys, 88 bytes a row, does not.
     try (Engine engine =
         Engine.open(EngineConfig.at(directory).withMemoryBytes(BUDGET).withBackgroundThreads(0))) {
       Session session = new Session(engine);
-      assertThatThrownBy(() -> Texts.tsv(session, engine.allocator(), query))
-          .isInstanceOfSatisfying(
-              EngineException.class,
-              e -> {
-                assertThat(e.code()).isEqualTo(ErrorCode.MEMORY_LIMIT_EXCEEDED);
-                assertThat(e).hasMessageStartingWith("ORDER BY: ");
-              });
+      assertThat(Texts.tsv(session, engine.allocator(), query + " OFFSET 2499999"))
+          .isEqualTo("104");
       assertThat(engine.allocator().getAllocatedMemory()).isZero();
       assertThat(Texts.tsv(session, engine.allocator(), query + " LIMIT 1")).isEqualTo("2499945");
     }

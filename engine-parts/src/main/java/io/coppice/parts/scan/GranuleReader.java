@@ -70,6 +70,7 @@ final class GranuleReader implements AutoCloseable {
   private int[] identity = new int[0];
   private int[] selected = new int[0];
   private long rowsRead;
+  private int[] passed;
 
   /**
    * @param masking whether rows that a lightweight DELETE has taken out are left out
@@ -96,6 +97,11 @@ final class GranuleReader implements AutoCloseable {
         .filter(c -> !c.part().patched(column))
         .map(c -> c.shared(column))
         .orElse(SharedDictionaries.NONE);
+  }
+
+  /** Which of the last task's rows are in its batch, ascending; null if all are. */
+  int[] passed() {
+    return passed;
   }
 
   long rowsRead() {
@@ -131,6 +137,7 @@ final class GranuleReader implements AutoCloseable {
     PartCursor part = cursor(task.part());
     int rows = task.rows();
     rowsRead += rows;
+    passed = null;
     boolean masked = masking && part.part().masked();
     Batch batch = new Batch(part, task, rows);
     try {
@@ -148,6 +155,7 @@ final class GranuleReader implements AutoCloseable {
       if (count == rows) {
         return readAll(batch, to);
       }
+      passed = selected;
       List<GranuleRange> surviving = new ArrayList<>();
       int[] restSelected = narrow(task, count, surviving);
       Task left = new Task(task.place(), surviving);

@@ -425,6 +425,22 @@ public final class Scan {
   }
 
   /**
+   * Chooses the granules, and leaves reading them to the caller, who closes the result. Internal.
+   */
+  public ScanTasks openTasks(BufferAllocator allocator) throws IOException {
+    return opened(
+        allocator,
+        opening ->
+            new ScanTasks(
+                opening.allocator(),
+                opening.lease(),
+                opening.schema(),
+                opening.readers(),
+                opening.unfiltered(),
+                opening.chosen().tasks()));
+  }
+
+  /**
    * Runs the scan with a stream for each part, whose rows come in the order of the table's key, or
    * its batches from the last to the first. There is no limit to rows then, and no dictionaries.
    *
@@ -539,6 +555,7 @@ public final class Scan {
       AutoCloseable lease,
       Schema schema,
       Supplier<GranuleReader> readers,
+      Supplier<GranuleReader> unfiltered,
       Chosen chosen,
       Optional<Executor> executor) {}
 
@@ -638,6 +655,9 @@ public final class Scan {
                   () ->
                       new GranuleReader(
                           plans, rowFilter, !wishes.deleted, wishes.marks, frames, child),
+                  () ->
+                      new GranuleReader(
+                          plans, Optional.empty(), false, wishes.marks, frames, child),
                   work,
                   wishes.executor.filter(e -> wishes.parallelism > 1)));
       opened = true;

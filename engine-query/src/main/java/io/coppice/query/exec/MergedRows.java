@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.scan.BatchStream;
@@ -42,7 +43,6 @@ public final class MergedRows implements Rows {
   private final PriorityQueue<Cursor> queue = new PriorityQueue<>(this::compare);
   private List<FieldVector> held;
   private int rows;
-  private Rows sorted;
   private VectorSchemaRoot batch;
   private boolean started;
 
@@ -242,38 +242,33 @@ public final class MergedRows implements Rows {
   }
 
   /** Makes a batch of what is held. */
-  private boolean give() throws IOException {
+  private boolean give() {
     held.forEach(vector -> Vectors.finish(vector, rows));
-    if (!sorting) {
-      batch = Batches.of(Batches.schema(columns), held, rows);
-      return true;
-    }
     if (order.reversed()) {
       int last = rows - 1;
-      int[] turned = IntStream.rangeClosed(0, last).map(row -> last - row).toArray();
-      List<FieldVector> round = Batches.take(held, turned, rows, allocator);
-      Vectors.close(held);
-      held = round;
+      reorder(IntStream.rangeClosed(0, last).map(row -> last - row).toArray());
     }
-    FixedRows fixed = new FixedRows(columns, held, rows);
-    held = Batches.vectors(columns, allocator);
-    sorted = new SortRows(fixed, keys, Long.MAX_VALUE, allocator);
-    sorted.next();
-    batch = sorted.batch();
+    if (sorting) {
+      try (Reserved heap = new Reserved(allocator, "ORDER BY")) {
+        heap.growTo((long) rows * RowSorter.ROW_BYTES);
+        reorder(RowSorter.permutation(new RowKeys(columns, keys, held), rows));
+      }
+    }
+    batch = Batches.of(Batches.schema(columns), held, rows);
     return true;
   }
 
+  private void reorder(int[] permutation) {
+    List<FieldVector> reordered = Batches.take(held, permutation, rows, allocator);
+    Vectors.close(held);
+    held = reordered;
+  }
+
   /** Lets go of the batch that was given. */
-  private void release() throws IOException {
-    if (batch == null) {
-      return;
-    }
-    batch = null;
-    rows = 0;
-    if (sorted != null) {
-      sorted.close();
-      sorted = null;
-    } else {
+  private void release() {
+    if (batch != null) {
+      batch = null;
+      rows = 0;
       Vectors.close(held);
       held = Batches.vectors(columns, allocator);
     }
@@ -286,15 +281,8 @@ public final class MergedRows implements Rows {
 
   @Override
   public void close() throws IOException {
-    try {
-      if (sorted != null) {
-        sorted.close();
-        sorted = null;
-      }
-    } finally {
-      Vectors.close(held);
-      held = List.of();
-      parts.close();
-    }
+    Vectors.close(held);
+    held = List.of();
+    parts.close();
   }
 }

@@ -1,174 +1,237 @@
 package io.coppice.query.exec;
 
-import io.coppice.base.bytes.Heap;
-import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.LowCardinalityType;
-import io.coppice.language.type.DataType.NullableType;
-import io.coppice.language.type.PlainType;
-import io.coppice.parts.aggregate.Reserved;
-import io.coppice.parts.column.Gather;
-import io.coppice.parts.column.Vectors;
-import io.coppice.parts.write.SortOrder;
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.Closing;
+import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.Float4Vector;
-import org.apache.arrow.vector.Float8Vector;
-import org.apache.arrow.vector.UInt1Vector;
 import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
- * The rows of another chain in order; rows of equal keys stay in theirs. When only the first are
- * wanted, no more than a few times as many are held.
+ * The rows of another chain in order; rows with equal keys stay in theirs. Chunks of the input are
+ * sorted into runs in parallel, and the runs are merged. Once the runs pass the threshold, they all
+ * go to temporary files. When only the first rows are wanted, {@link TopRows} drops the others.
  */
 public final class SortRows implements Rows {
-  private static final int FEWEST_HELD = 131_072;
+  private static final int MOST_OPEN_FILES = 256;
 
-  /** What sorting takes on the heap for each row: permutations and keys, in use and spare. */
-  private static final int ROW_BYTES = 24;
+  /**
+   * What a sort may use.
+   *
+   * @param files taken over
+   * @param batchRows of the batches that it gives, unless they would be too large for the memory
+   */
+  public record Resources(
+      BufferAllocator allocator,
+      Workers workers,
+      SpillThreshold threshold,
+      SpillFiles files,
+      Cancellation cancellation,
+      int batchRows) {}
 
-  /** And for each key of a row: its number, and whether there is one. */
-  private static final int KEY_BYTES = 16;
-
-  private final Rows from;
+  private final List<OutputColumn> columns;
+  private final Schema schema;
   private final List<SortKey> keys;
   private final long limit;
+  private final Resources resources;
   private final BufferAllocator allocator;
-  private final Reserved sorting;
-  private List<FieldVector> held;
-  private int rows;
+  private final List<SortedRun> runs = new ArrayList<>();
+  private final RowBuffer output;
+
+  /** Null once it is read. */
+  private Rows from;
+
+  private SortSizes sizes;
+  private boolean spilled;
+
+  /** Null if all rows were one chunk. */
+  private RunMerge merge;
+
+  private Block merged;
+  private int mergedRow;
+  private long rowsGiven;
+  private Block given;
   private VectorSchemaRoot batch;
-  private boolean done;
+  private boolean closed;
 
   /**
    * @param limit how many rows are wanted
    */
-  public SortRows(Rows from, List<SortKey> keys, long limit, BufferAllocator allocator) {
+  public SortRows(Rows from, List<SortKey> keys, long limit, Resources resources) {
     this.from = from;
+    this.columns = from.columns();
+    this.schema = Batches.schema(columns);
     this.keys = List.copyOf(keys);
     this.limit = limit;
-    this.allocator = allocator;
-    this.sorting = new Reserved(allocator, "ORDER BY");
-    this.held = Batches.vectors(from.columns(), allocator);
+    this.resources = resources;
+    this.allocator = resources.allocator().newChildAllocator("ORDER BY", 0, Long.MAX_VALUE);
+    this.output = new RowBuffer(columns, allocator);
   }
 
   @Override
   public List<OutputColumn> columns() {
-    return from.columns();
+    return columns;
   }
 
   @Override
   public boolean next() throws IOException {
-    if (done) {
+    if (from != null) {
+      sortInput();
+    }
+    if (given != null) {
+      given.close();
+      given = null;
+    }
+    given = merge != null ? nextMerged() : runs.isEmpty() ? null : runs.get(0).next();
+    if (given == null) {
       return false;
     }
-    done = true;
-    while (from.next()) {
-      int count = from.batch().getRowCount();
-      for (int i = 0; i < held.size(); i++) {
-        Gather.appendRange(from.batch().getVector(i), 0, count, held.get(i), rows);
-      }
-      rows = Math.addExact(rows, count);
-      if (sortingBytes() > Heap.budgetBytes()) {
-        sorting.growTo(sortingBytes()); // fails now instead of after the last row
-      }
-      if (rows >= FEWEST_HELD && rows / 2 > limit) {
-        sort();
-      }
-    }
-    sort();
-    sorting.close();
-    batch = Batches.of(Batches.schema(columns()), held, rows);
-    return rows > 0;
+    batch = Batches.of(schema, given.vectors(), given.rows());
+    return true;
   }
 
-  private long sortingBytes() {
-    return (long) rows * (ROW_BYTES + KEY_BYTES * keys.size());
+  private SortJobs jobs() {
+    return new SortJobs(columns, keys, limit, resources.workers(), allocator);
   }
 
-  /** Puts the held rows in order and lets go of those that are not wanted. */
-  private void sort() {
-    held.forEach(vector -> Vectors.finish(vector, rows));
-    List<SortOrder.Key> order = new ArrayList<>();
-    List<FieldVector> flags = new ArrayList<>();
-    try {
-      sorting.growTo(sortingBytes());
-      addKeys(order, flags);
-      Optional<int[]> few = SortOrder.candidates(order, rows, limit);
-      if (few.isPresent()) {
-        keep(few.get(), few.get().length);
-        Vectors.close(flags);
-        flags.clear();
-        order.clear();
-        addKeys(order, flags);
+  private void sortInput() throws IOException {
+    try (TopRows chunk = new TopRows(columns, keys, limit, allocator);
+        SortJobs jobs = jobs()) {
+      try (Rows input = from) {
+        from = null;
+        while (input.next()) {
+          // The first batch shows what the operators below take.
+          if (sizes == null) {
+            sizes = SortSizes.of(resources.threshold().bytes(), jobs.width(), limit);
+          }
+          add(new Block(input.batch().getFieldVectors(), input.batch().getRowCount()), chunk, jobs);
+        }
       }
-      int[] permutation = SortOrder.permutation(order, rows).orElse(null);
-      int kept = (int) Math.min(limit, rows);
-      if (permutation == null && kept == rows) {
+      if (runs.isEmpty() && jobs.isEmpty()) {
+        runs.add(jobs.sort(chunk.take(), resources.batchRows(), Optional.empty()));
         return;
       }
-      if (permutation == null) {
-        permutation = java.util.stream.IntStream.range(0, kept).toArray();
+      if (chunk.rows() > 0) {
+        begin(chunk.take(), jobs);
       }
-      keep(permutation, kept);
-    } finally {
-      Vectors.close(flags);
-    }
-  }
-
-  private void keep(int[] chosen, int count) {
-    List<FieldVector> kept = Batches.take(held, chosen, count, allocator);
-    Vectors.close(held);
-    held = kept;
-    rows = count;
-  }
-
-  /** The keys over what is held now; {@code flags} takes vectors that are the caller's to close. */
-  private void addKeys(List<SortOrder.Key> order, List<FieldVector> flags) {
-    for (SortKey key : keys) {
-      FieldVector vector = held.get(key.column());
-      DataType type = columns().get(key.column()).type();
-      if (type.bare() == PlainType.NOTHING) {
-        continue; // all rows are NULL
+      while (!jobs.isEmpty()) {
+        runs.add(jobs.take());
       }
-      special(vector, type, key)
-          .ifPresent(
-              special -> {
-                flags.add(special);
-                order.add(new SortOrder.Key(special, PlainType.UINT8, false));
-              });
-      order.add(new SortOrder.Key(vector, type, key.descending()));
+    }
+    while (spilled && mergeable(0) < runs.size()) {
+      mergeFiles();
+    }
+    merge = merge(runs);
+  }
+
+  private void add(Block borrowed, TopRows chunk, SortJobs jobs) throws IOException {
+    for (int row = 0, end; row < borrowed.rows(); row = end) {
+      long room =
+          Math.min(
+              sizes.chunkRows() - chunk.rows(),
+              (sizes.chunkBytes() - chunk.sizeBytes()) / borrowed.rowBytes() + 1);
+      end = row + (int) Math.min(borrowed.rows() - row, room);
+      chunk.add(borrowed, row, end);
+      if (chunk.rows() >= sizes.chunkRows() || chunk.sizeBytes() >= sizes.chunkBytes()) {
+        resources.cancellation().check();
+        if (jobs.full()) {
+          runs.add(jobs.take());
+        }
+        if (!spilled && resources.threshold().exceeded(allocator.getAllocatedMemory(), 0)) {
+          spill(jobs);
+        }
+        begin(chunk.take(), jobs);
+      }
     }
   }
 
-  /** For each row whether it has a value, is NaN or NULL, in the order in which these come. */
-  private Optional<FieldVector> special(FieldVector vector, DataType given, SortKey key) {
-    DataType type = given.storage();
-    if (type instanceof LowCardinalityType low) {
-      type = low.inner();
-    }
-    boolean nullable = type instanceof NullableType;
-    boolean floats = vector instanceof Float8Vector || vector instanceof Float4Vector;
-    if (!floats && !(nullable && vector.getNullCount() > 0)) {
-      return Optional.empty();
-    }
-    UInt1Vector flags = new UInt1Vector("special", allocator);
-    flags.allocateNew(Math.max(1, rows));
-    for (int row = 0; row < rows; row++) {
-      int level = nullable && vector.isNull(row) ? 2 : floats && isNaN(vector, row) ? 1 : 0;
-      flags.set(row, key.nullsFirst() ? 2 - level : level);
-    }
-    flags.setValueCount(rows);
-    return Optional.of(flags);
+  private void begin(Block rows, SortJobs jobs) {
+    jobs.begin(
+        rows, sizes.blockRows(rows), spilled ? Optional.of(resources.files()) : Optional.empty());
   }
 
-  private static boolean isNaN(FieldVector vector, int row) {
-    return vector instanceof Float8Vector doubles
-        ? Double.isNaN(doubles.get(row))
-        : Float.isNaN(((Float4Vector) vector).get(row));
+  /** Writes the runs so far to files. Later runs are written as they are sorted. */
+  private void spill(SortJobs jobs) throws IOException {
+    spilled = true;
+    while (!jobs.isEmpty()) {
+      runs.add(jobs.take());
+    }
+    resources
+        .workers()
+        .each(
+            runs.size(),
+            number -> {
+              runs.get(number).spill(resources.files());
+              runs.get(number).finish();
+            });
+  }
+
+  /** The end of the runs from {@code first} that can be merged at once, two at least. */
+  private int mergeable(int first) {
+    long bytes = 0;
+    int end = first;
+    for (; end < runs.size() && end - first < MOST_OPEN_FILES; end++) {
+      bytes += runs.get(end).largestBlockBytes();
+      if (bytes > sizes.mergeBytes() && end - first >= 2) {
+        break;
+      }
+    }
+    return end;
+  }
+
+  /** Merges neighbouring files into longer ones, each file once at most, until few are left. */
+  private void mergeFiles() throws IOException {
+    for (int first = 0; first + 1 < runs.size() && mergeable(0) < runs.size(); first++) {
+      try (RunMerge some = merge(runs.subList(first, mergeable(first)))) {
+        SortedRun longer = new SortedRun();
+        runs.add(first, longer);
+        long rows = 0;
+        for (Block block; rows < limit && (block = some.next()) != null; ) {
+          rows += block.rows();
+          longer.add(block);
+          longer.spill(resources.files());
+        }
+        longer.finish();
+      }
+    }
+  }
+
+  /** A merge that takes the runs out of their list. */
+  private RunMerge merge(List<SortedRun> taken) {
+    RunMerge made =
+        new RunMerge(taken, columns, keys, sizes, jobs(), resources.cancellation(), allocator);
+    taken.clear();
+    return made;
+  }
+
+  /** Batches end at the same rows however the runs were cut, because inserts make parts of them. */
+  private Block nextMerged() throws IOException {
+    long mostRows = Math.min(resources.batchRows(), limit - rowsGiven);
+    long mostBytes = Math.max(1 << 20, Math.min(1 << 30, allocator.getHeadroom() / 8));
+    while (output.rows() < mostRows && output.sizeBytes() < mostBytes) {
+      if (merged == null) {
+        merged = merge.next();
+        mergedRow = 0;
+      }
+      if (merged == null) {
+        break;
+      }
+      int end = (int) Math.min(merged.rows(), mergedRow + mostRows - output.rows());
+      output.append(merged, mergedRow, end);
+      mergedRow = end;
+      if (end == merged.rows()) {
+        merged.close();
+        merged = null;
+      }
+    }
+    rowsGiven += output.rows();
+    return output.rows() == 0 ? null : output.take();
   }
 
   @Override
@@ -178,8 +241,14 @@ public final class SortRows implements Rows {
 
   @Override
   public void close() throws IOException {
-    sorting.close();
-    Vectors.close(held);
-    from.close();
+    if (closed) {
+      return;
+    }
+    closed = true;
+    List<AutoCloseable> owned = new ArrayList<>(runs);
+    Stream.<AutoCloseable>of(from, given, merged, merge, output, resources.files(), allocator)
+        .filter(Objects::nonNull)
+        .forEach(owned::add);
+    Closing.all(owned);
   }
 }

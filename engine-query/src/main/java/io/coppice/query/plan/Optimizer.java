@@ -23,6 +23,7 @@ public final class Optimizer {
             new MetadataAggregation(compilers),
             new SortLimit(),
             new ReadInKeyOrder(compilers),
+            new ReadTopRows(),
             new LimitPushdown(),
             new ColumnPruning());
     PlanNode plan = analyzed;

@@ -1,0 +1,276 @@
+package io.coppice.query.exec;
+
+import io.coppice.base.bytes.Memory;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.column.ValueComparator;
+import io.coppice.parts.column.Vectors;
+import java.util.List;
+import org.apache.arrow.vector.BaseFixedWidthVector;
+import org.apache.arrow.vector.BaseVariableWidthVector;
+import org.apache.arrow.vector.BitVector;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.FloatingPointVector;
+import org.apache.arrow.vector.NullVector;
+
+/**
+ * A vector as a key of ORDER BY, with its direction and the place of NULL and NaN applied. Valid
+ * while the vector is unchanged. Immutable.
+ *
+ * <p>Most values are ordered as a sequence of signed 64-bit words, one for each level. Words of
+ * different vectors of one type can be compared.
+ *
+ * <ul>
+ *   <li>A number's first word is its value, saturated. If that is an extreme, the second word tells
+ *       NULL from values, and further words are those of a wide integer from the highest.
+ *   <li>A string's word has seven of its bytes, and then says how many are left.
+ * </ul>
+ */
+final class KeyColumn {
+  /** Strings that are equal for so many words are compared whole. */
+  private static final int MOST_LEVELS = 32;
+
+  /** The last byte of a string's word, if the string goes on. */
+  private static final int CONTINUED = 9;
+
+  private enum Kind {
+    INTEGER,
+    /** A float or a Bool. */
+    NUMBER,
+    WIDE,
+    BYTES,
+    /** Only compared. */
+    NESTED
+  }
+
+  private final FieldVector vector;
+  private final DataType type;
+  private final Kind kind;
+  private final boolean nullable;
+  private final boolean signed;
+
+  /** All ones for a descending key. */
+  private final long direction;
+
+  private final long nullWord;
+
+  /** 0 if no row is NULL. */
+  private final long validity;
+
+  private final long data;
+  private final long offsets;
+  private final int stride;
+  private final long mask;
+  private final long flip;
+
+  private KeyColumn(FieldVector vector, DataType type, boolean nullable, SortKey key) {
+    this.vector = vector;
+    this.type = type;
+    this.kind = kind(vector, type);
+    this.nullable = nullable;
+    this.direction = key.descending() ? -1 : 0;
+    this.nullWord = key.nullsFirst() ? Long.MIN_VALUE : Long.MAX_VALUE;
+    this.validity =
+        nullable && vector.getNullCount() > 0 ? vector.getValidityBuffer().memoryAddress() : 0;
+    this.data = kind == Kind.NESTED ? 0 : Vectors.data(vector);
+    this.offsets = vector instanceof BaseVariableWidthVector ? Vectors.offsets(vector) : 0;
+    this.stride = vector instanceof BaseFixedWidthVector fixed ? fixed.getTypeWidth() : 0;
+    this.signed =
+        !(type instanceof PlainType plain && plain.integer() && !plain.signed()
+            || type == PlainType.IPV4
+            || type == PlainType.UUID
+            || type instanceof DataType.DateTimeType);
+    this.mask = signed || stride >= 8 ? -1 : (1L << stride * 8) - 1;
+    this.flip = direction ^ (!signed && stride >= 8 ? Long.MIN_VALUE : 0);
+  }
+
+  private static Kind kind(FieldVector vector, DataType type) {
+    if (vector instanceof BaseVariableWidthVector
+        || type instanceof DataType.FixedStringType
+        || type == PlainType.IPV6) {
+      return Kind.BYTES;
+    }
+    if (!(vector instanceof BaseFixedWidthVector)) {
+      return Kind.NESTED;
+    }
+    if (vector instanceof BitVector
+        || vector instanceof FloatingPointVector
+        || type == PlainType.BFLOAT16) {
+      return Kind.NUMBER;
+    }
+    return type.widthBytes() > 8 ? Kind.WIDE : Kind.INTEGER;
+  }
+
+  /** Adds the keys that a vector stands for: one, or one for each element of a tuple. */
+  static void add(FieldVector vector, DataType given, SortKey key, List<KeyColumn> to) {
+    DataType type = given.storage();
+    type = type instanceof DataType.LowCardinalityType low ? low.inner().storage() : type;
+    if (vector instanceof NullVector) {
+      return; // all rows are NULL
+    }
+    if (type instanceof DataType.TupleType tuple) {
+      // Within a tuple, NULL and NaN are the greatest values.
+      SortKey inner = new SortKey(0, key.descending(), key.descending());
+      for (int i = 0; i < tuple.elements().size(); i++) {
+        add(vector.getChildrenFromFields().get(i), tuple.elements().get(i).type(), inner, to);
+      }
+    } else if (type instanceof DataType.NullableType nullable) {
+      to.add(new KeyColumn(vector, nullable.inner().storage(), true, key));
+    } else {
+      to.add(new KeyColumn(vector, type, false, key));
+    }
+  }
+
+  /** Whether rows that are equal in all earlier words have a word at this level. */
+  boolean hasWords(int level) {
+    return kind != Kind.NESTED && level < MOST_LEVELS;
+  }
+
+  /** Whether rows that are equal up to this word are equal. */
+  boolean isLast(int level, long word) {
+    if (kind == Kind.BYTES) {
+      return ((word ^ direction) & 0xFF) != CONTINUED;
+    }
+    if (level == 0) {
+      boolean extreme = word == Long.MIN_VALUE || word == Long.MAX_VALUE;
+      return !extreme || !nullable && kind != Kind.WIDE;
+    }
+    return kind != Kind.WIDE || (level == 1 ? word != 0 : level == 1 + type.widthBytes() / 8);
+  }
+
+  private boolean isNull(int row) {
+    return validity != 0 && (Memory.getByte(validity + (row >>> 3)) >>> (row & 7) & 1) == 0;
+  }
+
+  long word(int level, int row) {
+    if (isNull(row)) {
+      return nullWord;
+    }
+    if (kind == Kind.BYTES) {
+      return bytes(level, row) ^ direction;
+    }
+    if (level > 0) {
+      return level == 1 ? 0 : widePart(level - 2, row) ^ direction;
+    }
+    if (kind == Kind.INTEGER) {
+      return integer(row);
+    }
+    if (kind == Kind.WIDE) {
+      return saturated(row) ^ direction;
+    }
+    long number = ValueComparator.orderedLong(vector, row, type);
+    // NaN stands next to NULL in either direction.
+    return number == Long.MAX_VALUE ? nullWord ^ 1 : number ^ direction;
+  }
+
+  private long integer(int row) {
+    long at = data + (long) row * stride;
+    long value =
+        switch (stride) {
+          case 1 -> Memory.getByte(at);
+          case 2 -> Memory.getShort(at);
+          case 4 -> Memory.getInt(at);
+          default -> Memory.getLong(at);
+        };
+    return value & mask ^ flip;
+  }
+
+  private long saturated(int row) {
+    long at = data + (long) row * stride;
+    int width = type.widthBytes();
+    boolean negative = signed && Memory.getLong(at + width - 8) < 0;
+    long low = Memory.getLong(at);
+    boolean fits = (low < 0) == negative;
+    for (int i = 8; i < width; i += 8) {
+      fits &= Memory.getLong(at + i) == (negative ? -1 : 0);
+    }
+    return fits ? low : negative ? Long.MIN_VALUE : Long.MAX_VALUE;
+  }
+
+  private long widePart(int fromTop, int row) {
+    long part = Memory.getLong(data + (long) row * stride + type.widthBytes() - 8 - fromTop * 8L);
+    return signed && fromTop == 0 ? part : part ^ Long.MIN_VALUE;
+  }
+
+  private long bytes(int level, int row) {
+    long start = offsets == 0 ? (long) row * stride : Memory.getInt(offsets + row * 4L);
+    long end = offsets == 0 ? start + stride : Memory.getInt(offsets + row * 4L + 4);
+    start += level * 7L;
+    long left = end - start;
+    if (left >= 8) {
+      return (Long.reverseBytes(Memory.getLong(data + start)) & ~0xFFL | CONTINUED)
+          ^ Long.MIN_VALUE;
+    }
+    long word = left + 1;
+    for (int i = 0; i < left; i++) {
+      word |= (Memory.getByte(data + start + i) & 0xFFL) << 56 - 8 * i;
+    }
+    return word ^ Long.MIN_VALUE;
+  }
+
+  private boolean plain(int width) {
+    return kind == Kind.INTEGER && validity == 0 && stride == width;
+  }
+
+  /** Puts the word of {@code rows[i]} into {@code words[i]}, for i in [from, to). */
+  void words(int level, int[] rows, int from, int to, long[] words) {
+    if (level == 0 && plain(8)) {
+      for (int i = from; i < to; i++) {
+        words[i] = Memory.getLong(data + rows[i] * 8L) ^ flip;
+      }
+    } else if (level == 0 && plain(4)) {
+      for (int i = from; i < to; i++) {
+        words[i] = Memory.getInt(data + rows[i] * 4L) & mask ^ flip;
+      }
+    } else {
+      for (int i = from; i < to; i++) {
+        words[i] = word(level, rows[i]);
+      }
+    }
+  }
+
+  /** Lists the rows in [from, to) whose first word is at most a bound; returns how many. */
+  int atMost(long bound, int from, int to, int[] rows) {
+    long address = data;
+    long flipped = flip;
+    long masked = mask;
+    int count = 0;
+    if (plain(8)) {
+      for (int row = from; row < to; row++) {
+        if ((Memory.getLong(address + row * 8L) ^ flipped) <= bound) {
+          rows[count++] = row;
+        }
+      }
+    } else if (plain(4)) {
+      for (int row = from; row < to; row++) {
+        if ((Memory.getInt(address + row * 4L) & masked ^ flipped) <= bound) {
+          rows[count++] = row;
+        }
+      }
+    } else {
+      for (int row = from; row < to; row++) {
+        if (kind == Kind.NESTED || word(0, row) <= bound) {
+          rows[count++] = row;
+        }
+      }
+    }
+    return count;
+  }
+
+  /** Compares a row with a row of another vector of the same key. */
+  int compare(int row, KeyColumn other, int otherRow) {
+    boolean absent = isNull(row);
+    boolean otherAbsent = other.isNull(otherRow);
+    if (absent || otherAbsent) {
+      return Boolean.compare(absent, otherAbsent) * Long.signum(nullWord);
+    }
+    if (kind == Kind.INTEGER || kind == Kind.NUMBER) {
+      return Long.compare(word(0, row), other.word(0, otherRow));
+    }
+    int compared =
+        kind == Kind.BYTES
+            ? ValueComparator.compareBytes(vector, row, other.vector, otherRow)
+            : ValueComparator.compare(vector, row, other.vector, otherRow, type);
+    return direction == 0 ? compared : -compared;
+  }
+}

@@ -1,0 +1,76 @@
+package io.coppice.query.exec;
+
+import io.coppice.parts.column.Gather;
+import io.coppice.parts.column.Vectors;
+import java.util.List;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.FieldVector;
+
+/** Rows copied one after another into growing vectors. Confined to one thread. */
+final class RowBuffer implements AutoCloseable {
+  private final List<OutputColumn> columns;
+  private final BufferAllocator allocator;
+  private List<FieldVector> vectors;
+  private int rows;
+  private long sizeBytes;
+
+  RowBuffer(List<OutputColumn> columns, BufferAllocator allocator) {
+    this.columns = columns;
+    this.allocator = allocator;
+  }
+
+  int rows() {
+    return rows;
+  }
+
+  /** The size of the rows, estimated from the average row of each batch that they came from. */
+  long sizeBytes() {
+    return sizeBytes;
+  }
+
+  private List<FieldVector> vectors() {
+    if (vectors == null) {
+      vectors = Batches.vectors(columns, allocator);
+    }
+    return vectors;
+  }
+
+  /** Copies the rows [from, to) of a block, which is borrowed. */
+  void append(Block block, int from, int to) {
+    for (int i = 0; i < columns.size(); i++) {
+      Gather.appendRange(block.vectors().get(i), from, to - from, vectors().get(i), rows);
+    }
+    appended(block, to - from);
+  }
+
+  /** Copies the first {@code count} of some rows of a block, which is borrowed. */
+  void append(Block block, int[] chosen, int count) {
+    for (int i = 0; i < columns.size(); i++) {
+      Gather.append(block.vectors().get(i), chosen, 0, count, vectors().get(i), rows);
+    }
+    appended(block, count);
+  }
+
+  private void appended(Block from, int count) {
+    rows = Math.addExact(rows, count);
+    sizeBytes += count * from.rowBytes();
+  }
+
+  /** Hands the rows over, and is empty again. */
+  Block take() {
+    vectors().forEach(vector -> Vectors.finish(vector, rows));
+    Block block = new Block(vectors, rows);
+    vectors = null;
+    rows = 0;
+    sizeBytes = 0;
+    return block;
+  }
+
+  @Override
+  public void close() {
+    if (vectors != null) {
+      Vectors.close(vectors);
+      vectors = null;
+    }
+  }
+}

@@ -1,0 +1,54 @@
+package io.coppice.query.exec;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.arrow.vector.FieldVector;
+
+/** The keys of ORDER BY over the vectors of one batch, which are borrowed. Immutable. */
+final class RowKeys {
+  private final KeyColumn[] keys;
+
+  RowKeys(List<OutputColumn> columns, List<SortKey> order, List<FieldVector> vectors) {
+    List<KeyColumn> all = new ArrayList<>();
+    for (SortKey key : order) {
+      KeyColumn.add(vectors.get(key.column()), columns.get(key.column()).type(), key, all);
+    }
+    this.keys = all.toArray(new KeyColumn[0]);
+  }
+
+  /** How many keys there are, tuples being taken apart; none if all are always NULL. */
+  int count() {
+    return keys.length;
+  }
+
+  KeyColumn get(int key) {
+    return keys[key];
+  }
+
+  /** Compares a row with a row of another batch, from one key on. */
+  int compare(int firstKey, int row, RowKeys other, int otherRow) {
+    for (int key = firstKey; key < keys.length; key++) {
+      int compared = keys[key].compare(row, other.keys[key], otherRow);
+      if (compared != 0) {
+        return compared;
+      }
+    }
+    return 0;
+  }
+
+  /** The first word of a row, or the greatest word if the first key has none. */
+  long firstWord(int row) {
+    return keys.length > 0 && keys[0].hasWords(0) ? keys[0].word(0, row) : Long.MAX_VALUE;
+  }
+
+  /** Lists the rows in [from, to) that a bound on their {@link #firstWord} leaves. */
+  int atMost(long bound, int from, int to, int[] rows) {
+    if (keys.length > 0) {
+      return keys[0].atMost(bound, from, to, rows);
+    }
+    for (int row = from; row < to; row++) {
+      rows[row - from] = row;
+    }
+    return to - from;
+  }
+}

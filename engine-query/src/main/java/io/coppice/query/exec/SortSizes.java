@@ -1,0 +1,40 @@
+package io.coppice.query.exec;
+
+/**
+ * How a sort divides its memory.
+ *
+ * @param chunkRows how many rows are sorted at once
+ * @param chunkBytes their size at most
+ * @param mergeBytes what the open blocks of the files of one merge may take
+ */
+record SortSizes(int chunkRows, long chunkBytes, long mergeBytes) {
+  private static final int CHUNK_ROWS = 1 << 19;
+  private static final long LEAST_CHUNK_BYTES = 64 << 10;
+  private static final long MOST_CHUNK_BYTES = 32 << 20;
+  private static final int BLOCK_ROWS = 1 << 14;
+
+  /** A chunk is held while it grows, is sorted and is copied, in buffers that are rounded up. */
+  private static final int COPIES = 6;
+
+  /**
+   * @param memoryBytes what the sort may hold
+   * @param jobs how many chunks are sorted at once
+   * @param limit how many rows are wanted; a chunk holds twice as many if it can, to keep only them
+   */
+  static SortSizes of(long memoryBytes, int jobs, long limit) {
+    long share = Math.max(LEAST_CHUNK_BYTES, memoryBytes / COPIES / (jobs + 1));
+    boolean limited = limit < 8L * CHUNK_ROWS;
+    long bytes = Math.min(share, limited ? 8 * MOST_CHUNK_BYTES : MOST_CHUNK_BYTES);
+    long rows = limited ? 2 * limit + CHUNK_ROWS : CHUNK_ROWS;
+    return new SortSizes(
+        (int) Math.min(rows, share / RowSorter.ROW_BYTES),
+        bytes,
+        Math.max(1 << 20, memoryBytes / 4));
+  }
+
+  /** The rows in each block of a run that is made of these rows. */
+  int blockRows(Block rows) {
+    long blockBytes = Math.max(16 << 10, Math.min(256 << 10, chunkBytes / 32));
+    return (int) Math.max(1, Math.min(BLOCK_ROWS, blockBytes / rows.rowBytes()));
+  }
+}

@@ -1,0 +1,180 @@
+package io.coppice.query.exec;
+
+import java.util.Arrays;
+import java.util.List;
+import org.apache.arrow.memory.BufferAllocator;
+
+/**
+ * Collects rows among which are the first {@code limit} of an order. Once it has that many, the
+ * last of them is a threshold: a row that does not come before it is dropped without being copied.
+ * Of equal rows, those that were added first stay. Confined to one thread.
+ */
+final class TopRows implements AutoCloseable {
+  /** Small steps at first give a threshold early. */
+  private static final int FIRST_STEP_ROWS = 1024;
+
+  private static final int STEP_ROWS = 65_536;
+
+  private final List<OutputColumn> columns;
+  private final List<SortKey> order;
+  private final long limit;
+  private final BufferAllocator allocator;
+  private final RowBuffer held;
+  private int stepRows = FIRST_STEP_ROWS;
+  private int[] chosen = new int[0];
+  private int[] tied = chosen;
+  private long[] words = new long[0];
+
+  /** One row, and its keys; null until there are {@code limit} rows. */
+  private Block last;
+
+  private RowKeys threshold;
+
+  /**
+   * @param limit {@link Long#MAX_VALUE} keeps all rows
+   */
+  TopRows(List<OutputColumn> columns, List<SortKey> order, long limit, BufferAllocator allocator) {
+    this.columns = columns;
+    this.order = order;
+    this.limit = limit;
+    this.allocator = allocator;
+    this.held = new RowBuffer(columns, allocator);
+  }
+
+  int rows() {
+    return held.rows();
+  }
+
+  long sizeBytes() {
+    return held.sizeBytes();
+  }
+
+  /** No row whose {@link RowKeys#firstWord} is greater than this is wanted. */
+  long bound() {
+    return threshold == null ? Long.MAX_VALUE : threshold.firstWord(0);
+  }
+
+  /** Offers the rows [from, to) of a block, which is borrowed. */
+  void add(Block block, int from, int to) {
+    if (limit >= Integer.MAX_VALUE) {
+      held.append(block, from, to);
+      return;
+    }
+    RowKeys keys = new RowKeys(columns, order, block.vectors());
+    for (int start = from, end; start < to && limit > 0; start = end) {
+      end = start + Math.min(stepRows, to - start);
+      stepRows = Math.min(STEP_ROWS, stepRows * 2);
+      if (chosen.length < end - start) {
+        chosen = new int[end - start];
+        tied = new int[end - start];
+        words = new long[end - start];
+      }
+      int count =
+          threshold == null
+              ? keys.atMost(Long.MAX_VALUE, start, end, chosen)
+              : beforeThreshold(keys, keys.atMost(bound(), start, end, tied));
+      if (count > 4 * limit && keys.count() > 0 && keys.get(0).hasWords(0)) {
+        count = narrow(keys.get(0), count);
+      }
+      if (count > 0) {
+        held.append(block, chosen, count);
+        if (held.rows() >= (threshold == null ? limit : 2 * limit)) {
+          compact();
+        }
+      }
+    }
+  }
+
+  /** Chooses those of the {@link #tied} rows that come before the threshold, word by word. */
+  private int beforeThreshold(RowKeys keys, int candidates) {
+    int count = 0;
+    int open = candidates;
+    for (int key = 0, level = 0; open > 0 && key < keys.count(); ) {
+      KeyColumn column = keys.get(key);
+      if (!column.hasWords(level)) {
+        for (int i = 0; i < open; i++) {
+          if (keys.compare(key, tied[i], threshold, 0) < 0) {
+            chosen[count++] = tied[i];
+          }
+        }
+        break;
+      }
+      long bound = threshold.get(key).word(level, 0);
+      column.words(level, tied, 0, open, words);
+      int equal = 0;
+      for (int i = 0; i < open; i++) {
+        if (words[i] < bound) {
+          chosen[count++] = tied[i];
+        } else if (words[i] == bound) {
+          tied[equal++] = tied[i];
+        }
+      }
+      open = equal;
+      boolean decided = column.isLast(level, bound);
+      key += decided ? 1 : 0;
+      level = decided ? 0 : level + 1;
+    }
+    // Equal rows are chosen in one round, so they are still in their order.
+    return count;
+  }
+
+  /**
+   * Drops chosen rows that {@code limit} other chosen rows precede. Without this, input in the
+   * reverse order would be copied whole. The rows are dealt into {@code limit} piles, and no row is
+   * wanted that comes after the best of every pile.
+   */
+  private int narrow(KeyColumn key, int count) {
+    key.words(0, chosen, 0, count, words);
+    int piles = (int) limit;
+    long[] best = Arrays.copyOf(words, piles);
+    for (int start = piles; start < count; start += piles) {
+      for (int i = Math.min(piles, count - start) - 1; i >= 0; i--) {
+        best[i] = Math.min(best[i], words[start + i]);
+      }
+    }
+    long bound = Arrays.stream(best).max().orElseThrow();
+    int kept = 0;
+    for (int i = 0; i < count; i++) {
+      if (words[i] <= bound) {
+        chosen[kept++] = chosen[i];
+      }
+    }
+    return kept;
+  }
+
+  /** Keeps the first {@code limit} rows, and makes the last of them the threshold. */
+  private void compact() {
+    try (Block all = held.take()) {
+      int[] sorted = RowSorter.permutation(new RowKeys(columns, order, all.vectors()), all.rows());
+      held.append(all, sorted, (int) limit);
+      Block next = Block.take(all.vectors(), sorted, (int) limit - 1, (int) limit, allocator);
+      if (last != null) {
+        last.close();
+      }
+      last = next;
+      threshold = new RowKeys(columns, order, last.vectors());
+    }
+  }
+
+  /** Hands over the rows, unsorted and perhaps more than wanted. The threshold stays. */
+  Block take() {
+    return held.take();
+  }
+
+  /** Hands over the wanted rows, in order. */
+  Block takeSorted() {
+    try (Block all = held.take()) {
+      int[] sorted = RowSorter.permutation(new RowKeys(columns, order, all.vectors()), all.rows());
+      return Block.take(all.vectors(), sorted, 0, (int) Math.min(limit, all.rows()), allocator);
+    }
+  }
+
+  @Override
+  public void close() {
+    held.close();
+    if (last != null) {
+      last.close();
+      last = null;
+    }
+  }
+}

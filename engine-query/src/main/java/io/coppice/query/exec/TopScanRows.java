@@ -1,0 +1,281 @@
+package io.coppice.query.exec;
+
+import io.coppice.base.bytes.Memory;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.scan.ScanTasks;
+import io.coppice.parts.write.Workers;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.BigIntVector;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.VectorSchemaRoot;
+
+/**
+ * The first rows of a table in an order, with late materialization. Equal rows stay in the order of
+ * the scan, whatever the number of threads.
+ *
+ * <ol>
+ *   <li>Each thread takes tasks of the scan, and keeps the keys and positions of its best rows.
+ *   <li>If the first key is a stored number or time, that column is read first. Granules in which
+ *       no value reaches the best threshold so far are not read further, not even for the filter.
+ *   <li>The other columns are read for the winners, from the same parts.
+ * </ol>
+ */
+public final class TopScanRows implements Rows {
+  private final ScanTasks tasks;
+  private final List<OutputColumn> columns;
+  private final List<TypedExpression> expressions;
+  private final Optional<String> probed;
+  private final long limit;
+  private final Workers workers;
+  private final ReadProgress progress;
+  private final BufferAllocator allocator;
+
+  /** The keys, then the position: the task in the high half, the place in it in the low half. */
+  private final List<OutputColumn> keyColumns = new ArrayList<>();
+
+  private final List<SortKey> order = new ArrayList<>();
+  private final AtomicInteger tasksTaken = new AtomicInteger();
+  private final AtomicLong bound = new AtomicLong(Long.MAX_VALUE);
+  private final AtomicLong rowsUnreported = new AtomicLong();
+  private final AtomicLong bytesUnreported = new AtomicLong();
+  private final List<Block> owned = new ArrayList<>();
+  private Thread statementThread;
+  private VectorSchemaRoot batch;
+
+  /**
+   * @param tasks taken over; they have the wanted columns and those of the keys
+   * @param expressions the keys
+   * @param keys their directions
+   * @param probed the column that is the first key, if it is cheap to read ahead of the others
+   */
+  public TopScanRows(
+      ScanTasks tasks,
+      List<OutputColumn> columns,
+      List<TypedExpression> expressions,
+      List<SortKey> keys,
+      Optional<String> probed,
+      long limit,
+      Workers workers,
+      ReadProgress progress,
+      BufferAllocator allocator) {
+    this.tasks = tasks;
+    this.columns = List.copyOf(columns);
+    this.expressions = List.copyOf(expressions);
+    this.probed = probed;
+    this.limit = limit;
+    this.workers = workers;
+    this.progress = progress;
+    this.allocator = allocator;
+    for (TypedExpression key : expressions) {
+      keyColumns.add(
+          key instanceof TypedExpression.ColumnReference column
+              ? new OutputColumn(column.name(), column.declaredType())
+              : new OutputColumn(key.text(), key.type()));
+    }
+    keyColumns.add(new OutputColumn("position", PlainType.INT64));
+    order.addAll(keys);
+    order.add(new SortKey(keys.size(), false, false));
+  }
+
+  @Override
+  public List<OutputColumn> columns() {
+    return columns;
+  }
+
+  @Override
+  public boolean next() throws IOException {
+    if (statementThread != null) {
+      return false;
+    }
+    statementThread = Thread.currentThread();
+    Block winners = winners();
+    owned.add(winners);
+    if (winners.rows() == 0) {
+      return false;
+    }
+    List<OutputColumn> late = columns.stream().filter(column -> keyOf(column) < 0).toList();
+    Iterator<FieldVector> fetched =
+        late.isEmpty() ? Collections.emptyIterator() : fetch(late, winners).iterator();
+    List<FieldVector> vectors = new ArrayList<>();
+    for (OutputColumn column : columns) {
+      vectors.add(keyOf(column) < 0 ? fetched.next() : winners.vectors().get(keyOf(column)));
+    }
+    report();
+    batch = Batches.of(Batches.schema(columns), vectors, winners.rows());
+    return true;
+  }
+
+  /** The key that is this column, or -1. */
+  private int keyOf(OutputColumn column) {
+    for (int i = 0; i < expressions.size(); i++) {
+      if (expressions.get(i) instanceof TypedExpression.ColumnReference key
+          && key.name().equals(column.name())) {
+        return i;
+      }
+    }
+    return -1;
+  }
+
+  /** Progress goes to the client, so only the statement's own thread reports it. */
+  private void report() {
+    if (Thread.currentThread() == statementThread) {
+      progress.add(rowsUnreported.getAndSet(0), bytesUnreported.getAndSet(0));
+    } else {
+      progress.cancellation().check();
+    }
+  }
+
+  private Block winners() throws IOException {
+    try (TopRows all = new TopRows(keyColumns, order, limit, allocator)) {
+      workers.each(
+          Math.min(workers.threads(), tasks.count()),
+          thread -> {
+            try (Block best = search()) {
+              synchronized (all) {
+                all.add(best, 0, best.rows());
+              }
+            } finally {
+              tasksTaken.set(tasks.count()); // a failure stops the other threads too
+            }
+          });
+      report();
+      return all.takeSorted();
+    }
+  }
+
+  /** The best rows of the tasks that this thread gets. */
+  private Block search() throws IOException {
+    List<String> read =
+        expressions.stream().flatMap(key -> key.columns().stream()).distinct().toList();
+    ScanTasks.Reader rows = tasks.reader(read, true);
+    ScanTasks.Reader probe = tasks.reader(probed.stream().toList(), false);
+    int[] reaching = new int[0];
+    try (TopRows best = new TopRows(keyColumns, order, limit, allocator);
+        FieldVector positions = new BigIntVector("position", allocator)) {
+      for (int taken; (taken = tasksTaken.getAndIncrement()) < tasks.count(); ) {
+        // Times and ids tend to grow with the scan, so their greatest values are at its end.
+        int task = order.get(0).descending() ? tasks.count() - 1 - taken : taken;
+        long bytes = rows.uncompressedBytes() + probe.uncompressedBytes();
+        if (probed.isEmpty() || bound.get() == Long.MAX_VALUE) {
+          offer(rows.read(task), rows, task, positions, best);
+        } else {
+          VectorSchemaRoot first = probe.read(task);
+          int count = first.getRowCount();
+          reaching = reaching.length < count ? new int[count] : reaching;
+          RowKeys keys = new RowKeys(keyColumns, order.subList(0, 1), first.getFieldVectors());
+          count = keys.atMost(bound.get(), 0, count, reaching);
+          if (count > 0) {
+            offer(rows.read(task, reaching, count), rows, task, positions, best);
+          }
+        }
+        bound.accumulateAndGet(best.bound(), Math::min);
+        rowsUnreported.addAndGet(tasks.rowCount(task));
+        bytesUnreported.addAndGet(rows.uncompressedBytes() + probe.uncompressedBytes() - bytes);
+        report();
+      }
+      return best.take();
+    }
+  }
+
+  private void offer(
+      VectorSchemaRoot rows,
+      ScanTasks.Reader reader,
+      int task,
+      FieldVector positions,
+      TopRows best) {
+    int count = rows.getRowCount();
+    if (count == 0) {
+      return;
+    }
+    int[] places = reader.positions();
+    Vectors.reserve(positions, count);
+    long address = Vectors.data(positions);
+    for (int row = 0; row < count; row++) {
+      Memory.putLong(address + row * 8L, (long) task << 32 | places[row]);
+    }
+    Vectors.finish(positions, count);
+    try (Evaluation evaluation = new Evaluation(rows, allocator)) {
+      List<FieldVector> vectors = evaluation.of(expressions);
+      vectors.add(positions);
+      best.add(new Block(vectors, count), 0, count);
+    }
+  }
+
+  /** Some columns of the winners, in their order. */
+  private List<FieldVector> fetch(List<OutputColumn> late, Block winners) throws IOException {
+    BigIntVector vector = (BigIntVector) winners.vectors().get(expressions.size());
+    long[] positions = IntStream.range(0, winners.rows()).mapToLong(vector::get).sorted().toArray();
+    int[] starts =
+        IntStream.rangeClosed(0, positions.length)
+            .filter(i -> i % positions.length == 0 || positions[i] >> 32 != positions[i - 1] >> 32)
+            .toArray();
+    List<String> names = late.stream().map(OutputColumn::name).toList();
+    Queue<ScanTasks.Reader> readers = new ConcurrentLinkedQueue<>();
+    Block[] pieces = new Block[starts.length - 1];
+    try (RowBuffer all = new RowBuffer(late, allocator)) {
+      workers.each(
+          pieces.length,
+          piece -> {
+            ScanTasks.Reader free = readers.poll();
+            ScanTasks.Reader reader = free == null ? tasks.reader(names, false) : free;
+            pieces[piece] =
+                fetch(reader, Arrays.copyOfRange(positions, starts[piece], starts[piece + 1]));
+            readers.add(reader);
+          });
+      for (Block piece : pieces) {
+        all.append(piece, 0, piece.rows());
+        piece.close();
+      }
+      int[] rows = new int[positions.length];
+      Arrays.setAll(rows, row -> Arrays.binarySearch(positions, vector.get(row)));
+      try (Block inScanOrder = all.take()) {
+        Block fetched = Block.take(inScanOrder.vectors(), rows, 0, rows.length, allocator);
+        owned.add(fetched);
+        return fetched.vectors();
+      }
+    } finally {
+      Stream.of(pieces).filter(Objects::nonNull).forEach(Block::close);
+    }
+  }
+
+  /** The rows at some positions of one task, which ascend. */
+  private Block fetch(ScanTasks.Reader reader, long[] positions) throws IOException {
+    report();
+    int[] rows = LongStream.of(positions).mapToInt(position -> (int) position).toArray();
+    long bytes = reader.uncompressedBytes();
+    VectorSchemaRoot granules = reader.read((int) (positions[0] >> 32), rows, rows.length);
+    bytesUnreported.addAndGet(reader.uncompressedBytes() - bytes);
+    int[] read = reader.positions();
+    Arrays.setAll(rows, i -> Arrays.binarySearch(read, rows[i]));
+    return Block.take(granules.getFieldVectors(), rows, 0, rows.length, allocator);
+  }
+
+  @Override
+  public VectorSchemaRoot batch() {
+    return batch;
+  }
+
+  @Override
+  public void close() throws IOException {
+    owned.forEach(Block::close);
+    owned.clear();
+    tasks.close();
+  }
+}

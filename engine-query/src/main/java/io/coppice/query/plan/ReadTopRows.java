@@ -1,0 +1,33 @@
+package io.coppice.query.plan;
+
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.parts.expression.ExpressionCompiler;
+
+/**
+ * Moves a sort with a small limit into the scan of a table. The scan then reads the other columns,
+ * and the projection computes its items, only for the rows that win.
+ */
+final class ReadTopRows implements Rule {
+  /** More winners lie in nearly all granules. ClickHouse has the same limit. */
+  private static final long MOST_ROWS = 10_000;
+
+  @Override
+  public PlanNode apply(PlanNode node) {
+    // The keys are computed twice, so they must give the same values both times.
+    return node instanceof PlanNode.Sort sort
+            && sort.limit() <= MOST_ROWS
+            && sort.input() instanceof PlanNode.Project project
+            && project.input() instanceof PlanNode.Read read
+            && read.source().storedTable().isPresent()
+            && project.expressions().stream().allMatch(ReadTopRows::deterministic)
+        ? project.withInputs(old -> read.ordered(ReadOrder.of(sort, project)))
+        : node;
+  }
+
+  private static boolean deterministic(Expression expression) {
+    return (!(expression instanceof FunctionCall call)
+            || ExpressionCompiler.deterministic(ExpressionCompiler.canonicalName(call.name())))
+        && expression.children().stream().allMatch(ReadTopRows::deterministic);
+  }
+}
