@@ -49,7 +49,7 @@ final class PhysicalPlanner {
       return opaque.source().open(List.of(), Optional.empty());
     }
     if (node instanceof PlanNode.Aggregate groups) {
-      return aggregate(groups);
+      return new NamedRows(aggregate(groups), groups.columns()); // a rule may rewrite its calls
     }
     if (node instanceof PlanNode.Union union) {
       return union(union);

@@ -33,7 +33,6 @@ final class SystemCommands {
           "CLEAR PAGE CACHE",
           "CLEAR PARQUET METADATA CACHE",
           "CLEAR QUERY CACHE",
-          "CLEAR QUERY CONDITION CACHE",
           "CLEAR SCHEMA CACHE",
           "CLEAR VECTOR SIMILARITY INDEX CACHE");
 
@@ -63,6 +62,10 @@ final class SystemCommands {
     }
     if (command.equals("CLEAR UNCOMPRESSED CACHE")) {
       context.engine().clearUncompressedCache();
+      return;
+    }
+    if (command.equals("CLEAR QUERY CONDITION CACHE")) {
+      context.engine().clearConditionCache();
       return;
     }
     if (CLEARING_MARKS.contains(command)) {

@@ -38,6 +38,7 @@ import io.coppice.query.exec.TopScanRows;
 import io.coppice.query.plan.ReadOrder;
 import io.coppice.query.plan.Source;
 import io.coppice.query.settings.ReplicationSettings;
+import io.coppice.query.settings.Settings;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -46,6 +47,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Supplier;
 
 /** A table: conditions go into its scan, which leaves out granules by them. */
@@ -74,6 +76,21 @@ final class TableSource implements Source {
         alias
             .map(a -> List.of(List.of(a)))
             .orElseGet(() -> List.of(List.of(database(), name), List.of(name)));
+  }
+
+  private TableSource(TableSource other) {
+    this.context = other.context;
+    this.table = other.table;
+    this.columns = other.columns;
+    this.types.putAll(other.types);
+    this.qualifiers = other.qualifiers;
+  }
+
+  @Override
+  public Source withSizes(Set<String> names) {
+    TableSource sized = new TableSource(this);
+    names.forEach(name -> sized.types.put(name, PlainType.UINT64));
+    return sized;
   }
 
   @Override
@@ -340,6 +357,9 @@ final class TableSource implements Source {
         ReplicationSettings.consistent(table, context.settings())
             ? table.scanConsistent()
             : table.scan();
-    return scan.columns(names).database(database()).in(context.surroundings());
+    return scan.columns(names)
+        .database(database())
+        .in(context.surroundings())
+        .usingConditionCache(Settings.flag(context.settings(), Settings.CONDITION_CACHE));
   }
 }

@@ -204,6 +204,11 @@ public final class Engine implements AutoCloseable {
     resources.frames().clear();
   }
 
+  /** Forgets in which granules the conditions of queries have found no rows. */
+  public void clearConditionCache() {
+    resources.conditions().clear();
+  }
+
   /** Forgets the marks of parts that are kept at hand; they are read again when needed. */
   public void clearMarkCache() {
     resources.marks().clear();

@@ -8,6 +8,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.background.BackgroundPool;
 import io.coppice.engine.runtime.BufferPool;
 import io.coppice.engine.runtime.DirectoryLock;
+import io.coppice.parts.scan.ConditionCache;
 import io.coppice.parts.scan.FrameCache;
 import io.coppice.parts.scan.MarkCache;
 import java.io.IOException;
@@ -41,6 +42,7 @@ final class EngineResources {
   private final BufferPool pool;
   private final MarkCache marks = new MarkCache(MARK_CACHE_BYTES);
   private final FrameCache frames = new FrameCache(FRAME_CACHE_BYTES);
+  private final ConditionCache conditions = new ConditionCache(FRAME_CACHE_BYTES / 4);
   private final ExecutorService workers;
   private final ScheduledExecutorService housekeeping;
   private final EngineStatistics statistics;
@@ -118,6 +120,10 @@ final class EngineResources {
 
   BufferAllocator backgroundAllocator() {
     return backgroundAllocator;
+  }
+
+  ConditionCache conditions() {
+    return conditions;
   }
 
   FrameCache frames() {

@@ -32,6 +32,7 @@ final class SnapshotReader {
         .table(present.definition())
         .markCache(resources.marks())
         .frameCache(resources.frames())
+        .conditionCache(resources.conditions())
         .on(resources.workers(), resources.config().threads());
   }
 

@@ -32,6 +32,14 @@ record ColumnPlan(
     return new ColumnPlan(name, type, Optional.empty(), Optional.empty());
   }
 
+  /** Whether the column's values are those of a part's files. */
+  boolean isStoredIn(LoadedPart part) {
+    return virtual.isEmpty()
+        && part.columns().containsKey(name)
+        && computed.filter(Computed::always).isEmpty()
+        && !part.patched(name);
+  }
+
   /** What a part does not hold but is known of it. */
   static ColumnPlan virtual(String name, VirtualColumns columns) {
     return new ColumnPlan(name, columns.types().get(name), Optional.empty(), Optional.of(columns));

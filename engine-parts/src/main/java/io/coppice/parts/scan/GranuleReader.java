@@ -145,6 +145,11 @@ final class GranuleReader implements AutoCloseable {
         return readAll(batch, to);
       }
       int count = select(batch, masked, to);
+      List<GranuleRange> surviving = new ArrayList<>();
+      int[] restSelected = narrow(task, count, surviving);
+      filter
+          .flatMap(condition -> condition.known(task.part()))
+          .ifPresent(known -> known.note(task.ranges(), surviving));
       if (count == 0) {
         for (FieldVector vector : to.getFieldVectors()) {
           Vectors.finish(vector, 0);
@@ -156,8 +161,6 @@ final class GranuleReader implements AutoCloseable {
         return readAll(batch, to);
       }
       passed = selected;
-      List<GranuleRange> surviving = new ArrayList<>();
-      int[] restSelected = narrow(task, count, surviving);
       Task left = new Task(task.place(), surviving);
       Batch rest = new Batch(part, left, left.rows());
       try {
@@ -336,10 +339,7 @@ final class GranuleReader implements AutoCloseable {
 
     /** Whether the column's values are those of the part's files. */
     boolean isAsStored(ColumnPlan plan) {
-      return plan.virtual().isEmpty()
-          && part.holds(plan.name())
-          && !isComputed(plan)
-          && !part.part().patched(plan.name());
+      return plan.isStoredIn(part.part());
     }
 
     /** The rows of a column that is sparse. Of a task's two batches, only one asks for a column. */

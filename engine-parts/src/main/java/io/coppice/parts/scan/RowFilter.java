@@ -6,6 +6,7 @@ import io.coppice.parts.expression.Selector;
 import io.coppice.parts.expression.TypedExpression;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -18,9 +19,13 @@ final class RowFilter {
   private final String text;
   private final List<Selector> selectors;
 
-  RowFilter(Expression condition, TypedExpression compiled) {
+  private final Optional<ConditionCache.Entries> cached;
+
+  RowFilter(
+      Expression condition, TypedExpression compiled, Optional<ConditionCache.Entries> cached) {
     this.text = condition.text();
     this.selectors = Selector.of(compiled);
+    this.cached = cached.filter(entries -> selectors.stream().allMatch(Selector::repeatable));
   }
 
   /** The conditions in the order in which they are to be asked. */
@@ -31,6 +36,11 @@ final class RowFilter {
   /** Whether it looks at nothing of a column but the sizes of its strings or arrays. */
   boolean onlyBySize(String column) {
     return selectors.stream().allMatch(one -> one.bySize() || !one.columns().contains(column));
+  }
+
+  /** The granules of a part in which no row has passed before, if they are remembered. */
+  Optional<ConditionCache.Granules> known(LoadedPart part) {
+    return cached.flatMap(entries -> entries.of(part));
   }
 
   /** The columns that it looks at. */

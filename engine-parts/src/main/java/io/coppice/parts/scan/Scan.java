@@ -85,6 +85,8 @@ public final class Scan {
     private Surroundings surroundings = Surroundings.system();
     private MarkCache marks = new MarkCache(DEFAULT_MARK_CACHE_BYTES);
     private FrameCache frames = FrameCache.NONE;
+    private Optional<ConditionCache> conditions = Optional.empty();
+    private boolean usingConditions;
     private AutoCloseable lease = () -> {};
     private Optional<Source> source = Optional.empty();
 
@@ -125,6 +127,8 @@ public final class Scan {
       copy.surroundings = surroundings;
       copy.marks = marks;
       copy.frames = frames;
+      copy.conditions = conditions;
+      copy.usingConditions = usingConditions;
       copy.lease = lease;
       copy.source = source;
       return copy;
@@ -364,6 +368,19 @@ public final class Scan {
   /** Shares a cache of decompressed data with other scans. Without it, nothing is kept. */
   public Scan frameCache(FrameCache cache) {
     return with(w -> w.frames = cache);
+  }
+
+  /** Shares a cache of conditions with other scans, for {@link #usingConditionCache}. */
+  public Scan conditionCache(ConditionCache cache) {
+    return with(w -> w.conditions = Optional.of(cache));
+  }
+
+  /**
+   * Whether granules are skipped in which the same condition has found no row before. It is off by
+   * default. The rows are the same either way. The scans of an engine's tables have a cache.
+   */
+  public Scan usingConditionCache(boolean on) {
+    return with(w -> w.usingConditions = on);
   }
 
   /** Shares a cache of marks with other scans. */
@@ -618,7 +635,12 @@ public final class Scan {
       planner.need(column);
     }
     Optional<RowFilter> rowFilter =
-        filter.isPresent() ? Optional.of(planner.filter(filter.get())) : Optional.empty();
+        filter.map(
+            condition ->
+                planner.filter(
+                    condition,
+                    wishes.conditions.filter(
+                        cache -> wishes.usingConditions && !wishes.explaining)));
     Map<String, ColumnPlan> plans = planner.plans();
     new Structures(wishes.table).check(wishes.parts, plans, wishes.pruning && filter.isPresent());
     List<Field> fields = new ArrayList<>();
@@ -644,7 +666,7 @@ public final class Scan {
             choice.and(planner.keyPruning(now.fixed(wishes.keyFilter.get()), wishes.marks, child));
       }
       Pruning chosen = wishes.granules.map(Pruning::fixed).orElse(choice);
-      Chosen work = choose(chosen, new PartFilter(rowFilter, virtual, child));
+      Chosen work = choose(chosen, rowFilter, new PartFilter(rowFilter, virtual, child));
       FrameCache frames = wishes.frames.forScan(work.report().granulesAfterIndexes());
       T result =
           then.apply(
@@ -673,7 +695,8 @@ public final class Scan {
 
   private record Chosen(List<GranuleReader.Task> tasks, ScanReport report) {}
 
-  private Chosen choose(Pruning choice, PartFilter filter) throws IOException {
+  private Chosen choose(Pruning choice, Optional<RowFilter> rows, PartFilter filter)
+      throws IOException {
     List<GranuleReader.Task> tasks = new ArrayList<>();
     int partsRead = 0;
     long granules = 0;
@@ -718,7 +741,10 @@ public final class Scan {
         partsRead++;
         partitions.merge(partition(part), part.rowCount(), Long::sum);
       }
-      cut(place, read, tasks);
+      cut(
+          place,
+          rows.flatMap(of -> of.known(part)).map(known -> known.worthReading(read)).orElse(read),
+          tasks);
     }
     return new Chosen(
         tasks,

@@ -124,7 +124,7 @@ final class ScanPlanner {
   }
 
   /** The condition, compiled; plans the columns it looks at. */
-  RowFilter filter(Expression condition) {
+  RowFilter filter(Expression condition, Optional<ConditionCache> cache) {
     TypedExpression compiled =
         ExpressionCompiler.of(withVirtual()).in(surroundings).compile(condition);
     if (!compiled.filterable()) {
@@ -135,7 +135,9 @@ final class ScanPlanner {
           compiled.type().text());
     }
     compiled.columns().forEach(this::need);
-    return new RowFilter(condition, compiled);
+    List<ColumnPlan> columns = compiled.columns().stream().map(plans::get).toList();
+    return new RowFilter(
+        condition, compiled, cache.flatMap(one -> one.of(condition, columns, surroundings.zone())));
   }
 
   private Map<String, DataType> withVirtual() {

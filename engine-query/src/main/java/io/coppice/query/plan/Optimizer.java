@@ -25,6 +25,7 @@ public final class Optimizer {
             new ReadInKeyOrder(compilers),
             new ReadTopRows(),
             new LimitPushdown(),
+            new ReadSizes(),
             new ColumnPruning());
     PlanNode plan = analyzed;
     for (Rule rule : rules) {

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Supplier;
 
 /**
@@ -32,6 +33,14 @@ public interface Source extends Relation, AutoCloseable {
   /** The table whose parts are read as they are stored, if {@link #openOrdered} is supported. */
   default Optional<TableDefinition> storedTable() {
     return Optional.empty();
+  }
+
+  /**
+   * The same source with more columns: sizes, named as {@link io.coppice.parts.scan.SizeColumns}
+   * does. Only a source with a {@link #storedTable} is asked.
+   */
+  default Source withSizes(Set<String> names) {
+    throw new IllegalStateException("only the parts of a table have sizes apart");
   }
 
   /**

@@ -35,6 +35,9 @@ public final class Settings {
   /** The same for GROUP BY and DISTINCT. */
   public static final String GROUP_BY_RATIO = "max_bytes_ratio_before_external_group_by";
 
+  /** Whether a scan skips the granules in which its condition has found no row before. */
+  public static final String CONDITION_CACHE = "use_query_condition_cache";
+
   static final String MAX_QUERY_SIZE = "max_query_size";
 
   /** Leaves the parser room for the beginning of a statement in a URL. */
@@ -54,7 +57,8 @@ public final class Settings {
           "allow_suspicious_indices",
           "allow_suspicious_low_cardinality_types");
 
-  private static final Set<String> ON_BY_DEFAULT = Set.of("allow_ddl", "log_queries");
+  private static final Set<String> ON_BY_DEFAULT =
+      Set.of("allow_ddl", "log_queries", CONDITION_CACHE);
 
   private Settings() {}
 

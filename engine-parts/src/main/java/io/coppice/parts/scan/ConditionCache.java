@@ -1,0 +1,120 @@
+package io.coppice.parts.scan;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
+import io.coppice.parts.expression.ExpressionCompiler;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Remembers the granules in which no row has passed a condition, so that later scans skip them:
+ * ClickHouse's query condition cache. A part never changes, so an entry is never outdated.
+ *
+ * <p>Internal API. Thread-safe.
+ */
+public final class ConditionCache {
+  /** Smaller parts are read as quickly, and are soon merged. */
+  private static final int LEAST_GRANULES = 64;
+
+  private static final int MOST_CHARS = 1 << 16;
+
+  /** The part is compared by identity. The text has all else that the answer depends on. */
+  private record Key(LoadedPart part, String condition) {}
+
+  private final Cache<Key, Granules> entries;
+
+  /** A cache of at most so many bytes of heap. */
+  public ConditionCache(long limitBytes) {
+    this.entries =
+        Caffeine.newBuilder()
+            .maximumWeight(limitBytes)
+            // An entry also keeps its part's metadata, with a long for each granule.
+            .weigher(
+                (Key key, Granules granules) ->
+                    4096 + 2 * key.condition().length() + 9 * key.part().granuleCount())
+            .executor(Runnable::run)
+            .build();
+  }
+
+  /** Forgets everything. */
+  public void clear() {
+    entries.invalidateAll();
+  }
+
+  /** The entries of a condition; empty if its answer may change or is not told by its text. */
+  Optional<Entries> of(Expression condition, List<ColumnPlan> columns, ZoneId zone) {
+    if (!isSelfContained(condition)) {
+      return Optional.empty();
+    }
+    StringBuilder text = new StringBuilder(zone.getId());
+    columns.forEach(column -> text.append('\n').append(column.type().text()));
+    text.append('\n').append(condition.text());
+    return text.length() > MOST_CHARS
+        ? Optional.empty()
+        : Optional.of(new Entries(text.toString(), columns));
+  }
+
+  /** Constants are folded under their text, so today() must not be among them. */
+  private static boolean isSelfContained(Expression expression) {
+    Expression bare = expression.bare();
+    boolean known =
+        bare instanceof Expression.FunctionCall call
+            ? ExpressionCompiler.deterministic(ExpressionCompiler.canonicalName(call.name()))
+            : bare instanceof Literal
+                || bare instanceof Expression.Identifier
+                || bare instanceof Expression.Lambda;
+    return known && bare.children().stream().allMatch(ConditionCache::isSelfContained);
+  }
+
+  /** One condition's entries. */
+  final class Entries {
+    private final String condition;
+    private final List<ColumnPlan> columns;
+
+    private Entries(String condition, List<ColumnPlan> columns) {
+      this.condition = condition;
+      this.columns = columns;
+    }
+
+    /** What is known of a part; empty if the condition sees more than the part's own files. */
+    Optional<Granules> of(LoadedPart part) {
+      boolean stored =
+          part.granuleCount() >= LEAST_GRANULES
+              && !part.masked()
+              && columns.stream().allMatch(column -> column.isStoredIn(part));
+      return stored
+          ? Optional.of(entries.get(new Key(part, condition), key -> new Granules()))
+          : Optional.empty();
+    }
+  }
+
+  /** The granules of one part in which no row passes. */
+  static final class Granules {
+    private final BitSet empty = new BitSet();
+
+    /** The ranges without those granules. */
+    synchronized List<GranuleRange> worthReading(List<GranuleRange> ranges) {
+      List<GranuleRange> left = new ArrayList<>();
+      for (GranuleRange range : ranges) {
+        for (int from = empty.nextClearBit(range.from()); from < range.to(); ) {
+          int next = empty.nextSetBit(from);
+          int to = next < 0 ? range.to() : Math.min(next, range.to());
+          left.add(new GranuleRange(from, to));
+          from = empty.nextClearBit(to);
+        }
+      }
+      return left;
+    }
+
+    /** Notes that of the granules read, only those that survive have a row that passes. */
+    synchronized void note(List<GranuleRange> read, List<GranuleRange> surviving) {
+      read.forEach(range -> empty.set(range.from(), range.to()));
+      surviving.forEach(range -> empty.clear(range.from(), range.to()));
+    }
+  }
+}
