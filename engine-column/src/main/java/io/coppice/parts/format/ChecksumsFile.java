@@ -111,7 +111,7 @@ public record ChecksumsFile(SortedMap<String, Entry> files) {
   public ChecksumsFile {
     SortedMap<String, Entry> copy = new TreeMap<>(Utf8Order.INSTANCE);
     copy.putAll(files);
-    files = Collections.unmodifiableSortedMap(copy);
+    files = FileTable.ofChecksums(copy);
   }
 
   /** An empty map in the order of this file, to be filled and given to the constructor. */

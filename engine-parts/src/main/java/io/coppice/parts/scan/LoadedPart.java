@@ -42,6 +42,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.SortedMap;
+import io.coppice.parts.format.FileTable;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.arrow.memory.BufferAllocator;
@@ -165,14 +167,14 @@ public final class LoadedPart {
     this.seen = Map.of();
     this.hiddenIndexes = Set.of();
     this.patches = List.of();
-    Map<String, Long> present = new TreeMap<>();
+    SortedMap<String, Long> present = new TreeMap<>();
     for (Disk.Entry entry : opened.entries()) {
       if (!entry.directory()) {
-        present.put(shared.name(entry.name()), entry.sizeBytes());
+        present.put(entry.name(), entry.sizeBytes());
       }
     }
     Listed listed = opened::readListed;
-    this.files = Collections.unmodifiableMap(present);
+    this.files = FileTable.ofSizes(present);
     this.sizeBytes = present.values().stream().mapToLong(Long::longValue).sum();
     this.checksums =
         files.containsKey(ChecksumsFile.NAME)

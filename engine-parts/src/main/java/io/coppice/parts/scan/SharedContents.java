@@ -11,11 +11,11 @@ import java.util.function.Supplier;
  * What small files say that many parts of a table have alike, columns.txt above all: equal bytes
  * are understood once and kept once. Every part's own bytes are read and compared.
  *
- * <p>Thread-safe. Belongs to whoever opens the parts; it is forgotten when they are open.
+ * <p>Thread-safe. Belongs to whoever opens the parts; it grows with every part, so it is not
+ * kept for long.
  */
 public final class SharedContents {
   private final ConcurrentHashMap<List<Object>, Object> known = new ConcurrentHashMap<>();
-  private final ConcurrentHashMap<String, String> names = new ConcurrentHashMap<>();
   private final ConcurrentHashMap<Content, Content> contents = new ConcurrentHashMap<>();
 
   /** The bytes of a file and their hash. */
@@ -54,12 +54,6 @@ public final class SharedContents {
     public int hashCode() {
       return code;
     }
-  }
-
-  /** The one string that is kept of equal names. */
-  String name(String name) {
-    String before = names.putIfAbsent(name, name);
-    return before == null ? name : before;
   }
 
   /** The one that has these bytes. */

@@ -73,7 +73,7 @@ public final class PartSet {
 
   private final Disk disk;
   private final PartSetSettings settings;
-  private final BufferAllocator allocator;
+  private final PartOpener opener;
   private final TimeSource time;
   private final LoadReport loadReport;
   private final ReentrantLock lock = new ReentrantLock();
@@ -150,7 +150,7 @@ public final class PartSet {
     this.disk = disk;
     this.settings = settings;
     this.oldPartsLifetime = settings.oldPartsLifetime();
-    this.allocator = allocator;
+    this.opener = new PartOpener(settings.hints(), allocator);
     this.time = time;
     this.loadReport = loadReport;
     long now = time.monotonicNanos();
@@ -369,7 +369,7 @@ public final class PartSet {
    */
   public boolean revive(PartName name) throws IOException {
     LoadedPart loaded =
-        LoadedPart.open(disk.within(name.text()), name.text(), settings.hints(), allocator);
+        opener.open(disk.within(name.text()), name);
     lock.lock();
     try {
       Part part = parts.get(name);
@@ -396,7 +396,7 @@ public final class PartSet {
    */
   public boolean rewrite(PartName name, String directory) throws IOException {
     LoadedPart loaded =
-        LoadedPart.open(disk.within(directory), name.text(), settings.hints(), allocator);
+        opener.open(disk.within(directory), name);
     String ready = REWRITTEN_PREFIX + name.text();
     String old = DELETING_PREFIX + ready;
     disk.deleteRecursively(ready);
@@ -525,7 +525,7 @@ public final class PartSet {
     boolean opened = false;
     try {
       LoadedPart loaded =
-          LoadedPart.open(disk.within(directory), name.text(), settings.hints(), allocator);
+          opener.open(disk.within(directory), name);
       if (disk.exists(name.text())) {
         throw EngineException.of(
             ErrorCode.DUPLICATE_DATA_PART,
