@@ -71,7 +71,7 @@ class BenchmarksRunTest {
   void smallInsertsRunForASecond() throws Exception {
     System.setProperty("coppice.bench.dir", data.toString());
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    new SmallInserts(1, 10, new PrintStream(out, true, StandardCharsets.UTF_8))
+    new SmallInserts(1, 10, 2, new PrintStream(out, true, StandardCharsets.UTF_8))
         .run(Durability.FAST);
     assertThat(out.toString(StandardCharsets.UTF_8)).contains("FAST: ", "parts; median ");
   }

@@ -11,6 +11,7 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.PartBuilder;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
 /** Admits and throttles inserts into a MergeTree table, and builds their parts. Thread-safe. */
@@ -21,6 +22,7 @@ final class InsertPipeline {
   private final Target target;
   private final EngineStatistics statistics;
   private final TimeSource time;
+  private final AtomicInteger underWay = new AtomicInteger();
 
   /** Where the parts of an insert are committed. */
   interface Target {
@@ -55,6 +57,7 @@ final class InsertPipeline {
     waitForParts(settings);
     String temporary = table.temporary();
     table.begin();
+    underWay.incrementAndGet();
     boolean begun = false;
     try {
       TableState.Present present = table.present();
@@ -67,16 +70,26 @@ final class InsertPipeline {
               target.builder(
                   in -> builder(present.definition(), in, window, settings, Surroundings.system()),
                   temporary),
-              table::end,
+              this::end,
               statistics,
               window > 0);
       begun = true;
       return insert;
     } finally {
       if (!begun) {
-        table.end();
+        end();
       }
     }
+  }
+
+  private void end() {
+    underWay.decrementAndGet();
+    table.end();
+  }
+
+  /** How many inserts are begun and not closed. */
+  int underWay() {
+    return underWay.get();
   }
 
   /** Throws if the table takes no inserts now. */

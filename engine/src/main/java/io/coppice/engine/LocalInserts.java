@@ -1,5 +1,6 @@
 package io.coppice.engine;
 
+import io.coppice.base.disk.Disk;
 import io.coppice.engine.store.DeduplicationLog;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
@@ -7,16 +8,24 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.write.SyncedFiles;
 import io.coppice.parts.write.WrittenPart;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Numbers, deduplicates and commits the inserts of a table that is not replicated. Thread-safe. */
 final class LocalInserts {
+  /** One insert of so many writes all its files, so that a damaged file breaks few parts. */
+  private static final int MOST_SHARERS = 64;
+
   private final TableState table;
   private final PartSet parts;
   private final Runnable afterCommit;
+  private final AtomicInteger sharers = new AtomicInteger();
+  private volatile Optional<SyncedFiles> synced = Optional.empty();
 
   /** Guards itself. */
   private final DeduplicationLog deduplication;
@@ -124,18 +133,54 @@ final class LocalInserts {
     TableDefinition now = table.definition();
     for (WrittenPart part : written) {
       List<Alter.Command> missed = table.mutations().changesSince(known, part.name());
-      String place = part.name().text();
+      String place = prefix(temporary) + part.name();
       if (!missed.isEmpty()) {
+        Disk directory = table.directory();
+        directory.createDirectories(temporary);
+        directory.rename(place, temporary + "/" + part.name());
         place =
-            new PartCopier(table)
-                .follow(table.directory().within(temporary), part.name(), missed, now);
+            temporary
+                + "/"
+                + new PartCopier(table)
+                    .follow(directory.within(temporary), part.name(), missed, now);
       }
-      prepared.add(parts.prepare(temporary + "/" + place, names.get(next++)));
+      prepared.add(prepare(place, names.get(next++)));
     }
     List<Part> all = List.copyOf(prepared);
     prepared.clear();
     parts.replace(all, List.of());
     return true;
+  }
+
+  private Part prepare(String place, PartName name) throws IOException {
+    try {
+      return parts.prepare(place, name);
+    } catch (IOException | RuntimeException e) {
+      synced = Optional.empty(); // a file that it shares may be damaged
+      throw e;
+    }
+  }
+
+  /** What the names of an insert's parts begin with until they are committed. */
+  static String prefix(String temporary) {
+    return temporary + "_";
+  }
+
+  /** Durable files that an insert may hard-link, which spares it their syncs. */
+  Optional<SyncedFiles> syncedFiles() {
+    return sharers.incrementAndGet() % MOST_SHARERS == 0 ? Optional.empty() : synced;
+  }
+
+  /**
+   * Lets later inserts share the files of one that has written and synced all its own.
+   *
+   * @param names of its parts, null for a duplicate
+   * @param known as for {@link #commit}; a part that followed an ALTER was written by other rules
+   */
+  void offer(List<PartName> names, long known) {
+    if (!names.isEmpty() && names.get(0) != null && table.mutations().last() == known) {
+      synced = SyncedFiles.read(table.directory(), names.get(0).text());
+    }
   }
 
   private PartName numbered(PartName name) {

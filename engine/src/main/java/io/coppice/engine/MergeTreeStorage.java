@@ -9,6 +9,7 @@ import io.coppice.engine.store.Mutations.Mutation;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
+import io.coppice.parts.name.PartName;
 import io.coppice.parts.write.PartBuilder;
 import java.io.IOException;
 import java.time.Instant;
@@ -17,15 +18,19 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
 /** A MergeTree table that commits every change to its own directory. Thread-safe. */
 final class MergeTreeStorage extends AbstractMergeTreeStorage {
+  private static final int PARTS_PER_UNSEEN_INSERT = 32;
+
   private final LocalInserts localInserts;
+  private final AtomicInteger unseenInserts = new AtomicInteger();
 
   MergeTreeStorage(TableState table, StorageContext context) throws IOException {
     super(table, context);
-    this.localInserts = new LocalInserts(table, this::lookForWork);
+    this.localInserts = new LocalInserts(table, this::lookAfterInsert);
     table.onRetire(localInserts::close);
     if (!table.readOnly()) {
       // The power failed between the record and its part, or the part was dropped.
@@ -34,6 +39,18 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
   }
 
   // Inserts
+
+  /**
+   * Choosing a merge takes time in proportion to the parts, so among many of them not every insert
+   * asks for it. The pool also looks by itself, and whenever a merge ends.
+   */
+  private void lookAfterInsert() {
+    if (unseenInserts.incrementAndGet()
+        > table.partSet().active().size() / PARTS_PER_UNSEEN_INSERT) {
+      unseenInserts.set(0);
+      lookForWork();
+    }
+  }
 
   @Override
   public long deduplicationWindow() {
@@ -47,15 +64,26 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
 
   @Override
   public PartBuilder builder(Function<String, PartBuilder> in, String temporary) {
-    return in.apply(temporary);
+    PartBuilder builder = in.apply("").staging(LocalInserts.prefix(temporary));
+    if (inserts().underWay() > 1) {
+      localInserts.syncedFiles().ifPresent(builder::reusing);
+    }
+    return builder;
   }
 
   @Override
   public TableInsert.Commit commit(
       String temporary, TableState.Present begun, InsertSettings settings) {
-    return (written, blocks) ->
-        new TableInsert.Committed(
-            localInserts.commit(temporary, written, blocks.ids(), begun.lastMutation()), 0);
+    return (written, blocks) -> {
+      List<PartName> names =
+          localInserts.commit(temporary, written, blocks.ids(), begun.lastMutation());
+      if (inserts().underWay() > 1
+          && blocks.ownFiles()
+          && begun.definition().settings().fsyncAfterInsert()) {
+        localInserts.offer(names, begun.lastMutation());
+      }
+      return new TableInsert.Committed(names, 0);
+    };
   }
 
   // Merges and mutations

@@ -266,7 +266,7 @@ public final class PartImport implements AutoCloseable {
       return result(
           storage
               .commit(temporary, begun, settings)
-              .run(parts, new TableInsert.Blocks(ids, blocks, token)));
+              .run(parts, new TableInsert.Blocks(ids, blocks, token, false)));
     } finally {
       table.end();
     }

@@ -43,8 +43,10 @@ public final class TableInsert implements StorageInsert {
    *
    * @param ids of each part's block, none if blocks are not to be deduplicated
    * @param blocks that each part is of
+   * @param ownFiles whether the parts have no hard links to files of other parts
    */
-  record Blocks(List<String> ids, List<PartBuilder.Block> blocks, Optional<String> token) {}
+  record Blocks(
+      List<String> ids, List<PartBuilder.Block> blocks, Optional<String> token, boolean ownFiles) {}
 
   /**
    * What became of parts.
@@ -140,7 +142,11 @@ public final class TableInsert implements StorageInsert {
     Committed committed =
         commit.run(
             written,
-            new Blocks(deduplicated ? blockIds(written) : List.of(), builder.blocks(), token));
+            new Blocks(
+                deduplicated ? blockIds(written) : List.of(),
+                builder.blocks(),
+                token,
+                !builder.reuses()));
     return committed.counted(written, statistics);
   }
 

@@ -35,7 +35,6 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
-import io.coppice.parts.set.PartState;
 import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.BlockFold;
@@ -287,19 +286,14 @@ final class TableMerges {
       TableState.Present present, Set<PartName> away, Optional<String> partition)
       throws IOException {
     List<CandidatePart> candidates = new ArrayList<>();
-    List<PartName> others = new ArrayList<>();
     long now = time.wallMillis();
     for (Part part : table.settledParts()) {
       if (partition.map(part.name().partition()::equals).orElse(!part.name().patch())) {
         candidates.add(candidate(part, present.definition(), now));
       }
     }
-    for (Part part : table.partSet().parts()) {
-      // One of level 0 keeps no merge from closing its gap, and most are.
-      if (part.state() != PartState.ACTIVE && part.name().level() > 0) {
-        others.add(part.name());
-      }
-    }
+    // One of level 0 keeps no merge from closing its gap.
+    List<PartName> others = table.partSet().uncoveredInactive();
     Set<PartName> waiting = new HashSet<>(away);
     // What a merge writes is as the table is now: it may not be changed once more.
     candidates.stream().map(CandidatePart::name).filter(present::changes).forEach(waiting::add);
@@ -440,14 +434,16 @@ final class TableMerges {
     List<Part> active = table.partSet().active();
     List<Part> sources = new ArrayList<>();
     long before = Long.MAX_VALUE;
-    for (PartName source : names(merge.range())) {
-      active.stream().filter(part -> part.name().equals(source)).forEach(sources::add);
+    Set<PartName> wanted = new HashSet<>(names(merge.range()));
+    active.stream().filter(part -> wanted.contains(part.name())).forEach(sources::add);
+    List<Part> allPatches = active.stream().filter(part -> part.name().patch()).toList();
+    for (PartName source : wanted) {
       before = Math.min(before, present.mutations().next(source));
     }
     List<LoadedPart> parts = new ArrayList<>();
     Set<PartName> patches = new TreeSet<>();
     for (Part source : sources) {
-      List<Part> own = Patches.of(source.name(), active, before);
+      List<Part> own = Patches.of(source.name(), allPatches, before);
       own.forEach(patch -> patches.add(patch.name()));
       parts.add(present.seen(source, own));
     }

@@ -172,7 +172,7 @@ record TableRestores(Engine engine, TableRegistry registry) implements RestoreTa
       }
       LongStream.Builder written = LongStream.builder();
       for (Part part : snapshot.parts()) {
-        table.directory().modifiedMillis(part.name() + "/columns.txt").ifPresent(written);
+        table.directory().modifiedMillis(part.name() + "/checksums.txt").ifPresent(written);
       }
       throw EngineException.of(
           ErrorCode.CANNOT_RESTORE_TABLE,

@@ -13,7 +13,6 @@ import io.coppice.parts.compress.Decompressor;
 import io.coppice.parts.name.FileNames;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;

@@ -11,8 +11,8 @@ import java.util.function.Supplier;
  * What small files say that many parts of a table have alike, columns.txt above all: equal bytes
  * are understood once and kept once. Every part's own bytes are read and compared.
  *
- * <p>Thread-safe. Belongs to whoever opens the parts; it grows with every part, so it is not
- * kept for long.
+ * <p>Thread-safe. Belongs to whoever opens the parts; it grows with every part, so it is not kept
+ * for long.
  */
 public final class SharedContents {
   private final ConcurrentHashMap<List<Object>, Object> known = new ConcurrentHashMap<>();

@@ -7,7 +7,7 @@ import io.coppice.base.disk.DiskPath;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
-import io.coppice.parts.format.ColumnsFile;
+import io.coppice.parts.format.ChecksumsFile;
 import io.coppice.parts.name.DetachedName;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
@@ -29,6 +29,7 @@ import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 
 /**
@@ -74,6 +75,7 @@ public final class PartSet {
   private final Disk disk;
   private final PartSetSettings settings;
   private final PartOpener opener;
+  private final SharedSync renames;
   private final TimeSource time;
   private final LoadReport loadReport;
   private final ReentrantLock lock = new ReentrantLock();
@@ -94,6 +96,13 @@ public final class PartSet {
    */
   @GuardedBy("lock")
   private final Set<Part> arriving = new LinkedHashSet<>();
+
+  /** For {@link #uncoveredInactive}; found anew after a part has left without a successor. */
+  @GuardedBy("lock")
+  private final List<Part> uncovered = new ArrayList<>();
+
+  @GuardedBy("lock")
+  private boolean coverMayBeLost = true;
 
   /**
    * Reads a table's directory, which is made if it is not there. Parts are opened on {@code
@@ -150,6 +159,7 @@ public final class PartSet {
     this.disk = disk;
     this.settings = settings;
     this.oldPartsLifetime = settings.oldPartsLifetime();
+    this.renames = new SharedSync(disk);
     this.opener = new PartOpener(settings.hints(), allocator);
     this.time = time;
     this.loadReport = loadReport;
@@ -230,6 +240,33 @@ public final class PartSet {
     lock.lock();
     try {
       return active;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * The names of parts above level 0 that are not active and may lie in a gap between active ones.
+   * Most outdated parts are covered, and are neither listed nor looked at.
+   */
+  public List<PartName> uncoveredInactive() {
+    lock.lock();
+    try {
+      if (coverMayBeLost) {
+        coverMayBeLost = false;
+        uncovered.clear();
+        for (Part part : parts.values()) {
+          if (part.name().level() > 0 && covering(part.name()).isEmpty()) {
+            uncovered.add(part);
+          }
+        }
+      }
+      uncovered.removeIf(
+          part -> part.state() == PartState.ACTIVE || part.state() == PartState.GONE);
+      return Stream.concat(uncovered.stream(), arriving.stream())
+          .map(Part::name)
+          .filter(name -> name.level() > 0)
+          .toList();
     } finally {
       lock.unlock();
     }
@@ -368,8 +405,7 @@ public final class PartSet {
    * @throws EngineException of kind CORRUPTION when it is not a whole part
    */
   public boolean revive(PartName name) throws IOException {
-    LoadedPart loaded =
-        opener.open(disk.within(name.text()), name);
+    LoadedPart loaded = opener.open(disk.within(name.text()), name);
     lock.lock();
     try {
       Part part = parts.get(name);
@@ -395,8 +431,7 @@ public final class PartSet {
    * @return false if the part is not active, or a snapshot holds it
    */
   public boolean rewrite(PartName name, String directory) throws IOException {
-    LoadedPart loaded =
-        opener.open(disk.within(directory), name);
+    LoadedPart loaded = opener.open(disk.within(directory), name);
     String ready = REWRITTEN_PREFIX + name.text();
     String old = DELETING_PREFIX + ready;
     disk.deleteRecursively(ready);
@@ -437,7 +472,7 @@ public final class PartSet {
     if (written < 0) {
       try {
         written =
-            disk.modifiedMillis(part.name().text() + "/" + ColumnsFile.NAME)
+            disk.modifiedMillis(part.name().text() + "/" + ChecksumsFile.NAME)
                 .orElse(time.wallMillis());
       } catch (IOException e) {
         written = time.wallMillis(); // the part may just have gone
@@ -492,7 +527,7 @@ public final class PartSet {
       disk.rename(directory, name.text());
       renamed = true;
       if (settings.fsyncPartDirectory()) {
-        disk.syncDirectory("");
+        renames.sync();
         if (!DiskPath.parent(directory).isEmpty()) {
           disk.syncDirectory(DiskPath.parent(directory));
         }
@@ -524,8 +559,7 @@ public final class PartSet {
     }
     boolean opened = false;
     try {
-      LoadedPart loaded =
-          opener.open(disk.within(directory), name);
+      LoadedPart loaded = opener.open(disk.within(directory), name);
       if (disk.exists(name.text())) {
         throw EngineException.of(
             ErrorCode.DUPLICATE_DATA_PART,
@@ -815,6 +849,7 @@ public final class PartSet {
     arriving.remove(part);
     part.outdatedNanos = time.monotonicNanos();
     part.waitsForLifetime = waitsForLifetime;
+    coverMayBeLost |= !waitsForLifetime;
   }
 
   @GuardedBy("lock")

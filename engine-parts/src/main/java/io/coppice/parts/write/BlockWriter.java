@@ -55,6 +55,7 @@ final class BlockWriter implements AutoCloseable {
   private final TtlTimes ttl;
   private final PartWriter writer;
   private Optional<String> staging = Optional.empty();
+  private Optional<SyncedFiles> synced = Optional.empty();
   private final Workers workers;
   private final Optional<BlockFold> fold;
   private final Optional<PatchParts> patch;
@@ -154,6 +155,10 @@ final class BlockWriter implements AutoCloseable {
   /** The prefix under which the parts of the next blocks are left, if any. */
   void staging(Optional<String> prefix) {
     staging = prefix;
+  }
+
+  void reusing(Optional<SyncedFiles> files) {
+    synced = files;
   }
 
   private List<DataType> partitionTypes() {
@@ -373,7 +378,12 @@ final class BlockWriter implements AutoCloseable {
     disk.createDirectories(temporary);
     PartWriter.Result result;
     try {
-      result = writer.write(disk.within(temporary), table, block);
+      result =
+          writer.write(
+              disk.within(temporary),
+              table,
+              block,
+              synced.map(files -> files.into(disk, temporary)));
       if (table.settings().fsyncPartDirectory()) {
         disk.syncDirectory(temporary);
       }

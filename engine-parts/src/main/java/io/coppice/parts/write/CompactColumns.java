@@ -109,6 +109,9 @@ final class CompactColumns implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
+    for (CompressedSink sink : sinks.values()) {
+      sink.close();
+    }
     file.close();
   }
 

@@ -68,6 +68,7 @@ public final class PartBuilder implements AutoCloseable {
   private final BlockGatherer gatherer;
   private BlockWriter writer;
   private Optional<String> staging = Optional.empty();
+  private Optional<SyncedFiles> synced = Optional.empty();
   private Optional<BlockFold> fold = Optional.empty();
   private Optional<PatchParts> patch = Optional.empty();
   private Workers workers = Workers.NONE;
@@ -220,6 +221,17 @@ public final class PartBuilder implements AutoCloseable {
     return this;
   }
 
+  /** Hard-links small files that equal those of a part in this builder's directory. */
+  public PartBuilder reusing(SyncedFiles files) {
+    synced = Optional.of(files);
+    return this;
+  }
+
+  /** Whether {@link #reusing} was called. */
+  public boolean reuses() {
+    return synced.isPresent();
+  }
+
   /**
    * Deletes the parts that still lie under the prefix of {@link #staging}; after {@link #close}.
    */
@@ -351,6 +363,7 @@ public final class PartBuilder implements AutoCloseable {
       survey.get().accept(blockHash.orElseThrow(), writer.rowsByPartition(block, rows));
     } else {
       writer.staging(staging);
+      writer.reusing(synced);
       writer.write(block, rows, nextBlock, partitions, this::keep);
     }
     blockCount++;

@@ -7,8 +7,11 @@ import io.coppice.base.hash.Hash128;
 import io.coppice.parts.compress.CodecChain;
 import io.coppice.parts.compress.Compressor;
 import io.coppice.parts.format.ChecksumsFile;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.atomic.LongAdder;
@@ -17,12 +20,24 @@ import java.util.concurrent.atomic.LongAdder;
  * The files of a part that is being written, and their entries for checksums.txt. Borrows the disk
  * and the compressor. Confined to one thread; others write through {@link #with}.
  */
-final class PartFiles {
+final class PartFiles implements Closeable {
+  /** So many small files may be open and wait for their sync. */
+  private static final int MOST_WAITING = 12;
+
   private final Disk disk;
   private final Compressor compressor;
   private final boolean sync;
   private final SortedMap<String, ChecksumsFile.Entry> entries;
   private final LongAdder sizeBytes;
+  private final List<WritableFile> waiting = new ArrayList<>();
+  private Optional<Reuse> reuse = Optional.empty();
+  private boolean syncingLate;
+
+  /** Gives a part a file that is durable elsewhere. */
+  interface Reuse {
+    /** Whether the part now has a file with this name and content. */
+    boolean link(String name, byte[] content) throws IOException;
+  }
 
   /**
    * @param disk of the part's directory
@@ -48,6 +63,39 @@ final class PartFiles {
   /** The same files, for another thread with its own compressor. */
   PartFiles with(Compressor other) {
     return new PartFiles(disk, other, sync, entries, sizeBytes);
+  }
+
+  /**
+   * Small files are synced together, by {@link #syncWaiting}, and the owner closes this. A sync
+   * after each creation would write the directory each time.
+   */
+  PartFiles syncingLate(Optional<Reuse> given) {
+    syncingLate = sync;
+    reuse = given;
+    return this;
+  }
+
+  void syncWaiting() throws IOException {
+    for (WritableFile file : waiting) {
+      file.sync();
+    }
+    close();
+  }
+
+  @Override
+  public void close() throws IOException {
+    IOException failure = null;
+    for (WritableFile file : waiting) {
+      try {
+        file.close();
+      } catch (IOException e) {
+        failure = failure == null ? e : failure;
+      }
+    }
+    waiting.clear();
+    if (failure != null) {
+      throw failure;
+    }
   }
 
   Disk disk() {
@@ -99,13 +147,25 @@ final class PartFiles {
 
   /** Writes a file that checksums.txt does not list. */
   void writeUnlisted(String name, byte[] content) throws IOException {
+    sizeBytes.add(content.length);
+    if (reuse.isPresent() && reuse.get().link(name, content)) {
+      return;
+    }
+    if (syncingLate) {
+      if (waiting.size() == MOST_WAITING) {
+        syncWaiting();
+      }
+      WritableFile file = disk.create(name);
+      waiting.add(file);
+      file.write(ByteBuffer.wrap(content));
+      return;
+    }
     try (WritableFile file = disk.create(name)) {
       file.write(ByteBuffer.wrap(content));
       if (sync) {
         file.sync();
       }
     }
-    sizeBytes.add(content.length);
   }
 
   /** Ends a file of frames and lists it. */

@@ -81,16 +81,22 @@ final class PartWriter implements AutoCloseable {
    *
    * @param directory of the part
    */
-  Result write(Disk directory, TableDefinition table, Block block) throws IOException {
+  Result write(Disk directory, TableDefinition table, Block block, Optional<PartFiles.Reuse> reuse)
+      throws IOException {
     PartTools tools = pool.take();
     try {
-      return write(directory, table, block, tools);
+      return write(directory, table, block, reuse, tools);
     } finally {
       pool.give(tools);
     }
   }
 
-  private Result write(Disk directory, TableDefinition table, Block block, PartTools tools)
+  private Result write(
+      Disk directory,
+      TableDefinition table,
+      Block block,
+      Optional<PartFiles.Reuse> reuse,
+      PartTools tools)
       throws IOException {
     TableSettings settings = table.settings();
     List<ColumnDefinition> definitions = table.storedColumns();
@@ -108,22 +114,27 @@ final class PartWriter implements AutoCloseable {
         choices.stream()
             .map(c -> c.map(SparseChoice::kind).orElse(Encodings.Kind.DEFAULT))
             .toList();
-    PartFiles files = new PartFiles(directory, tools.compressor(), settings.fsyncAfterInsert());
-    try (OpenPart part =
-        new OpenPart(
-            files,
-            table,
-            compact,
-            granules,
-            kinds,
-            block.indexes().stream().map(SkipIndexes.Values::index).toList(),
-            tools,
-            allocator)) {
+    try (PartFiles files =
+            new PartFiles(directory, tools.compressor(), settings.fsyncAfterInsert())
+                .syncingLate(reuse);
+        OpenPart part =
+            new OpenPart(
+                files,
+                table,
+                compact,
+                granules,
+                kinds,
+                block.indexes().stream().map(SkipIndexes.Values::index).toList(),
+                tools,
+                allocator)) {
       part.addOnly(block.columns(), pieces, spread, pool);
       part.endColumns();
       part.addKeys(block.rows(), block.primaryKey(), pieces);
       part.addOnlyIndexes(block.indexes(), pieces);
-      return part.finish(block.smallFiles(), infos(definitions, choices, settings), Set.of());
+      Result result =
+          part.finish(block.smallFiles(), infos(definitions, choices, settings), Set.of());
+      files.syncWaiting();
+      return result;
     }
   }
 

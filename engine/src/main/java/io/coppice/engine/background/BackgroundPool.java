@@ -65,6 +65,10 @@ public final class BackgroundPool implements AutoCloseable {
   @GuardedBy("lock")
   private boolean closed;
 
+  /** Whether the last turn was a look at a table. */
+  @GuardedBy("lock")
+  private boolean looked;
+
   /**
    * @param tables all that there are now
    * @param thread makes threads, which are started with the first table that has parts
@@ -228,7 +232,13 @@ public final class BackgroundPool implements AutoCloseable {
     Optional<BackgroundTask> work = Optional.empty();
     lock.lock();
     try {
-      if (!closed && works.size() < PLACES && !toLookAt.isEmpty()) {
+      // Looks and works alternate: inserts ask for looks all the time, and would starve the works.
+      looked =
+          !closed
+              && works.size() < PLACES
+              && !toLookAt.isEmpty()
+              && (!looked || waiting.isEmpty() || threads.isEmpty());
+      if (looked) {
         table = Optional.of(toLookAt.iterator().next());
         toLookAt.remove(table.get());
       } else {

@@ -1,0 +1,224 @@
+package io.coppice.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.SubDisk;
+import io.coppice.base.disk.WritableFile;
+import io.coppice.base.disk.sim.FaultyDisk;
+import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.base.error.EngineException;
+import io.coppice.fixtures.Sweep;
+import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.locks.LockSupport;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Concurrent inserts share syncs and hard-link each other's files, and still survive power cuts.
+ */
+@Tag("sweep")
+class ConcurrentInsertCrashTest {
+  private static final long SEED = Long.getLong("coppice.seed", 1);
+  private static final String CREATE = "CREATE TABLE t (a Int64) ENGINE = MergeTree ORDER BY a";
+  private static final int THREADS = 4;
+  private static final int INSERTS = 4;
+
+  /** Fewer than the operations of one thread's inserts. */
+  private static final int OPERATIONS_PER_THREAD = 20 * INSERTS;
+
+  private static final Logger LOG = Logger.getLogger("io.coppice");
+
+  private enum Fault {
+    NONE,
+    TABLE_DIRECTORY_NOT_SYNCED,
+    SHARED_FILE_NOT_SYNCED
+  }
+
+  @BeforeAll
+  static void beQuiet() {
+    LOG.setLevel(Level.OFF);
+  }
+
+  @AfterAll
+  static void speakAgain() {
+    LOG.setLevel(null);
+  }
+
+  private static Engine open(Disk disk) {
+    return Engine.open(EngineConfig.on(disk).withThreads(1).withBackgroundThreads(0));
+  }
+
+  @Test
+  void acknowledgedRowsOfConcurrentInsertsSurviveAPowerCut() throws IOException {
+    sweep(Fault.NONE, Sweep.size(15, 400));
+  }
+
+  @Test
+  void aMissingSyncIsCaught() {
+    for (Fault fault : List.of(Fault.TABLE_DIRECTORY_NOT_SYNCED, Fault.SHARED_FILE_NOT_SYNCED)) {
+      assertThatThrownBy(() -> sweep(fault, 200))
+          .isInstanceOf(AssertionError.class)
+          .hasMessageContaining("acknowledged rows");
+    }
+  }
+
+  @Test
+  void insertsThatShareFilesSurviveAPowerCutAtEveryOperation() throws IOException {
+    CrashStory story = new CrashStory("overlapping inserts").create(CREATE);
+    for (long value : new long[] {1, 2, 3}) {
+      story.then(engine -> insertBesideAnother(engine, value));
+    }
+    story
+        .alter("ALTER TABLE t DROP PART 'all_1_1_0'")
+        .then(engine -> insertBesideAnother(engine, 4))
+        .alter("ALTER TABLE t ADD COLUMN b Int64 DEFAULT 7")
+        .then(engine -> insertBesideAnother(engine, 5))
+        .optimize("t", OptimizeOptions.FINAL)
+        .cut(new CrashStory.Cuts(Sweep.size(23, 1), Sweep.size(0, 2)));
+  }
+
+  @Test
+  void anInsertBesideAnotherSyncsOnlyWhatIsItsOwn() throws IOException {
+    FaultyDisk disk = new FaultyDisk(new SimDisk(SEED));
+    try (Engine engine = open(disk)) {
+      engine.createTable(CREATE);
+      insertBesideAnother(engine, 1);
+      int before = disk.operations().size();
+      insertBesideAnother(engine, 2);
+      assertThat(disk.operations().stream().skip(before))
+          .filteredOn(operation -> operation.startsWith("sync"))
+          .as("data, marks, index, checksums and two directories")
+          .hasSize(6);
+    }
+  }
+
+  @Test
+  void aDamagedSharedFileFailsOneInsertAndIsNotSharedAgain(@TempDir Path path) throws IOException {
+    try (Engine engine = Engine.open(EngineConfig.at(path).withBackgroundThreads(0))) {
+      Table table = engine.createTable(CREATE);
+      insertBesideAnother(engine, 1);
+      Files.writeString(Path.of(table.directory().describe("all_1_1_0/columns.txt")), "damaged");
+      assertThatThrownBy(() -> insertBesideAnother(engine, 2))
+          .isInstanceOf(EngineException.class)
+          .hasMessageContaining("columns.txt");
+      insertBesideAnother(engine, 3);
+      assertThat(EngineTest.read(table, engine.allocator(), "a")).containsExactly(1L, 3L);
+    }
+  }
+
+  private static void insertBesideAnother(Engine engine, long value) throws IOException {
+    try (TableInsert other = engine.table("t").insert()) {
+      EngineTest.insert(engine.table("t"), engine.allocator(), value);
+    }
+  }
+
+  private static void sweep(Fault fault, int cuts) throws IOException {
+    System.out.printf("concurrent inserts, fault %s: -Dcoppice.seed=%d%n", fault, SEED);
+    Random random = new Random(SEED);
+    ExecutorService threads = Executors.newFixedThreadPool(THREADS);
+    try {
+      for (int cut = 0; cut < cuts; cut++) {
+        SimDisk disk = new SimDisk(random.nextLong());
+        Set<Long> acknowledged = ConcurrentHashMap.newKeySet();
+        try (Engine engine = open(disk)) {
+          engine.createTable(CREATE);
+        }
+        try (Engine engine = open(with(fault, disk))) {
+          disk.crashAt(disk.operations() + random.nextInt(THREADS * OPERATIONS_PER_THREAD));
+          List<CompletableFuture<Void>> all = new ArrayList<>();
+          for (long thread = 0; thread < THREADS; thread++) {
+            long first = thread * INSERTS;
+            all.add(
+                CompletableFuture.runAsync(
+                    () -> insertUntilCut(engine, disk, first, acknowledged), threads));
+          }
+          all.forEach(CompletableFuture::join);
+        }
+        try (Engine engine = open(disk.reboot())) {
+          List<Long> rows = EngineTest.read(engine.table("t"), engine.allocator(), "a");
+          assertThat(rows).as("acknowledged rows, cut %d", cut).doesNotHaveDuplicates();
+          assertThat(acknowledged).as("acknowledged rows, cut %d", cut).isSubsetOf(rows);
+          if (fault == Fault.NONE) {
+            assertThat(engine.table("t").loadReport().broken()).isEmpty();
+          }
+        }
+      }
+    } finally {
+      threads.shutdown();
+    }
+  }
+
+  private static void insertUntilCut(Engine engine, SimDisk disk, long first, Set<Long> done) {
+    try {
+      for (long value = first; value < first + INSERTS; value++) {
+        insertBesideAnother(engine, value);
+        done.add(value);
+      }
+    } catch (IOException | EngineException e) {
+      assertThat(disk.crashed()).as("%s", e).isTrue();
+    }
+  }
+
+  /** The disk with a planted fault. Other threads get their turn after each sync of a directory. */
+  private static Disk with(Fault fault, Disk disk) {
+    return (Disk)
+        Proxy.newProxyInstance(
+            Disk.class.getClassLoader(),
+            new Class<?>[] {Disk.class},
+            (proxy, method, arguments) -> {
+              String path = arguments == null ? "" : String.valueOf(arguments[0]);
+              if (method.getName().equals("within")) {
+                return new SubDisk((Disk) proxy, path);
+              }
+              if (method.getName().equals("syncDirectory")) {
+                if (fault != Fault.TABLE_DIRECTORY_NOT_SYNCED || path.contains("tmp_insert")) {
+                  disk.syncDirectory(path);
+                }
+                LockSupport.parkNanos(100_000);
+                return null;
+              }
+              Object result = call(disk, method, arguments);
+              return fault == Fault.SHARED_FILE_NOT_SYNCED
+                      && result instanceof WritableFile file
+                      && path.endsWith("/columns.txt")
+                  ? withoutSync(file)
+                  : result;
+            });
+  }
+
+  private static Object withoutSync(WritableFile file) {
+    return Proxy.newProxyInstance(
+        WritableFile.class.getClassLoader(),
+        new Class<?>[] {WritableFile.class},
+        (proxy, method, arguments) ->
+            method.getName().equals("sync") ? null : call(file, method, arguments));
+  }
+
+  private static Object call(Object target, Method method, Object[] arguments) throws Throwable {
+    try {
+      return method.invoke(target, arguments);
+    } catch (InvocationTargetException e) {
+      throw e.getCause();
+    }
+  }
+}
