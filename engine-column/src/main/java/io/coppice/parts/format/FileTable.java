@@ -19,6 +19,7 @@ import java.util.function.IntFunction;
  * such maps, and a tree of records takes five times the heap. Names are interned, because the parts
  * of a table have the same ones. Immutable.
  */
+@SuppressWarnings("JdkObsolete") // ChecksumsFile gives out a SortedMap
 public final class FileTable<V> extends AbstractMap<String, V> implements SortedMap<String, V> {
   private static final int ENTRY_LONGS = 6;
   private static final long NO_FRAMES = -1;
