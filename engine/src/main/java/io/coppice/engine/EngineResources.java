@@ -106,6 +106,11 @@ final class EngineResources {
     return thread;
   }
 
+  /** A thread of its own, because a column of a large merge would keep a worker from queries. */
+  static void startMergeLane(Runnable lane) {
+    thread(lane, "coppice-optimize").start();
+  }
+
   EngineConfig config() {
     return config;
   }

@@ -654,6 +654,7 @@ final class TableMerges {
         choosing.unlock();
       }
       if (run.isPresent()) {
+        run.get().task().on(EngineResources::startMergeLane, table.resources().config().threads());
         pool.run(run.get());
         return Optional.empty();
       }

@@ -61,14 +61,7 @@ public final class Defaults {
     }
     if (vector instanceof BaseFixedWidthVector fixed) {
       int width = fixed.getTypeWidth();
-      long at = Vectors.data(vector) + (long) row * width;
-      return switch (width) {
-        case 1 -> Memory.getByte(at) == 0;
-        case 2 -> Memory.getShort(at) == 0;
-        case 4 -> Memory.getInt(at) == 0;
-        case 8 -> Memory.getLong(at) == 0;
-        default -> zero(at, width);
-      };
+      return zeroValue(Vectors.data(vector) + (long) row * width, width);
     }
     if (vector instanceof BaseVariableWidthVector || vector instanceof ListVector) {
       long offsets = Vectors.offsets(vector) + row * 4L;
@@ -84,6 +77,40 @@ public final class Defaults {
       return true;
     }
     return vector instanceof NullVector;
+  }
+
+  /** How many of the rows {@code rows[0, count)} hold the default value. */
+  int count(FieldVector vector, int[] rows, int count) {
+    boolean plain = maySparse(type) && !vector.getField().isNullable();
+    int found = 0;
+    if (plain && vector instanceof BaseVariableWidthVector) {
+      long offsets = Vectors.offsets(vector);
+      for (int i = 0; i < count; i++) {
+        long at = offsets + rows[i] * 4L;
+        found += Memory.getInt(at) == Memory.getInt(at + 4) ? 1 : 0;
+      }
+    } else if (plain && vector instanceof BaseFixedWidthVector fixed && fixed.getTypeWidth() > 0) {
+      int width = fixed.getTypeWidth();
+      long data = Vectors.data(vector);
+      for (int i = 0; i < count; i++) {
+        found += zeroValue(data + (long) rows[i] * width, width) ? 1 : 0;
+      }
+    } else {
+      for (int i = 0; i < count; i++) {
+        found += isDefault(vector, rows[i]) ? 1 : 0;
+      }
+    }
+    return found;
+  }
+
+  private static boolean zeroValue(long at, int width) {
+    return switch (width) {
+      case 1 -> Memory.getByte(at) == 0;
+      case 2 -> Memory.getShort(at) == 0;
+      case 4 -> Memory.getInt(at) == 0;
+      case 8 -> Memory.getLong(at) == 0;
+      default -> zero(at, width);
+    };
   }
 
   private static boolean zero(long at, int width) {

@@ -20,6 +20,12 @@ import org.apache.arrow.vector.complex.StructVector;
  * <p>Stateless; the target belongs to the calling thread.
  */
 public final class Gather {
+  /** What {@link Memory#copyWithSlack} may touch behind a value. */
+  private static final int SLACK_BYTES = 32;
+
+  /** Up to this size it is faster than a call. */
+  private static final int SLACK_COPY_BYTES = 128;
+
   private Gather() {}
 
   /**
@@ -250,29 +256,31 @@ public final class Gather {
     long end = at == 0 ? 0 : Memory.getInt(targetOffsets + at * 4L);
     long total = end;
     Memory.putInt(targetOffsets + at * 4L, (int) end);
+    // Rows lie far apart, so each costs cache misses. Its offsets are read once, here.
+    int[] begins = new int[count];
+    long ends = targetOffsets + (at + 1) * 4L;
     for (int i = 0; i < count; i++) {
       long place = sourceOffsets + indexes[start + i] * 4L;
-      total += Memory.getInt(place + 4) - Memory.getInt(place);
+      begins[i] = Memory.getInt(place);
+      total += Memory.getInt(place + 4) - begins[i];
+      Memory.putInt(ends + i * 4L, (int) total);
     }
     Vectors.reserveBytes(to, total, to.getName());
+    ends = Vectors.offsets(to) + (at + 1) * 4L;
     long source = from.getDataBuffer().memoryAddress();
     long target = to.getDataBuffer().memoryAddress();
-    // Up to here eight bytes may be read or written at once, those behind the end among them.
-    long sourceEnd = from.getDataBuffer().capacity() - 7;
-    long targetEnd = to.getDataBuffer().capacity() - 7;
+    // Up to here a copy may read and write beyond its value.
+    long sourceEnd = from.getDataBuffer().capacity() - SLACK_BYTES;
+    long targetEnd = to.getDataBuffer().capacity() - SLACK_BYTES;
     for (int i = 0; i < count; i++) {
-      long place = sourceOffsets + indexes[start + i] * 4L;
-      int begin = Memory.getInt(place);
-      int size = Memory.getInt(place + 4) - begin;
-      if (size <= 32 && begin + (long) size < sourceEnd && end + size < targetEnd) {
-        for (int done = 0; done < size; done += 8) {
-          Memory.putLong(target + end + done, Memory.getLong(source + begin + done));
-        }
+      int begin = begins[i];
+      int size = (int) (Memory.getInt(ends + i * 4L) - end);
+      if (size <= SLACK_COPY_BYTES && begin + (long) size < sourceEnd && end + size < targetEnd) {
+        Memory.copyWithSlack(source + begin, target + end, size);
       } else {
         copyShort(source + begin, target + end, size);
       }
       end += size;
-      Memory.putInt(targetOffsets + (at + i + 1) * 4L, (int) end);
     }
   }
 
@@ -298,9 +306,11 @@ public final class Gather {
     int first = at == 0 ? 0 : Memory.getInt(targetOffsets + at * 4L);
     long end = first;
     Memory.putInt(targetOffsets + at * 4L, first);
+    int[] begins = new int[count];
     for (int i = 0; i < count; i++) {
       long place = sourceOffsets + indexes[start + i] * 4L;
-      end += Memory.getInt(place + 4) - Memory.getInt(place);
+      begins[i] = Memory.getInt(place);
+      end += Memory.getInt(place + 4) - begins[i];
       if (end > Vectors.MOST_BYTES) {
         throw EngineException.of(
             ErrorCode.TOO_LARGE_ARRAY_SIZE,
@@ -313,9 +323,8 @@ public final class Gather {
     int[] elements = new int[(int) (end - first)];
     int n = 0;
     for (int i = 0; i < count; i++) {
-      long place = sourceOffsets + indexes[start + i] * 4L;
-      int stop = Memory.getInt(place + 4);
-      for (int e = Memory.getInt(place); e < stop; e++) {
+      int stop = Memory.getInt(targetOffsets + (at + i + 1) * 4L) - first;
+      for (int e = begins[i]; n < stop; e++) {
         elements[n++] = e;
       }
     }

@@ -1,11 +1,16 @@
 package io.coppice.parts.column;
 
 import io.coppice.base.bytes.Memory;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import java.util.Arrays;
+import java.util.List;
 import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.BitVector;
 import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.complex.ListVector;
+import org.apache.arrow.vector.complex.StructVector;
 
 /**
  * Runs of neighbouring rows of several vectors of one type, to be copied one behind the other:
@@ -21,6 +26,9 @@ public final class RowRuns {
   private int[] counts = new int[64];
   private int size;
   private int rows;
+
+  /** Kept from one copy of arrays to the next; null before the first. */
+  private RowRuns elements;
 
   /** Rows of all runs. */
   public int rows() {
@@ -80,7 +88,8 @@ public final class RowRuns {
     }
     boolean fixed = to instanceof BaseFixedWidthVector && !(to instanceof BitVector);
     boolean variable = to instanceof BaseVariableWidthVector;
-    if (!fixed && !variable) {
+    boolean nested = to instanceof ListVector || to instanceof StructVector;
+    if (!fixed && !variable && !nested) {
       int end = at;
       for (int run = 0; run < size; run++) {
         Gather.appendRange(from[sources[run]], starts[run], counts[run], to, end);
@@ -94,9 +103,68 @@ public final class RowRuns {
     }
     if (fixed) {
       copyFixed(from, to, at, ((BaseFixedWidthVector) to).getTypeWidth());
-    } else {
+    } else if (variable) {
       copyVariable(from, (BaseVariableWidthVector) to, at);
+    } else if (to instanceof ListVector list) {
+      copyLists(from, list, at);
+    } else {
+      List<FieldVector> members = to.getChildrenFromFields();
+      for (int member = 0; member < members.size(); member++) {
+        copy(children(from, member), members.get(member), at);
+      }
     }
+  }
+
+  private static FieldVector[] children(FieldVector[] from, int child) {
+    FieldVector[] children = new FieldVector[from.length];
+    for (int i = 0; i < from.length; i++) {
+      children[i] = from[i] == null ? null : from[i].getChildrenFromFields().get(child);
+    }
+    return children;
+  }
+
+  /** The elements of a run of arrays are a run too. */
+  private void copyLists(FieldVector[] from, ListVector to, int at) {
+    if (elements == null) {
+      elements = new RowRuns();
+    }
+    elements.clear();
+    long[] offsets = offsets(from);
+    long target = Vectors.offsets(to) + at * 4L;
+    int first = at == 0 ? 0 : Memory.getInt(target);
+    Memory.putInt(target, first);
+    long end = first;
+    for (int run = 0; run < size; run++) {
+      long place = offsets[sources[run]] + starts[run] * 4L;
+      int count = counts[run];
+      int begin = Memory.getInt(place);
+      int length = Memory.getInt(place + count * 4L) - begin;
+      if (end + length > Vectors.MOST_BYTES) {
+        throw EngineException.of(
+            ErrorCode.TOO_LARGE_STRING_SIZE,
+            "column %s: more than %d elements in one block; use smaller blocks",
+            to.getName(),
+            Vectors.MOST_BYTES);
+      }
+      long move = end - begin;
+      for (int i = 1; i <= count; i++) {
+        target += 4;
+        Memory.putInt(target, (int) (Memory.getInt(place + i * 4L) + move));
+      }
+      if (length > 0) {
+        elements.add(sources[run], begin, length);
+      }
+      end += length;
+    }
+    elements.copy(children(from, 0), to.getDataVector(), first);
+  }
+
+  private static long[] offsets(FieldVector[] from) {
+    long[] offsets = new long[from.length];
+    for (int i = 0; i < from.length; i++) {
+      offsets[i] = from[i] == null ? 0 : Vectors.offsets(from[i]);
+    }
+    return offsets;
   }
 
   private void copyValidity(FieldVector[] from, FieldVector to, int at) {
@@ -163,10 +231,7 @@ public final class RowRuns {
   }
 
   private void copyVariable(FieldVector[] from, BaseVariableWidthVector to, int at) {
-    long[] offsets = new long[from.length];
-    for (int i = 0; i < from.length; i++) {
-      offsets[i] = from[i] == null ? 0 : Vectors.offsets(from[i]);
-    }
+    long[] offsets = offsets(from);
     long target = Vectors.offsets(to) + at * 4L;
     long end = at == 0 ? 0 : Memory.getInt(target);
     long total = end;

@@ -97,23 +97,18 @@ public record SparseChoice(boolean sparse, long rows, long defaults, List<Sparse
       FieldVector vector, Defaults defaults, int[] selection, boolean exact, int allUpToRows) {
     int rows = selection.length;
     if (rows <= allUpToRows || exact) {
-      long found = 0;
-      for (int row : selection) {
-        found += defaults.isDefault(vector, row) ? 1 : 0;
-      }
+      long found = defaults.count(vector, selection, rows);
       // ClickHouse, too, takes a share of the rows, which may cost the last of them.
       return exact ? found : (long) ((double) found / Math.max(1, rows) * rows);
     }
     long sample = (long) (rows * 0.1);
-    long looked = 0;
-    long found = 0;
+    int[] sampled = new int[(int) sample + 1];
+    int looked = 0;
     // Row i is looked at when it is the first at or behind the next of `sample` even steps.
-    for (long row = 0; row < rows; row++) {
-      if (looked * rows <= row * sample) {
-        found += defaults.isDefault(vector, selection[(int) row]) ? 1 : 0;
-        looked++;
-      }
+    for (long row = 0; row < rows; row = ((long) looked * rows + sample - 1) / sample) {
+      sampled[looked++] = selection[(int) row];
     }
+    long found = defaults.count(vector, sampled, looked);
     return (long) ((double) found / looked * rows);
   }
 

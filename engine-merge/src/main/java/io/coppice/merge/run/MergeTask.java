@@ -18,6 +18,7 @@ import io.coppice.parts.table.TableSettings;
 import io.coppice.parts.write.EmptyPart;
 import io.coppice.parts.write.PartAppender;
 import io.coppice.parts.write.TableKeys;
+import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -29,6 +30,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.util.OversizedAllocationException;
@@ -55,6 +58,12 @@ import org.apache.arrow.vector.util.OversizedAllocationException;
 public final class MergeTask implements AutoCloseable {
   private static final String ROW_SOURCES = "rows_sources.tmp";
 
+  /** Smaller merges end before another thread would pay. */
+  private static final long LANES_FROM_ROWS = 1 << 16;
+
+  /** Free memory that each further column at a time asks for. */
+  private static final long LANE_BYTES = 256L << 20;
+
   private final List<LoadedPart> parts;
   private final TableDefinition table;
   private final MergeScope scope;
@@ -80,6 +89,9 @@ public final class MergeTask implements AutoCloseable {
   private final Deque<ColumnDefinition> left = new ArrayDeque<>();
   private Optional<OpenColumn> column = Optional.empty();
   private Optional<PartAppender.WrittenFiles> written = Optional.empty();
+  private final ColumnLanes lanes = new ColumnLanes();
+  private Executor executor = Runnable::run;
+  private int threads = 1;
   private State state = State.NEW;
   private Runnable check = () -> {};
 
@@ -196,9 +208,27 @@ public final class MergeTask implements AutoCloseable {
     check = wanted;
   }
 
+  /**
+   * Lets a vertical merge write several columns at a time, which then go on between the steps too.
+   * The bytes are the same. Before the first step.
+   *
+   * @param given starts a thread for each task
+   * @param count threads that work at once, the caller's among them
+   */
+  public void on(Executor given, int count) {
+    Check.argument(
+        count > 0 && state == State.NEW, "%d threads for a merge that is %s", count, state);
+    executor = given;
+    threads = count;
+  }
+
   /** Asked within steps too: the first block opens every column of every source. */
   private void requireWanted() {
     check.run();
+    requireNotCancelled();
+  }
+
+  private void requireNotCancelled() {
     if (cancelled) {
       throw EngineException.of(
           ErrorCode.ABORTED, "table %s: merge to %s was cancelled", table.name(), directory);
@@ -312,7 +342,55 @@ public final class MergeTask implements AutoCloseable {
         source.forget(done);
       }
     }
+    startLanes();
     state = State.COLUMNS;
+  }
+
+  private void startLanes() {
+    int count = (int) Math.min(threads - 1, allocator.getHeadroom() / LANE_BYTES);
+    if (count == 0 || plan.rowCount() < LANES_FROM_ROWS) {
+      return;
+    }
+    // A default that is computed may draw random numbers, whose generator has one thread.
+    List<ColumnDefinition> shared =
+        left.stream()
+            .filter(part.orElseThrow()::independent)
+            .filter(one -> parts.stream().allMatch(source -> source.holds(one.name())))
+            .toList();
+    left.removeAll(new HashSet<>(shared));
+    lanes.start(shared, executor, count, this::writeInLane);
+  }
+
+  private void writeInLane(ColumnDefinition definition, BooleanSupplier wanted) throws IOException {
+    List<MergeSource> own = new ArrayList<>();
+    try (Closeable closing = () -> Closing.all(new ArrayList<>(own))) {
+      for (LoadedPart source : parts) {
+        own.add(
+            new MergeSource(
+                source, scope.whole(), surroundings, allocator, this::requireNotCancelled));
+      }
+      try (ColumnGatherer gatherer =
+              new ColumnGatherer(own, definition, rowSources.orElseThrow(), options, allocator);
+          PartAppender.Column target = part.orElseThrow().independentColumn(definition)) {
+        while (wanted.getAsBoolean() && copyBlock(gatherer, target)) {
+          // Until the column is finished.
+        }
+      }
+    }
+  }
+
+  /** Whether there was a block; if not, the column is finished. */
+  private static boolean copyBlock(ColumnGatherer gatherer, PartAppender.Column target)
+      throws IOException {
+    Optional<MergedBlock> next = gatherer.next();
+    if (next.isEmpty()) {
+      target.finish();
+      return false;
+    }
+    try (MergedBlock block = next.get()) {
+      target.add(block.columns().get(0), block.rows());
+    }
+    return true;
   }
 
   private void write(MergedBlock merged) throws IOException {
@@ -339,25 +417,23 @@ public final class MergeTask implements AutoCloseable {
   }
 
   private void gatherColumn() throws IOException {
+    lanes.check();
     if (column.isEmpty()) {
-      if (left.isEmpty()) {
-        finish();
+      Optional<ColumnDefinition> next = Optional.ofNullable(left.pollFirst()).or(lanes::take);
+      if (next.isEmpty()) {
+        if (lanes.await()) {
+          finish();
+        }
         return;
       }
-      column = Optional.of(open(left.removeFirst()));
+      column = Optional.of(open(next.get()));
     }
-    OpenColumn present = column.get();
-    Optional<MergedBlock> next = present.gatherer().next();
-    if (next.isPresent()) {
-      try (MergedBlock block = next.get()) {
-        present.target().add(block.columns().get(0), block.rows());
-      }
+    if (copyBlock(column.get().gatherer(), column.get().target())) {
       return;
     }
-    present.target().finish();
     closeColumn();
     double count = 1 + part.orElseThrow().left().size();
-    report((count - left.size()) / count);
+    report((count - left.size() - lanes.unfinished()) / count);
   }
 
   private OpenColumn open(ColumnDefinition definition) throws IOException {
@@ -456,6 +532,7 @@ public final class MergeTask implements AutoCloseable {
     boolean remove = state != State.TAKEN && state != State.NEW;
     state = State.CLOSED;
     List<AutoCloseable> all = new ArrayList<>();
+    all.add(lanes);
     all.add(this::closeColumn);
     all.add(this::closeRowSources);
     rows.ifPresent(all::add);

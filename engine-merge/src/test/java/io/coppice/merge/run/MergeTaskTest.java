@@ -18,6 +18,8 @@ import io.coppice.parts.table.TableSettings.Profile;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
 import org.junit.jupiter.api.Test;
@@ -76,6 +78,71 @@ class MergeTaskTest {
 
   private static List<String> directories(Disk disk) throws IOException {
     return disk.list("").stream().map(Disk.Entry::name).toList();
+  }
+
+  private static final String MANY_KINDS =
+      "CREATE TABLE t (k UInt32, s String, n Nullable(Int32), m Map(String, Array(Nullable(UInt8))),"
+          + " rare UInt8, p Tuple(UInt8, String), x Nested(a UInt8, b String),"
+          + " INDEX i n TYPE minmax GRANULARITY 2) ENGINE = MergeTree ORDER BY k SETTINGS"
+          + " min_bytes_for_wide_part = 0, vertical_merge_algorithm_min_rows_to_activate = 1,"
+          + " vertical_merge_algorithm_min_columns_to_activate = 1";
+
+  /** Enough rows for a merge to use other threads. */
+  private static List<PartName> buildLarge(Disk disk) throws IOException {
+    List<PartName> names = new ArrayList<>();
+    for (int part = 1; part <= PARTS; part++) {
+      StringBuilder rows = new StringBuilder();
+      for (int i = 0; i < 22_000; i++) {
+        rows.append(i * part).append("\trow ").append(i).append('\t').append(i % 7);
+        rows.append(i % 3 == 0 ? "\t{}" : "\t{'a':[" + i % 200 + ",NULL],'" + part + "':[]}");
+        rows.append(i % 100 == 0 ? "\t1" : "\t0").append("\t(1,'p')\t[1,2]\t['a','b']\n");
+      }
+      Merges.insert(MANY_KINDS, disk, part, rows.toString());
+      names.add(PartName.parse("all_%d_%d_0".formatted(part, part)));
+    }
+    return names;
+  }
+
+  @Test
+  void columnsOnSeveralThreadsHaveTheSameBytesAndLeaveNothingAfterAFailure() throws Exception {
+    SimDisk inner = new SimDisk(1);
+    List<PartName> names = buildLarge(inner);
+    List<String> before = directories(inner);
+    AtomicInteger lanes = new AtomicInteger();
+    Executor executor =
+        lane -> {
+          lanes.incrementAndGet();
+          new Thread(lane).start();
+        };
+    List<byte[]> checksums = new ArrayList<>();
+    long operations = 0;
+    try (BufferAllocator allocator = new RootAllocator()) {
+      for (int threads : List.of(1, 3)) {
+        FaultyDisk disk = new FaultyDisk(inner);
+        try (MergeTask task = open(MANY_KINDS, disk, names, allocator)) {
+          task.on(executor, threads);
+          while (task.advance()) {}
+          operations = disk.operationCount();
+          checksums.add(inner.readAll("tmp_merge_all_1_3_1/checksums.txt", 1 << 20));
+        }
+      }
+      assertThat(lanes).hasValue(2);
+      assertThat(checksums.get(1)).isEqualTo(checksums.get(0));
+      for (long at : List.of(operations / 3, operations / 2, operations * 2 / 3)) {
+        TrackingDisk disk = new TrackingDisk(new FaultyDisk(inner).failAt(at));
+        try (MergeTask task = open(MANY_KINDS, disk, names, allocator)) {
+          task.on(executor, 3);
+          assertThatThrownBy(
+                  () -> {
+                    while (task.advance()) {}
+                  })
+              .isInstanceOfAny(IOException.class, EngineException.class);
+        }
+        disk.checkNothingOpen();
+        assertThat(allocator.getAllocatedMemory()).isZero();
+        assertThat(directories(inner)).isEqualTo(before);
+      }
+    }
   }
 
   @ParameterizedTest

@@ -176,6 +176,18 @@ final class OpenPart implements AutoCloseable {
     return wideColumns.open(definitions.get(column), encodings.get(column));
   }
 
+  /** Whether a column has no stream in common with another. */
+  boolean alone(int column) {
+    return encodings.get(column).streams().stream().noneMatch(Encoding.Substream::sharedSizes);
+  }
+
+  /** As {@link #begin(int)} for a column that is {@link #alone}. Any thread may, with its tools. */
+  WideColumns.Open begin(int column, PartTools own) {
+    return wideColumns
+        .with(own.compressor(), own.frame())
+        .open(definitions.get(column), encodings.get(column));
+  }
+
   /** Ends the columns that came side by side; their rows are all. */
   void endColumns() throws IOException {
     if (compactColumns.isPresent()) {

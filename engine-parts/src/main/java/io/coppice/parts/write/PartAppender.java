@@ -297,7 +297,29 @@ public final class PartAppender implements AutoCloseable {
   /** Begins a column that is left; the caller finishes and closes it before the next. */
   public Column column(ColumnDefinition column) {
     Check.argument(ended, "rows of the first columns are to come");
-    return new Column(definitions.indexOf(column));
+    int index = definitions.indexOf(column);
+    return new Column(index, part.begin(index), Optional.empty());
+  }
+
+  /** Whether a column that is left shares nothing with others: no Nested, no skip index. */
+  public boolean independent(ColumnDefinition column) {
+    return part.alone(definitions.indexOf(column)) && !indexes.reads(column.name());
+  }
+
+  /**
+   * As {@link #column} for one that is {@link #independent}. Any thread may write it, beside the
+   * other columns.
+   */
+  public Column independentColumn(ColumnDefinition column) {
+    Check.argument(ended && independent(column), "column %s is not independent", column.name());
+    int index = definitions.indexOf(column);
+    PartTools own = PartTools.of(allocator);
+    try {
+      return new Column(index, part.begin(index, own), Optional.of(own));
+    } catch (Throwable e) {
+      own.close();
+      throw e;
+    }
   }
 
   /** A column that comes by itself, in the rows of the others. */
@@ -306,9 +328,13 @@ public final class PartAppender implements AutoCloseable {
     private final WideColumns.Open open;
     private final Granules.Cursor cursor = granules.cursor();
 
-    private Column(int index) {
+    /** Of an independent column. */
+    private final Optional<PartTools> own;
+
+    private Column(int index, WideColumns.Open open, Optional<PartTools> own) {
       this.index = index;
-      this.open = part.begin(index);
+      this.open = open;
+      this.own = own;
     }
 
     /** Adds the next rows; the vector is borrowed for the call. */
@@ -319,6 +345,9 @@ public final class PartAppender implements AutoCloseable {
       List<Granules.Piece> pieces = cursor.next(rows);
       infos.get(index).ifPresent(info -> info.addColumn(vector, rows));
       open.add(vector, pieces);
+      if (own.isPresent()) {
+        return;
+      }
       try (SkipIndexes.Inputs inputs = indexes.evaluate(List.of(vector), rows, allocator)) {
         part.addIndexes(inputs.values(), pieces);
       }
@@ -331,7 +360,11 @@ public final class PartAppender implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-      open.close();
+      try {
+        open.close();
+      } finally {
+        own.ifPresent(PartTools::close);
+      }
     }
   }
 

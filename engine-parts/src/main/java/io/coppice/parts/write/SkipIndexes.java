@@ -72,6 +72,11 @@ final class SkipIndexes {
     return names;
   }
 
+  /** Whether an index reads a column. */
+  boolean reads(String column) {
+    return declared.stream().anyMatch(one -> one.columns().contains(column));
+  }
+
   /** Values of one index's expressions. */
   record Values(SkipIndex index, List<FieldVector> vectors) {}
 

@@ -152,8 +152,7 @@ final class WrittenInfo {
   /** Counts the rows of a granule: those from {@code from} up to {@code to} of a vector. */
   void add(FieldVector vector, int from, int to) {
     SparseChoice found =
-        SparseChoice.of(vector, type, IntStream.range(from, to).toArray(), 1, exact, sparseNullable)
-            .orElseThrow();
+        SparseChoice.of(vector, type, rows(from, to), 1, exact, sparseNullable).orElseThrow();
     counted = plus(counted, found);
   }
 
@@ -166,10 +165,16 @@ final class WrittenInfo {
       return;
     }
     SparseChoice found =
-        SparseChoice.ofSparse(
-                vector, type, IntStream.range(0, rows).toArray(), exact, sparseNullable)
-            .orElseThrow();
+        SparseChoice.ofSparse(vector, type, rows(0, rows), exact, sparseNullable).orElseThrow();
     counted = plus(counted, found);
+  }
+
+  private static int[] rows(int from, int to) {
+    int[] rows = new int[to - from];
+    for (int i = 0; i < rows.length; i++) {
+      rows[i] = from + i;
+    }
+    return rows;
   }
 
   private static SerializationFile.Info plus(SerializationFile.Info info, SparseChoice more) {
