@@ -115,10 +115,14 @@ public final class RowRuns {
     }
   }
 
-  private static FieldVector[] children(FieldVector[] from, int child) {
+  /** Only of the sources that have a run: another may be closed, and have no children. */
+  private FieldVector[] children(FieldVector[] from, int child) {
     FieldVector[] children = new FieldVector[from.length];
-    for (int i = 0; i < from.length; i++) {
-      children[i] = from[i] == null ? null : from[i].getChildrenFromFields().get(child);
+    for (int run = 0; run < size; run++) {
+      int source = sources[run];
+      if (children[source] == null) {
+        children[source] = from[source].getChildrenFromFields().get(child);
+      }
     }
     return children;
   }
