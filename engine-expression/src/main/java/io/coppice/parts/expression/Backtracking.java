@@ -31,17 +31,32 @@ final class Backtracking {
     }
   }
 
-  private Backtracking() {}
+  /** The JDK's pattern. */
+  final Pattern pattern;
 
-  /** The JDK's pattern for an expression that RE2/J has accepted, if it is simple enough. */
-  static Optional<Pattern> compile(String source) {
+  /** Whether each match goes on to the end of the text: the pattern lacks the final {@code .*}. */
+  final boolean toTheEnd;
+
+  private Backtracking(Pattern pattern, boolean toTheEnd) {
+    this.pattern = pattern;
+    this.toTheEnd = toTheEnd;
+  }
+
+  /** Compiles an expression that RE2/J has accepted, if it is simple enough. */
+  static Optional<Backtracking> compile(String source) {
     if (source.length() > MOST_LENGTH
         || source.chars().anyMatch(c -> Character.isSurrogate((char) c))) {
       return Optional.empty();
     }
     StringBuilder out = new StringBuilder();
     long paths = 1;
+    boolean toTheEnd = false;
     for (int at = 0; at < source.length(); ) {
+      String rest = source.substring(at);
+      toTheEnd = (rest.equals(".*") || rest.equals(".*$")) && source.indexOf('|') < 0;
+      if (toTheEnd) {
+        break;
+      }
       char c = source.charAt(at);
       int end = at + 1;
       if (source.startsWith("(?:", at)) {
@@ -68,7 +83,8 @@ final class Backtracking {
       at = end;
     }
     try {
-      return Optional.of(Pattern.compile(out.toString(), Pattern.DOTALL));
+      return Optional.of(
+          new Backtracking(Pattern.compile(out.toString(), Pattern.DOTALL), toTheEnd));
     } catch (PatternSyntaxException e) {
       return Optional.empty();
     }

@@ -287,72 +287,110 @@ final class CollectionFunctions {
           Values.Lists lists = (Values.Lists) args[0];
           Values.Tuples pairs = (Values.Tuples) lists.elements;
           Values wanted = Conversions.convert(args[1], call.type(1), key, call, rows);
-          int[] at = new int[count];
-          for (int i = 0; i < count; i++) {
-            at[i] = find(lists, i, pairs.elements.get(0), wanted, key);
-          }
+          int[] at = find(lists, count, pairs.elements.get(0), wanted, key);
           Values found = orDefault(pairs.elements.get(1), at, filler, count);
           return Families.allConstant(args) ? found.asConstant() : found;
         });
   }
 
-  private static int find(
-      Values.Lists lists, int row, Values elements, Values wanted, DataType type) {
-    for (int j = lists.offsets[lists.at(row)]; j < lists.offsets[lists.at(row) + 1]; j++) {
-      if (equal(elements, j, wanted, row, type)) {
-        return j;
+  /** For each row, where among the elements the first is that equals the wanted value, or -1. */
+  private static int[] find(
+      Values.Lists lists, int count, Values elements, Values wanted, DataType type) {
+    int[] at = new int[count];
+    int[] next = wanted.constant() && !lists.constant() ? nextEqual(elements, wanted) : null;
+    for (int i = 0; i < count; i++) {
+      int j = lists.offsets[lists.at(i)];
+      int end = lists.offsets[lists.at(i) + 1];
+      if (next != null) {
+        j = next[j];
+      } else {
+        while (j < end && !equal(elements, j, wanted, i, type)) {
+          j++;
+        }
+      }
+      at[i] = j | ((end - 1 - j) >> 31);
+    }
+    return at;
+  }
+
+  /**
+   * For each element, the next that equals a constant. One pass over all elements has no branch
+   * that depends on the sizes of the arrays. Null for other values than plain numbers and strings.
+   */
+  private static int[] nextEqual(Values elements, Values constant) {
+    if (elements.constant() || elements.nulls() != null || constant.nulls() != null) {
+      return null;
+    }
+    int size = elements.size();
+    int[] next = Heap.ints(size + 1);
+    int found = size;
+    next[size] = size;
+    if (elements instanceof Values.Longs longs && constant instanceof Values.Longs one) {
+      for (int j = size - 1; j >= 0; j--) {
+        found = longs.values[j] == one.values[0] ? j : found;
+        next[j] = found;
+      }
+      return next;
+    }
+    if (elements instanceof Values.Strings strings && constant instanceof Values.Strings one) {
+      byte[] wanted = one.get(0);
+      for (int j = size - 1; j >= 0; j--) {
+        found = difference(strings, j, wanted) == 0 ? j : found;
+        next[j] = found;
+      }
+      return next;
+    }
+    return null;
+  }
+
+  /** 0 if a string is the wanted one. */
+  private static int difference(Values.Strings strings, int row, byte[] wanted) {
+    int from = strings.offsets[row];
+    int difference = (strings.offsets[row + 1] - from) ^ wanted.length;
+    if (difference == 0) {
+      for (int k = 0; k < wanted.length; k++) {
+        difference |= strings.bytes[from + k] ^ wanted[k];
       }
     }
-    return -1;
+    return difference;
   }
 
   /** NULL equals NULL here, and NaN equals nothing. */
   private static boolean equal(Values a, int i, Values b, int j, DataType type) {
-    if (a.nulls() == null && b.nulls() == null) {
-      if (a instanceof Values.Longs x && b instanceof Values.Longs y) {
-        return x.values[x.at(i)] == y.values[y.at(j)];
-      }
-      if (a instanceof Values.Strings x && b instanceof Values.Strings y) {
-        return x.length(i) == y.length(j)
-            && same(x.bytes, x.from(i), y.bytes, y.from(j), x.length(i));
-      }
-    }
-    return Comparisons.compare(a, i, b, j, type) == 0 && !Comparisons.nan(a, i);
-  }
-
-  /** From the end, where keys with a common prefix differ. */
-  private static boolean same(byte[] a, int i, byte[] b, int j, int size) {
-    int left = size;
-    while (left > 0 && a[i + left - 1] == b[j + left - 1]) {
-      left--;
-    }
-    return left == 0;
+    return a instanceof Values.Longs x
+            && b instanceof Values.Longs y
+            && !a.isNull(i)
+            && !b.isNull(j)
+        ? x.values[x.at(i)] == y.values[y.at(j)]
+        : Comparisons.compare(a, i, b, j, type) == 0 && !Comparisons.nan(a, i);
   }
 
   /** The place of the first element that equals a value, from 1; 0 if there is none. */
   private static Resolved indexOf(Call call) {
     return elementTest(
         call,
-        (lists, row, elements, wanted, type) -> {
-          int found = find(lists, row, elements, wanted, type);
-          return found < 0 ? 0 : found - lists.offsets[lists.at(row)] + 1;
+        (lists, elements, wanted, type, out) -> {
+          int[] at = find(lists, out.length, elements, wanted, type);
+          for (int i = 0; i < out.length; i++) {
+            out[i] = at[i] < 0 ? 0 : at[i] - lists.offsets[lists.at(i)] + 1;
+          }
         });
   }
 
   private static Resolved countEqual(Call call) {
     return elementTest(
         call,
-        (lists, row, elements, wanted, type) -> {
-          int count = 0;
-          for (int j = lists.offsets[lists.at(row)]; j < lists.offsets[lists.at(row) + 1]; j++) {
-            count += equal(elements, j, wanted, row, type) ? 1 : 0;
+        (lists, elements, wanted, type, out) -> {
+          for (int i = 0; i < out.length; i++) {
+            for (int j = lists.offsets[lists.at(i)]; j < lists.offsets[lists.at(i) + 1]; j++) {
+              out[i] += equal(elements, j, wanted, i, type) ? 1 : 0;
+            }
           }
-          return count;
         });
   }
 
   private interface ElementTest {
-    long of(Values.Lists lists, int row, Values elements, Values wanted, DataType type);
+    void run(Values.Lists lists, Values elements, Values wanted, DataType type, long[] out);
   }
 
   /** What is told of an array's elements and a value, both of one type. */
@@ -371,9 +409,7 @@ final class CollectionFunctions {
           Values elements = Conversions.convert(raw, array.element(), common, call, raw.size());
           Values wanted = Conversions.convert(args[1], call.type(1), common, call, rows);
           long[] out = new long[Families.rows(args, rows)];
-          for (int i = 0; i < out.length; i++) {
-            out[i] = test.of(lists, i, elements, wanted, common);
-          }
+          test.run(lists, elements, wanted, common, out);
           return new Values.Longs(out, Families.allConstant(args), null);
         });
   }
@@ -413,8 +449,9 @@ final class CollectionFunctions {
           Values elements = Conversions.convert(raw, element, common, call, raw.size());
           Values wanted = Conversions.convert(args[1], call.type(1), common, call, rows);
           long[] out = new long[count];
+          int[] at = find(lists, count, elements, wanted, common);
           for (int i = 0; i < count; i++) {
-            out[i] = find(lists, i, elements, wanted, common) >= 0 ? 1 : 0;
+            out[i] = ~at[i] >>> 31;
           }
           return new Values.Longs(out, Families.allConstant(args), null);
         });

@@ -208,7 +208,7 @@ final class KeyLookup {
     return (int) (((mixed ^ (mixed >>> 32)) * 0xBF58476D1CE4E5B9L) >>> 32);
   }
 
-  private static int hash(byte[] key, int from, int to) {
+  static int hash(byte[] key, int from, int to) {
     long sum = (long) to - from;
     int i = from;
     for (; i <= to - 8; i += 8) {

@@ -120,7 +120,13 @@ final class PatternFunctions {
           Values.Strings strings = (Values.Strings) args[0];
           Values.StringsBuilder out = new Values.StringsBuilder(strings.size());
           Regex.Search search = regex.new Search();
+          RepeatedStrings repeated = new RepeatedStrings(strings);
           for (int i = 0; i < strings.size(); i++) {
+            int earlier = repeated.earlier(i);
+            if (earlier >= 0) {
+              out.repeat(earlier);
+              continue;
+            }
             if (search.begin(strings.bytes, strings.from(i), strings.to(i)) && search.find(0)) {
               search.append(search.start(group), search.end(group), out);
             }
@@ -175,8 +181,15 @@ final class PatternFunctions {
           Regex regex = fixed;
           Regex.Search search = null;
           byte[] replacement = null;
+          RepeatedStrings repeated = new RepeatedStrings(strings);
+          boolean alike = patterns.constant() && replacements.constant();
           for (int i = 0; i < count; i++) {
-            if (i == 0 || !patterns.constant() || !replacements.constant()) {
+            int earlier = alike ? repeated.earlier(i) : -1;
+            if (earlier >= 0) {
+              out.repeat(earlier);
+              continue;
+            }
+            if (i == 0 || !alike) {
               regex = fixed != null ? fixed : Regex.of(patterns.get(i));
               search = regex.new Search();
               replacement = checked(replacements.get(i), regex, call);

@@ -23,8 +23,8 @@ public final class Regex {
   private final Pattern pattern;
   private final Pattern forStrayBytes;
 
-  /** The same for {@link Backtracking}, or null. */
-  private final java.util.regex.Pattern simple;
+  /** The same for the faster engine, or null. */
+  private final Backtracking simple;
 
   /** Bytes that every match contains. Most texts are ruled out by them without the automaton. */
   private final byte[] required;
@@ -97,7 +97,8 @@ public final class Regex {
   /** Finds matches in one text after another. Positions count characters. For one thread. */
   final class Search {
     private final Backtracking.Text counted = new Backtracking.Text();
-    private final java.util.regex.Matcher quick = simple == null ? null : simple.matcher("");
+    private final java.util.regex.Matcher quick =
+        simple == null ? null : simple.pattern.matcher("");
 
     /** RE2/J's matcher of the text, or null while the JDK's is used. */
     private Matcher linear;
@@ -164,7 +165,10 @@ public final class Regex {
     }
 
     int end(int group) {
-      return linear == null ? quick.end(group) : linear.end(group);
+      if (linear != null) {
+        return linear.end(group);
+      }
+      return group == 0 && simple.toTheEnd ? length() : quick.end(group);
     }
 
     int length() {

@@ -411,6 +411,12 @@ public abstract sealed class Values {
       end();
     }
 
+    /** Adds an earlier string again. */
+    void repeat(int row) {
+      reserve(offsets[row + 1] - offsets[row]); // may replace the array
+      add(bytes, offsets[row], offsets[row + 1]);
+    }
+
     void add(byte[] value) {
       add(value, 0, value.length);
     }
