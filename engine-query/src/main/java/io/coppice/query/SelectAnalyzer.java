@@ -145,12 +145,14 @@ final class SelectAnalyzer {
     if (!select.groupBy().isEmpty()
         || select.groupByAll()
         || all.stream().anyMatch(AggregatePlan::in)) {
-      List<Expression> keys = keys(items).stream().distinct().toList();
+      AggregateRewrites cheaper = new AggregateRewrites(context.compiler(types));
+      List<Expression> keys = cheaper.independent(keys(items));
       AggregatePlan groups = new AggregatePlan(context, types, keys);
-      items = items.stream().map(groups::rewrite).toList();
-      order = order.stream().map(groups::rewrite).toList();
-      limitBy = limitBy.stream().map(groups::rewrite).toList();
-      having = having.map(groups::rewrite);
+      all = all.stream().map(cheaper::sums).toList();
+      items = items.stream().map(cheaper::sums).map(groups::rewrite).toList();
+      order = order.stream().map(cheaper::sums).map(groups::rewrite).toList();
+      limitBy = limitBy.stream().map(cheaper::sums).map(groups::rewrite).toList();
+      having = having.map(cheaper::sums).map(groups::rewrite);
       types = groups.types();
       plan = aggregate(plan, keys, all, types);
     }
