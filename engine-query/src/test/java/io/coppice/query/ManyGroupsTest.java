@@ -220,6 +220,51 @@ class ManyGroupsTest {
   }
 
   @Test
+  void codesOfDictionariesAreGroupedAsTheirValuesAre() throws IOException {
+    Session session = new Session(three);
+    for (String statement :
+        List.of(
+            "CREATE TABLE low (n UInt32, a LowCardinality(Nullable(String)), b LowCardinality(String))"
+                + " ENGINE = MergeTree ORDER BY n SETTINGS index_granularity = 1000,"
+                + " min_bytes_for_wide_part = 0, min_rows_for_wide_part = 5000",
+            "INSERT INTO low SELECT n, k % 7 = 0 ? NULL : toString(k % 5), toString(k % 11000)"
+                + " FROM t WHERE n < 30000",
+            "INSERT INTO low SELECT n, toString(k % 9), '' FROM t WHERE n < 3000",
+            "ALTER TABLE low ADD COLUMN c LowCardinality(String) DEFAULT toString(n % 3)",
+            "INSERT INTO low SELECT n, NULL, 'b', 'c' FROM t WHERE n < 10",
+            "INSERT INTO low VALUES (1, '', '', '')",
+            "INSERT INTO low VALUES (2, '3', '7', '1')")) {
+      session.execute(statement).close();
+    }
+    for (String keys : List.of("a", "b, a", "c, n % 2, a")) {
+      for (String where : List.of("1", "n % 2500 < 9", "a != '1'", "concat(a, b) < '3'")) {
+        String select = "SELECT " + keys + ", count(), sum(n) FROM ";
+        String rest = " WHERE " + where + " GROUP BY " + keys;
+        same(
+            select + rest,
+            lines(three, select + "low" + rest),
+            lines(three, select + "(SELECT * FROM low LIMIT 1000000)" + rest));
+      }
+    }
+  }
+
+  @Test
+  void dependentKeysAndSumsWithConstantsGiveWhatTheRowsGive() throws IOException {
+    String rows = " FROM (SELECT toInt8(k) AS i, toUInt8(k) AS u, k FROM t WHERE n < 1000)";
+    for (String term : List.of("u + 300", "i + 1", "5 - u", "u + -7", "k + 9", "k - 1")) {
+      String sum = "sum(%s) AS s, toTypeName(s)";
+      assertThat(lines(one, "SELECT " + sum.formatted(term) + rows))
+          .isEqualTo(lines(one, "SELECT " + sum.formatted("materialize(" + term + ")") + rows));
+    }
+    String rest = " FROM numbers(5) GROUP BY a, b, c";
+    assertThat(lines(one, "SELECT 7 AS a, b - 1 AS c, number % 2 AS b, count()" + rest))
+        .containsExactly("7\t-1\t0\t3", "7\t0\t1\t2");
+    assertThat(lines(one, "SELECT 7 AS a, 8 AS b, rand64() AS c" + rest)).hasSize(5);
+    assertThat(lines(one, "SELECT 1 AS a, 2 AS b FROM numbers(0) GROUP BY a, b"))
+        .containsExactly("");
+  }
+
+  @Test
   void rowsThatAreReadAgainCountOnce() throws IOException {
     String sql = "SELECT k FROM t GROUP BY k LIMIT 1 SETTINGS max_rows_to_read = " + ROWS;
     assertThat(lines(three, sql)).hasSize(1);

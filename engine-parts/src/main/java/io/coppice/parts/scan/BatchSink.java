@@ -1,6 +1,7 @@
 package io.coppice.parts.scan;
 
 import java.io.IOException;
+import java.util.Map;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** Takes the batches of one run of a scan, one after another on one thread. */
@@ -10,6 +11,11 @@ public interface BatchSink extends AutoCloseable {
 
   /** Is told the number of the run, from 0, before its first batch. */
   default void begin(int run) {}
+
+  /** The columns that it takes apart, by name, before each batch; batches lack them. */
+  default Map<String, CodedColumn> coded() {
+    return Map.of();
+  }
 
   /** Whether it wants no more of the run's batches. */
   default boolean full() {

@@ -134,6 +134,11 @@ final class GranuleReader implements AutoCloseable {
    * returns how many.
    */
   int fill(Task task, VectorSchemaRoot to) throws IOException {
+    return fill(task, to, Map.of());
+  }
+
+  /** The same, where some columns are not in {@code to} but go to {@code coded}, by name. */
+  int fill(Task task, VectorSchemaRoot to, Map<String, CodedColumn> coded) throws IOException {
     PartCursor part = cursor(task.part());
     int rows = task.rows();
     rowsRead += rows;
@@ -142,7 +147,7 @@ final class GranuleReader implements AutoCloseable {
     Batch batch = new Batch(part, task, rows);
     try {
       if (filter.isEmpty() && !masked) {
-        return readAll(batch, to);
+        return readAll(batch, to, coded);
       }
       int count = select(batch, masked, to);
       List<GranuleRange> surviving = new ArrayList<>();
@@ -158,7 +163,7 @@ final class GranuleReader implements AutoCloseable {
         return 0;
       }
       if (count == rows) {
-        return readAll(batch, to);
+        return readAll(batch, to, coded);
       }
       passed = selected;
       Task left = new Task(task.place(), surviving);
@@ -170,6 +175,11 @@ final class GranuleReader implements AutoCloseable {
           (have ? batch : rest).gather(plan, have ? selected : restSelected, count, vector);
           Vectors.finish(vector, count);
         }
+        for (Map.Entry<String, CodedColumn> column : coded.entrySet()) {
+          boolean have = batch.has(column.getKey());
+          (have ? batch : rest).readCoded(plans.get(column.getKey()), column.getValue());
+          column.getValue().keep(have ? selected : restSelected, count);
+        }
       } finally {
         rest.close();
       }
@@ -180,7 +190,11 @@ final class GranuleReader implements AutoCloseable {
     }
   }
 
-  private int readAll(Batch batch, VectorSchemaRoot to) throws IOException {
+  private int readAll(Batch batch, VectorSchemaRoot to, Map<String, CodedColumn> coded)
+      throws IOException {
+    for (Map.Entry<String, CodedColumn> column : coded.entrySet()) {
+      batch.readCoded(plans.get(column.getKey()), column.getValue());
+    }
     for (FieldVector vector : to.getFieldVectors()) {
       batch.readInto(plans.get(vector.getName()), vector);
     }
@@ -484,6 +498,16 @@ final class GranuleReader implements AutoCloseable {
         part.readCodes(plan.name(), plan.type(), range.from(), range.to(), codes);
       }
       return true;
+    }
+
+    void readCoded(ColumnPlan plan, CodedColumn to) throws IOException {
+      to.begin(rows);
+      if (has(plan.name())
+          || isComputed(plan)
+          || plan.virtual().isPresent()
+          || !readCodes(plan, to)) {
+        to.values(vector(plan), rows);
+      }
     }
 
     private FieldVector compute(ColumnPlan plan) throws IOException {

@@ -7,6 +7,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -16,6 +17,7 @@ import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.Field;
 import org.apache.arrow.vector.types.pojo.Schema;
 import org.apache.arrow.vector.util.OversizedAllocationException;
 
@@ -161,10 +163,12 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
   private S work(int number) {
     List<GranuleReader.Task> run = runs.get(number);
     S sink = sinks.get();
-    List<FieldVector> vectors =
-        schema.getFields().stream().map(f -> f.createVector(allocator)).toList();
+    Map<String, CodedColumn> coded = sink.coded();
+    List<Field> fields =
+        schema.getFields().stream().filter(f -> !coded.containsKey(f.getName())).toList();
+    List<FieldVector> vectors = fields.stream().map(f -> f.createVector(allocator)).toList();
     boolean done = false;
-    try (VectorSchemaRoot root = new VectorSchemaRoot(schema, vectors, 0)) {
+    try (VectorSchemaRoot root = new VectorSchemaRoot(fields, vectors, 0)) {
       sink.begin(number);
       GranuleReader reader = free.pollFirst();
       if (reader == null) {
@@ -176,7 +180,7 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
           if (stopped || sink.full()) {
             break;
           }
-          if (reader.fill(task, root) > 0) {
+          if (reader.fill(task, root, coded) > 0) {
             sink.add(root);
           }
         }

@@ -1,15 +1,16 @@
 package io.coppice.query.exec;
 
 import io.coppice.parts.aggregate.Aggregator;
-import io.coppice.parts.aggregate.Groups;
 import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.aggregate.Threads;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.scan.BatchSink;
+import io.coppice.parts.scan.CodedColumn;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -33,7 +34,7 @@ public final class GroupStates implements BatchSink {
 
   private final Grouping grouping;
   private final BufferAllocator allocator;
-  private final Groups groups;
+  private final GroupKeys groups;
   private final Reserved reserved;
   private final List<Aggregator> states = new ArrayList<>();
   private final List<FieldVector> results = new ArrayList<>();
@@ -58,7 +59,7 @@ public final class GroupStates implements BatchSink {
     this.grouping = grouping;
     this.allocator = parent.newChildAllocator("groups", 0, Long.MAX_VALUE);
     this.reserved = new Reserved(allocator, "GROUP BY");
-    this.groups = grouping.keyed() ? new Groups(grouping.keyTypes(), allocator) : null;
+    this.groups = grouping.keyed() ? new GroupKeys(grouping, allocator) : null;
     for (GroupRows.Aggregate aggregate : grouping.aggregates()) {
       states.add(aggregate.function().create(allocator));
     }
@@ -90,6 +91,12 @@ public final class GroupStates implements BatchSink {
     trialBatch = onTrial && run < TRIAL_RUNS ? 0 : TRIAL_GROUPS.length;
   }
 
+  /** To be asked before the first rows, if at all; all batches then lack these columns. */
+  @Override
+  public Map<String, CodedColumn> coded() {
+    return groups == null ? Map.of() : groups.useDictionaries();
+  }
+
   /** Whether it has given up; its states are then of no use. */
   @Override
   public boolean full() {
@@ -99,6 +106,7 @@ public final class GroupStates implements BatchSink {
   @Override
   public void add(VectorSchemaRoot rows) {
     try (Evaluation evaluation = new Evaluation(rows, allocator)) {
+      // A column that the batch lacks is null here.
       add(evaluation.of(grouping.inputs()), rows.getRowCount());
     }
     full |= sizeBytes() > mostBytes;
@@ -121,7 +129,7 @@ public final class GroupStates implements BatchSink {
 
   /** Adds the groups of rows that come behind; {@code later} stays as it is. */
   public void add(GroupStates later) {
-    int[] of = groups == null ? ZEROS : groups.of(later.keys(), later.count());
+    int[] of = groups == null ? ZEROS : groups.of(later.keys(), later.count(), Integer.MAX_VALUE);
     // What is merged needs an entry for each group, and no more.
     merge(later, Arrays.copyOf(of, later.count()));
     rowCount += later.rowCount;
@@ -135,7 +143,7 @@ public final class GroupStates implements BatchSink {
   void add(GroupStates other, int[] chosen, int[] mapping) {
     List<FieldVector> keys = Batches.take(other.keys(), chosen, chosen.length, allocator);
     try {
-      int[] of = groups.of(keys, chosen.length);
+      int[] of = groups.of(keys, chosen.length, Integer.MAX_VALUE);
       for (int i = 0; i < chosen.length; i++) {
         mapping[chosen[i]] = of[i];
       }

@@ -4,6 +4,8 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.TypedExpression;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.apache.arrow.vector.FieldVector;
 
 /** What a GROUP BY computes: its keys and aggregates, and the expressions they take, each once. */
@@ -42,6 +44,19 @@ final class Grouping {
 
   List<DataType> keyTypes() {
     return keys.stream().map(TypedExpression::type).toList();
+  }
+
+  /** The name of a key that is a LowCardinality column, if nothing else needs its values. */
+  Optional<String> dictionaryColumn(int key) {
+    if (!(keys.get(key) instanceof TypedExpression.ColumnReference column)
+        || !(column.declaredType().storage() instanceof DataType.LowCardinalityType)) {
+      return Optional.empty();
+    }
+    long users =
+        Stream.concat(keys.stream(), aggregates.stream().flatMap(a -> a.arguments().stream()))
+            .filter(expression -> expression.columns().contains(column.name()))
+            .count();
+    return users == 1 ? Optional.of(column.name()) : Optional.empty();
   }
 
   List<GroupRows.Aggregate> aggregates() {
