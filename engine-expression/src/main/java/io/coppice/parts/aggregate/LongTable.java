@@ -1,6 +1,7 @@
 package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.hash.IntHash;
 import java.util.Arrays;
 
 /**
@@ -35,6 +36,12 @@ final class LongTable {
 
   /** Turns a hash into a slot. */
   private int shift;
+
+  /** Hashes a key. The golden ratio spreads ranges of keys without any collision. */
+  private long multiplier = 0x9E3779B97F4A7C15L;
+
+  /** Slots that searches have passed over, beyond those that chance explains. */
+  private long excess;
 
   private int count;
 
@@ -76,6 +83,13 @@ final class LongTable {
         wide(keys, from, to, first, numbers, fresh, before);
       }
     }
+    excess = Math.max(0, excess - 2L * size);
+    if (excess > slots.length) {
+      // These keys crowd together under this multiplier; under most others they do not.
+      multiplier = IntHash.murmurFinalizer(multiplier) | 1;
+      excess = 0;
+      rebuild(bits, slots.length);
+    }
     return count - before;
   }
 
@@ -101,7 +115,7 @@ final class LongTable {
     int doubling = keyBits == NARROW_BITS ? 0 : 1;
     long seen = 0;
     for (int i = from; i < to; i++) {
-      seen += table[slot(keys[i], shift) << doubling];
+      seen += table[slot(keys[i], multiplier, shift) << doubling];
     }
     touched = seen;
   }
@@ -111,13 +125,15 @@ final class LongTable {
     long[] table = slots;
     int mask = table.length - 1;
     int by = shift;
+    long times = multiplier;
     int next = count;
     for (int i = from; i < to; i++) {
       long key = keys[i];
-      int slot = slot(key, by);
+      int slot = slot(key, times, by);
       long there = table[slot];
       while ((there & NARROW) != key && there != 0) {
         slot = slot + 1 & mask;
+        excess++;
         there = table[slot];
       }
       if (there == 0) {
@@ -135,13 +151,15 @@ final class LongTable {
     long[] table = slots;
     int mask = table.length - 2;
     int by = shift;
+    long times = multiplier;
     int next = count;
     for (int i = from; i < to; i++) {
       long key = keys[i];
-      int slot = slot(key, by) * 2;
+      int slot = slot(key, times, by) * 2;
       long number = table[slot + 1];
       while (table[slot] != key && number != 0) {
         slot = slot + 2 & mask;
+        excess++;
         number = table[slot + 1];
       }
       if (number == 0) {
@@ -162,9 +180,14 @@ final class LongTable {
     if (wanted < CACHED_WORDS) {
       wanted *= 2;
     }
-    if (bits == keyBits && wanted <= slots.length) {
-      return;
+    if (bits != keyBits || wanted > slots.length) {
+      rebuild(bits, wanted);
     }
+  }
+
+  /** Moves the keys to a table of {@code wanted} words. */
+  private void rebuild(int bits, long wanted) {
+    int words = bits == NARROW_BITS ? 1 : 2;
     long[] old = slots;
     int oldBits = keyBits;
     Heap.taking(wanted > 1 << 30 ? Long.MAX_VALUE / 2 : 0); // no array is that long
@@ -193,13 +216,13 @@ final class LongTable {
     }
     long[] table = slots;
     if (keyBits == NARROW_BITS) {
-      int slot = slot(key, shift);
+      int slot = slot(key, multiplier, shift);
       while (table[slot] != 0) {
         slot = slot + 1 & table.length - 1;
       }
       table[slot] = numberPlusOne << 32 | key;
     } else {
-      int slot = slot(key, shift) * 2;
+      int slot = slot(key, multiplier, shift) * 2;
       while (table[slot + 1] != 0) {
         slot = slot + 2 & table.length - 2;
       }
@@ -222,8 +245,7 @@ final class LongTable {
   }
 
   /** The highest bits of a hash, so that a growing table is written from one end to the other. */
-  private static int slot(long key, int shift) {
-    long h = key * 0x9E3779B97F4A7C15L;
-    return (int) ((h ^ h >>> 32) * 0xBF58476D1CE4E5B9L >>> shift);
+  private static int slot(long key, long multiplier, int shift) {
+    return (int) (key * multiplier >>> shift);
   }
 }

@@ -6,6 +6,8 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.table.ArrowMapping;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.BigIntVector;
@@ -41,6 +43,20 @@ class GroupsTest {
       assertThat(number(groups, wide)).containsExactly(4, 3, 5, 1, 0);
       groups.clear();
       assertThat(number(groups, narrow)).containsExactly(0, 1, 2, 3);
+    }
+  }
+
+  @Test
+  void keysThatAllWantOneSlotAreSpreadAnew() {
+    long inverse = 0xF1DE83E19937733DL; // of the table's first multiplier
+    assertThat(inverse * 0x9E3779B97F4A7C15L).isOne();
+    int count = 500_000; // without another multiplier this would take minutes
+    long[] keys = LongStream.range(0, 2L * count).map(i -> i % count * inverse).toArray();
+    try (BufferAllocator allocator = new RootAllocator();
+        Groups groups = new Groups(List.of(PlainType.INT64), allocator);
+        BigIntVector vector = vector(allocator, keys)) {
+      int[] expected = IntStream.range(0, 2 * count).map(i -> i % count).toArray();
+      assertThat(Arrays.mismatch(number(groups, vector), expected)).isEqualTo(-1);
     }
   }
 
