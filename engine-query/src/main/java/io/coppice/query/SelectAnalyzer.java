@@ -131,7 +131,7 @@ final class SelectAnalyzer {
 
   /** The plan of the SELECT over a source or a subquery; its FROM does not count. */
   PlanNode analyze(Relation from) {
-    names = new Names(from, analysis.own(new Subqueries(context, planner)));
+    names = new Names(from, analysis.own(new Subqueries(context, planner).over(from)));
     Optional<Expression> sampled = sampled(from);
     List<Expression> items = items(from);
     PlanNode plan = filtered(from, sampled);

@@ -18,6 +18,7 @@ import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.expression.ValueSet;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
+import io.coppice.query.plan.Relation;
 import io.coppice.query.settings.Settings;
 import io.coppice.query.shard.Trees;
 import java.io.IOException;
@@ -28,6 +29,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
@@ -40,6 +42,9 @@ final class Subqueries implements AutoCloseable {
    * larger one stays a hash set, and indexes get ranges that cover it.
    */
   private static final int MOST_CONSTANTS = 4096;
+
+  /** A list of this size costs little to analyse, however small the table is. */
+  private static final int FEW_CONSTANTS = 256;
 
   private static final int MOST_CONSTANT_BYTES = 1 << 20;
 
@@ -62,6 +67,7 @@ final class Subqueries implements AutoCloseable {
   private final ElementCount elements;
   private final Reserved reserved;
   private long heldBytes;
+  private LongSupplier mostConstants = () -> MOST_CONSTANTS;
 
   /** What is left as it is written, because the query is rewritten and planned again. */
   enum Left {
@@ -82,6 +88,17 @@ final class Subqueries implements AutoCloseable {
     this.planner = planner;
     this.elements = new ElementCount(context.settings());
     this.reserved = new Reserved(context.allocator(), "IN (SELECT …)");
+  }
+
+  /**
+   * Says what the query reads. Analysing a constant takes about as long as searching a granule, so
+   * a set with more members than the table has granules stays a hash set.
+   */
+  Subqueries over(Relation from) {
+    if (from instanceof TableSource table) {
+      mostConstants = () -> Math.min(MOST_CONSTANTS, Math.max(FEW_CONSTANTS, table.granuleCount()));
+    }
+    return this;
   }
 
   /** The size of the expressions of the query that these stand in. */
@@ -233,6 +250,7 @@ final class Subqueries implements AutoCloseable {
             this::hold);
     List<Expression> constants = new ArrayList<>();
     long mostMembers = Settings.number(context.settings(), "max_rows_in_set");
+    long mostListed = mostConstants.getAsLong();
     boolean small = true;
     while (rows.next()) {
       VectorSchemaRoot batch = rows.batch();
@@ -243,7 +261,7 @@ final class Subqueries implements AutoCloseable {
             "the set of IN has more than max_rows_in_set = %d values",
             mostMembers);
       }
-      small &= members.size() <= MOST_CONSTANTS && members.heapBytes() <= MOST_CONSTANT_BYTES;
+      small &= members.size() <= mostListed && members.heapBytes() <= MOST_CONSTANT_BYTES;
       for (int i = 0; small && i < fresh.length; i++) {
         constants.add(constant(batch, fresh[i], columns));
       }

@@ -133,6 +133,14 @@ final class TableSource implements Source {
     return OptionalLong.of(rows);
   }
 
+  /** The granules of all parts. */
+  long granuleCount() {
+    return table.activeParts().stream()
+        .flatMap(part -> part.loaded().stream())
+        .mapToLong(LoadedPart::granuleCount)
+        .sum();
+  }
+
   @Override
   public boolean summarizes(
       Optional<Expression> filter, List<Expression> keys, List<FunctionCall> calls) {

@@ -75,6 +75,14 @@ class LargeSetTest {
                       + " FROM (SELECT number AS n FROM numbers(300))"))
           .as("%d members", members)
           .isEqualTo(in + "\t" + notIn);
+      // A scan tests a column where it lies, by another path than an expression.
+      tsv(
+          "CREATE OR REPLACE TABLE t ENGINE = MergeTree ORDER BY tuple() AS SELECT "
+              + left
+              + " AS x FROM (SELECT number AS n FROM numbers(300))");
+      assertThat(tsv("SELECT count() FROM t WHERE x IN " + set)).isEqualTo(Integer.toString(in));
+      assertThat(tsv("SELECT count() FROM t WHERE x NOT IN " + set))
+          .isEqualTo(Integer.toString(notIn));
     }
   }
 

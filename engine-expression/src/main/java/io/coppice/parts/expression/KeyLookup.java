@@ -23,6 +23,12 @@ final class KeyLookup {
   /** The longs; 0 marks an empty slot. */
   private long[] numbers = new long[FIRST_SLOTS];
 
+  /**
+   * Four bits for each slot of {@link #numbers}, set by a cheap hash. They stay in the processor's
+   * first cache, and answer most searches for a long that is not there.
+   */
+  private long[] filter = new long[FIRST_SLOTS / 16];
+
   private int numberCount;
   private boolean hasZero;
 
@@ -74,12 +80,15 @@ final class KeyLookup {
       return false;
     }
     numbers[slot] = key;
+    mark(key);
     // A small table is kept sparse: a miss then ends at its first slot, as the processor predicts.
     int most = numbers.length <= SPARSE_SLOTS ? numbers.length / 16 : numbers.length / 8 * 5;
     if (++numberCount > most) {
       long[] larger = doubled(numbers);
+      filter = Heap.longs(larger.length / 16);
       for (long number : numbers) {
         if (number != 0) {
+          mark(number);
           larger[slotOf(larger, number)] = number;
         }
       }
@@ -89,7 +98,21 @@ final class KeyLookup {
   }
 
   boolean contains(long key) {
-    return key == 0 ? hasZero : numbers[slotOf(numbers, key)] != 0;
+    if (key == 0) {
+      return hasZero;
+    }
+    int bit = filterBit(key);
+    return (filter[(bit >>> 6) & (filter.length - 1)] & 1L << bit) != 0
+        && numbers[slotOf(numbers, key)] != 0;
+  }
+
+  private void mark(long key) {
+    int bit = filterBit(key);
+    filter[(bit >>> 6) & (filter.length - 1)] |= 1L << bit;
+  }
+
+  private static int filterBit(long key) {
+    return (int) (((key ^ (key >>> 32)) * 0x9E3779B97F4A7C15L) >>> 32);
   }
 
   /** The slot of a key, or the empty one where it belongs. */
@@ -190,7 +213,10 @@ final class KeyLookup {
   }
 
   long heapBytes() {
-    return 8L * numbers.length + 8L * slots.length + 4L * ends.length + bytes.array().length;
+    return 8L * (numbers.length + filter.length)
+        + 8L * slots.length
+        + 4L * ends.length
+        + bytes.array().length;
   }
 
   private static long[] doubled(long[] table) {
