@@ -220,7 +220,7 @@ final class TableSource implements Source {
    * The rows for which a condition holds, merged from parts by their key. Empty if there are too
    * many parts, or if the condition is on no column.
    *
-   * @param wanted rows of the order that matter, about
+   * @param wanted how many rows of the order are taken at most
    */
   private Optional<Rows> mergeParts(
       List<String> names,
@@ -251,7 +251,14 @@ final class TableSource implements Source {
     return Optional.of(
         RewrittenRows.of(
             new MergedRows(
-                parts.get(), read, keys, order, wanted, context.read(), context.allocator()),
+                parts.get(),
+                read,
+                keys,
+                order,
+                wanted,
+                context::sortResources,
+                context.read(),
+                context.allocator()),
             context.allocator()));
   }
 

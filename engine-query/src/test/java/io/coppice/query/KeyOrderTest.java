@@ -92,6 +92,36 @@ class KeyOrderTest {
   }
 
   @Test
+  void manyRowsWithOneValueOfTheKeyAreSortedLikeAnyOthers() throws IOException {
+    try (Engine engine = engine(2)) {
+      Session session = new Session(engine);
+      session
+          .execute("CREATE TABLE t (a UInt8, v UInt8, id UInt32) ENGINE = MergeTree ORDER BY a")
+          .close();
+      for (int part = 0; part < 2; part++) {
+        session
+            .execute(
+                "INSERT INTO t SELECT if(number %% 50 = 0, number %% 7, 2 + number %% 3 %% 2), number * 31, number FROM numbers(%d, 150000)"
+                    .formatted(part * 150_000))
+            .close();
+      }
+      for (String order : List.of("a, v", "a DESC", "a DESC, v LIMIT 5 OFFSET 9000")) {
+        String sql =
+            "SELECT count(), cityHash64(groupArray(id)) FROM (SELECT id FROM t ORDER BY %s)"
+                + " SETTINGS max_bytes_before_external_sort = 1000000";
+        assertThat(Texts.tsv(session, engine.allocator(), sql.formatted(order)))
+            .as(order)
+            .isEqualTo(
+                Texts.tsv(
+                    session,
+                    engine.allocator(),
+                    sql.formatted(order.replaceFirst("a", "identity(a)"))));
+      }
+      assertThat(engine.allocator().getAllocatedMemory()).isZero();
+    }
+  }
+
+  @Test
   void fewRowsAreReadForTheFirst() throws IOException {
     try (Engine engine = engine(2)) {
       Session session = new Session(engine);

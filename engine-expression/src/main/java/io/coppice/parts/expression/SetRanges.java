@@ -21,6 +21,7 @@ import java.util.stream.IntStream;
 final class SetRanges {
   private static final int MOST_RANGES = 32;
   private static final int BUCKET_BITS = 12;
+  private static final int LEAST_GAP_BITS = 7;
 
   /** Both ends are included. */
   record Range(Expression low, Expression high) {}
@@ -83,9 +84,13 @@ final class SetRanges {
         (a, b) ->
             Long.compareUnsigned(
                 runs.get(b)[0] - runs.get(b - 1)[1], runs.get(a)[0] - runs.get(a - 1)[1]);
+    // Each range costs the indexes time, which a narrow gap does not win back.
+    long leastGap = (runs.get(runs.size() - 1)[1] - runs.get(0)[0]) >>> LEAST_GAP_BITS;
     List<Integer> ends =
         new ArrayList<>(
             IntStream.range(1, runs.size())
+                .filter(
+                    i -> Long.compareUnsigned(runs.get(i)[0] - runs.get(i - 1)[1], leastGap) > 0)
                 .boxed()
                 .sorted(byGap)
                 .limit(MOST_RANGES - 1)

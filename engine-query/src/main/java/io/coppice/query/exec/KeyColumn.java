@@ -208,6 +208,32 @@ final class KeyColumn {
     return word ^ Long.MIN_VALUE;
   }
 
+  /**
+   * The next level to look at for {@code rows[from, to)}, which are equal at this one and go on.
+   */
+  int nextLevel(int level, int[] rows, int from, int to) {
+    if (offsets == 0) {
+      return level + 1;
+    }
+    long first = data + Memory.getInt(offsets + rows[from] * 4L);
+    int common = Integer.MAX_VALUE;
+    int known = (level + 1) * 7;
+    for (int i = from; i < to && common >= known + 7; i++) {
+      int start = Memory.getInt(offsets + rows[i] * 4L);
+      int most = Math.min(common, Memory.getInt(offsets + rows[i] * 4L + 4) - start);
+      common = known;
+      while (common + 8 <= most
+          && Memory.getLong(first + common) == Memory.getLong(data + start + common)) {
+        common += 8;
+      }
+      while (common < most
+          && Memory.getByte(first + common) == Memory.getByte(data + start + common)) {
+        common++;
+      }
+    }
+    return common / 7;
+  }
+
   private boolean plain(int width) {
     return kind == Kind.INTEGER && validity == 0 && stride == width;
   }

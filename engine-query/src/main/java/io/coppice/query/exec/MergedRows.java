@@ -1,5 +1,7 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.error.Closing;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
@@ -7,18 +9,22 @@ import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.PartStreams;
 import io.coppice.parts.write.SortOrder;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.PriorityQueue;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.BigIntVector;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
  * The rows of parts, each in the order of its key, merged to the order that a query asks for. Rows
  * that are equal in it stay as they are in the parts, one part after the other: what comes is what
- * sorting all rows would give, and no more rows are held than have one value of what the parts are
- * in order of. Confined to one thread.
+ * sorting all rows would give. Only rows with one value of what the parts are in order of are
+ * sorted at once, by {@link SortRows} if they are many. Confined to one thread.
  */
 public final class MergedRows implements Rows {
   /*
@@ -31,19 +37,25 @@ public final class MergedRows implements Rows {
    */
 
   private static final int MOST_GATHERED = 16_384;
+  private static final int MOST_SORTED_HERE = 65_536;
 
   private final PartStreams parts;
   private final List<OutputColumn> columns;
   private final List<SortKey> keys;
   private final KeyOrder order;
   private final boolean sorting;
-  private final int gathered;
+  private final long wanted;
+  private final Supplier<SortRows.Resources> sorts;
   private final ReadProgress counter;
   private final BufferAllocator allocator;
   private final PriorityQueue<Cursor> queue = new PriorityQueue<>(this::compare);
   private List<FieldVector> held;
   private int rows;
   private VectorSchemaRoot batch;
+
+  /** The sorted rows of a {@link LargeGroup}, while they are given. */
+  private Rows large;
+
   private boolean started;
 
   /** The next row of a part. */
@@ -89,7 +101,8 @@ public final class MergedRows implements Rows {
   /**
    * Rows of parts with these columns; the parts are taken over.
    *
-   * @param wanted how many rows of the order matter, about
+   * @param wanted how many rows of the order are taken at most
+   * @param sorts gives what the sort of a large group may use
    */
   public MergedRows(
       PartStreams parts,
@@ -97,6 +110,7 @@ public final class MergedRows implements Rows {
       List<SortKey> keys,
       KeyOrder order,
       long wanted,
+      Supplier<SortRows.Resources> sorts,
       ReadProgress counter,
       BufferAllocator allocator) {
     this.parts = parts;
@@ -104,7 +118,8 @@ public final class MergedRows implements Rows {
     this.keys = List.copyOf(keys);
     this.order = order;
     this.sorting = order.reversed() || order.elements() < keys.size();
-    this.gathered = (int) Math.max(1, Math.min(MOST_GATHERED, wanted));
+    this.wanted = wanted;
+    this.sorts = sorts;
     this.counter = counter;
     this.allocator = allocator;
     this.held = Batches.vectors(columns, allocator);
@@ -127,13 +142,88 @@ public final class MergedRows implements Rows {
         }
       }
     }
+    while (true) {
+      if (large == null) {
+        if (!gather((int) Math.max(1, Math.min(MOST_GATHERED, wanted)))) {
+          return rows > 0 && give();
+        }
+        large = sorted(new LargeGroup());
+      }
+      if (large.next()) {
+        batch = large.batch();
+        return true;
+      }
+      large.close();
+      large = null;
+    }
+  }
+
+  /** A group's rows in order. Their numbers put equal rows back into the order of the parts. */
+  private Rows sorted(LargeGroup group) {
+    List<SortKey> all = new ArrayList<>(keys);
+    all.add(new SortKey(columns.size(), order.reversed(), false));
+    Rows numbered = new SortRows(group, all, wanted, sorts.get());
+    return new LimitRows(numbered, Long.MAX_VALUE, 0, columns.size(), allocator);
+  }
+
+  /** The held rows and all that equal the last of them, unsorted, with their numbers. */
+  private final class LargeGroup implements Rows {
+    private final List<OutputColumn> numbered =
+        Stream.concat(columns.stream(), Stream.of(new OutputColumn("number", PlainType.INT64)))
+            .toList();
+    private final BigIntVector numbers = new BigIntVector("number", allocator);
+    private long count;
+    private boolean more = true;
+
+    @Override
+    public List<OutputColumn> columns() {
+      return numbered;
+    }
+
+    @Override
+    public boolean next() throws IOException {
+      if (count > 0) {
+        clear();
+        if (!more) {
+          return false;
+        }
+        more = gather(1);
+      }
+      held.forEach(vector -> Vectors.finish(vector, rows));
+      for (int row = 0; row < rows; row++) {
+        numbers.setSafe(row, count++);
+      }
+      numbers.setValueCount(rows);
+      return true;
+    }
+
+    @Override
+    public VectorSchemaRoot batch() {
+      List<FieldVector> vectors = new ArrayList<>(held);
+      vectors.add(numbers);
+      return Batches.of(Batches.schema(numbered), vectors, rows);
+    }
+
+    @Override
+    public void close() {
+      numbers.close();
+    }
+  }
+
+  /**
+   * Takes so many rows, and those that must be sorted with them.
+   *
+   * @return whether it stopped before the last of those, because they are many
+   */
+  private boolean gather(int gathered) throws IOException {
     while (!queue.isEmpty()) {
       Cursor least = queue.poll();
       int run = run(least);
       boolean full = rows >= gathered;
-      if (full && (!sorting || !sameAsLast(least))) {
+      boolean complete = full && (!sorting || !sameAsLast(least));
+      if (complete || rows >= MOST_SORTED_HERE) {
         queue.add(least);
-        return give();
+        return !complete;
       }
       // Once there are enough, only rows equal to the last are still taken.
       int taken = sorting && full ? equal(least, run) : Math.min(run, Math.max(1, gathered - rows));
@@ -145,7 +235,7 @@ public final class MergedRows implements Rows {
         queue.add(least);
       }
     }
-    return rows > 0 && give();
+    return false;
   }
 
   /** Rows of a part's batch that come before those of all other parts. */
@@ -268,10 +358,14 @@ public final class MergedRows implements Rows {
   private void release() {
     if (batch != null) {
       batch = null;
-      rows = 0;
-      Vectors.close(held);
-      held = Batches.vectors(columns, allocator);
+      clear();
     }
+  }
+
+  private void clear() {
+    rows = 0;
+    Vectors.close(held);
+    held = Batches.vectors(columns, allocator);
   }
 
   @Override
@@ -283,6 +377,6 @@ public final class MergedRows implements Rows {
   public void close() throws IOException {
     Vectors.close(held);
     held = List.of();
-    parts.close();
+    Closing.all(large == null ? List.of(parts) : List.of(large, parts));
   }
 }

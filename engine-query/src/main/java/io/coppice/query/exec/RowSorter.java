@@ -54,7 +54,7 @@ final class RowSorter {
       }
       boolean last = column.isLast(level, words[from]);
       key += last ? 1 : 0;
-      level = last ? 0 : level + 1;
+      level = last ? 0 : column.nextLevel(level, order, from, to);
     }
   }
 
