@@ -265,6 +265,15 @@ class ManyGroupsTest {
   }
 
   @Test
+  void sumsWithoutKeysAreThoseOfAGroup() throws IOException {
+    for (String type : "Int8 UInt8 Int16 UInt16 Int32 UInt32 Int64 UInt64 Bool".split(" ", -1)) {
+      String sums = "sum(to%1$s(k)), avg(to%1$s(k)), sum(to%1$s(n - n - 1))".formatted(type);
+      String sql = "SELECT " + sums + " FROM t WHERE n < 5000";
+      assertThat(lines(one, sql)).as(type).isEqualTo(lines(one, sql + " GROUP BY n > 5000"));
+    }
+  }
+
+  @Test
   void rowsThatAreReadAgainCountOnce() throws IOException {
     String sql = "SELECT k FROM t GROUP BY k LIMIT 1 SETTINGS max_rows_to_read = " + ROWS;
     assertThat(lines(three, sql)).hasSize(1);

@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
@@ -19,10 +20,18 @@ import org.apache.arrow.vector.NullVector;
  * to close, as the aggregator itself is.
  */
 public abstract class Aggregator implements AutoCloseable {
+  /** Groups that are known to be all 0 without a look at them. */
+  static final int[] ALL_OF_ONE = new int[1 << 17];
+
   private final DataType type;
 
   Aggregator(DataType type) {
     this.type = type;
+  }
+
+  /** The groups of so many rows where there are no keys; nobody may change the array. */
+  public static int[] oneGroup(int rows) {
+    return rows <= ALL_OF_ONE.length ? ALL_OF_ONE : Heap.ints(rows);
   }
 
   /** The type of the results. */

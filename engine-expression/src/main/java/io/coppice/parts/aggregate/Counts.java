@@ -37,6 +37,10 @@ final class Counts extends Aggregator {
     if (counts.length == 0) {
       return;
     }
+    if (groups == ALL_OF_ONE) {
+      counts[0] += rows;
+      return;
+    }
     if (!several) {
       int leftOut = 0;
       for (int row = 0; row < rows; row++) {

@@ -3,10 +3,13 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.column.Vectors;
 import java.util.Arrays;
 import java.util.List;
+import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.FieldVector;
 
 /**
@@ -14,6 +17,9 @@ import org.apache.arrow.vector.FieldVector;
  * wrap round as in ClickHouse.
  */
 final class LongSums extends Aggregator {
+  /** So many words of bytes do not overflow lanes of 16 bits; a block of rows has as many. */
+  private static final int LANE_WORDS = KeyColumns.BLOCK / 8;
+
   private final DataType argument;
   private final boolean average;
   private long[] sums = new long[0];
@@ -50,7 +56,8 @@ final class LongSums extends Aggregator {
 
   @Override
   void take(List<FieldVector> arguments, int[] groups, int rows) {
-    for (int first = 0; first < rows && sums.length > 0; first += KeyColumns.BLOCK) {
+    int done = groups == ALL_OF_ONE && rows > 0 ? addWords(arguments.get(0), rows) : 0;
+    for (int first = done; first < rows && sums.length > 0; first += KeyColumns.BLOCK) {
       int size = Math.min(KeyColumns.BLOCK, rows - first);
       Numbers.longs(arguments.get(0), argument, first, size, values);
       if (several) {
@@ -62,6 +69,54 @@ final class LongSums extends Aggregator {
     if (average) {
       Counts.count(groups, rows, several, counts);
     }
+  }
+
+  /** Adds whole blocks of rows to group 0, a word of 64 bits at a time; how many rows. */
+  private int addWords(FieldVector vector, int rows) {
+    int width = ((BaseFixedWidthVector) vector).getTypeWidth();
+    if (width == 0) {
+      return 0; // bits
+    }
+    int bits = 8 * width;
+    int taken = rows & -KeyColumns.BLOCK;
+    long from = Vectors.data(vector);
+    long end = from + (long) taken * width;
+    // With its sign bit flipped a value is unsigned, and larger by that bit.
+    long sign = Kinds.signed(argument) && width < 8 ? 1L << bits - 1 : 0;
+    long flip = 0;
+    long even = 0;
+    for (int shift = 0; shift < 64; shift += bits) {
+      flip |= sign << shift;
+      even |= shift / bits % 2 == 0 ? -1L >>> 64 - bits << shift : 0;
+    }
+    long sum = -sign * taken;
+    for (long at = from; at < end; at += LANE_WORDS * 8) {
+      sum += width == 8 ? words(at) : lanes(at, bits, flip, even);
+    }
+    sums[0] += sum;
+    return taken;
+  }
+
+  private static long words(long at) {
+    long sum = 0;
+    for (int i = 0; i < LANE_WORDS; i++) {
+      sum += Memory.getLong(at + i * 8L);
+    }
+    return sum;
+  }
+
+  /** Adds neighbouring values in lanes of twice their width, then the lanes. */
+  private static long lanes(long at, int bits, long flip, long even) {
+    long lanes = 0;
+    for (int i = 0; i < LANE_WORDS; i++) {
+      long word = Memory.getLong(at + i * 8L) ^ flip;
+      lanes += (word & even) + (word >>> bits & even);
+    }
+    long sum = 0;
+    for (int shift = 0; shift < 64; shift += 2 * bits) {
+      sum += lanes >>> shift & -1L >>> 64 - 2 * bits;
+    }
+    return sum;
   }
 
   private static void add(long[] values, int size, int[] groups, int first, long[] sums) {

@@ -29,8 +29,8 @@ public final class GroupStates implements BatchSink {
   /** Groups that each of the first batches of those runs may add, and still be few. */
   private static final int[] TRIAL_GROUPS = {24_000, 40_000};
 
-  /** Without keys all rows are of the group 0; nobody changes the array. */
-  private static final int[] ZEROS = new int[1 << 17];
+  /** Or more than this by the last of those batches, if most rows have a group of their own. */
+  private static final int FEWEST_UNREPEATED = 6_000;
 
   private final Grouping grouping;
   private final BufferAllocator allocator;
@@ -114,8 +114,9 @@ public final class GroupStates implements BatchSink {
 
   /** Adds rows, given as the vectors of the {@linkplain Grouping#inputs inputs}. */
   void add(List<FieldVector> inputs, int rows) {
-    int most = trialBatch < TRIAL_GROUPS.length ? TRIAL_GROUPS[trialBatch++] : Integer.MAX_VALUE;
-    int[] of = groups == null ? oneGroup(rows) : groups.of(grouping.keys(inputs), rows, most);
+    int most = mostGroups(rowCount + rows);
+    int[] of =
+        groups == null ? Aggregator.oneGroup(rows) : groups.of(grouping.keys(inputs), rows, most);
     if (count() > most) {
       full = true;
       return;
@@ -127,9 +128,23 @@ public final class GroupStates implements BatchSink {
     reserve();
   }
 
+  /** How many groups the next batch may leave, with which there are so many rows. */
+  private int mostGroups(long rows) {
+    if (trialBatch == TRIAL_GROUPS.length) {
+      return Integer.MAX_VALUE;
+    }
+    int most = TRIAL_GROUPS[trialBatch++];
+    return trialBatch < TRIAL_GROUPS.length
+        ? most
+        : (int) Math.min(most, Math.max(FEWEST_UNREPEATED, rows / 2));
+  }
+
   /** Adds the groups of rows that come behind; {@code later} stays as it is. */
   public void add(GroupStates later) {
-    int[] of = groups == null ? ZEROS : groups.of(later.keys(), later.count(), Integer.MAX_VALUE);
+    int[] of =
+        groups == null
+            ? Aggregator.oneGroup(1)
+            : groups.of(later.keys(), later.count(), Integer.MAX_VALUE);
     // What is merged needs an entry for each group, and no more.
     merge(later, Arrays.copyOf(of, later.count()));
     rowCount += later.rowCount;
@@ -232,10 +247,6 @@ public final class GroupStates implements BatchSink {
   /** The keys, a row a group. */
   List<FieldVector> keys() {
     return groups == null ? List.of() : groups.keys();
-  }
-
-  private static int[] oneGroup(int rows) {
-    return rows <= ZEROS.length ? ZEROS : new int[rows];
   }
 
   /** The keys and the results, a row a group; owned here, and the same when asked again. */
