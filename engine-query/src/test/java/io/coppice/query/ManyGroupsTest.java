@@ -8,7 +8,6 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
-import io.coppice.fixtures.Sweep;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -124,10 +123,10 @@ class ManyGroupsTest {
     return lines.stream().sorted().toList();
   }
 
-  @Tag("sweep")
+  @Tag("slow")
   @Test
   void keysOfEveryLayoutAreGroupedAsTheirTextsAre() throws IOException {
-    for (String keys : KEYS.subList(0, Sweep.size(1, KEYS.size()))) {
+    for (String keys : KEYS) {
       List<String> rows = lines(one, "SELECT %s FROM t".formatted(keys));
       Map<String, long[]> groups = new LinkedHashMap<>();
       for (int n = 0; n < rows.size(); n++) {
@@ -149,7 +148,7 @@ class ManyGroupsTest {
     }
   }
 
-  @Tag("sweep")
+  @Tag("slow")
   @Test
   void everyFunctionGivesTheSameWhateverTheThreadsAndTheMemory() throws IOException {
     List<String> functions =
@@ -161,7 +160,7 @@ class ManyGroupsTest {
             "sumMap([n % 3], [n]), arraySort(groupUniqArray(n % 3)), groupBitmap(n), groupBitOr(n)",
             "hex(quantileExactState(n)), hex(avgState(n)), sumArray([n, 1]), median(n)",
             "quantileTDigest(n), varPop(n % 16), quantiles(0.1, 0.9)(n)");
-    for (String some : functions.subList(0, Sweep.size(1, functions.size()))) {
+    for (String some : functions) {
       String sql = "SELECT k, " + some + " FROM ";
       List<String> all = lines(one, sql + "t GROUP BY k");
       same(some + ", threads", lines(three, sql + "t GROUP BY k"), all);
