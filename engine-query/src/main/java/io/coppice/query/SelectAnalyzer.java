@@ -319,6 +319,13 @@ final class SelectAnalyzer {
     for (int i = 0; i < columns.size(); i++) {
       Optional<Select.OrderElement> element =
           select.orderByAll() ? Optional.empty() : Optional.of(select.orderBy().get(i));
+      DataType type = outputs.get(columns.get(i)).column().type();
+      if (type.storage() instanceof DataType.AggregateType) {
+        throw EngineException.of(
+            ErrorCode.ILLEGAL_COLUMN,
+            "ORDER BY: values of type %s can't be compared; order by finalizeAggregation of them",
+            type.text());
+      }
       keys.putIfAbsent(
           columns.get(i),
           new SortKey(

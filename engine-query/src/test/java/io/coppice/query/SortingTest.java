@@ -2,8 +2,11 @@ package io.coppice.query;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.Sweep;
@@ -198,6 +201,15 @@ class SortingTest {
               .isEqualTo(lines(engine, query.formatted("(SELECT *, twice FROM t)") + tail));
         }
       }
+    }
+  }
+
+  @Test
+  void aggregateStatesAreRefusedAsKeys() throws IOException {
+    try (Engine engine = engine(1, List.of())) {
+      assertThatThrownBy(() -> lines(engine, "SELECT uniqState(1) AS s ORDER BY s"))
+          .isInstanceOfSatisfying(
+              EngineException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.ILLEGAL_COLUMN));
     }
   }
 
