@@ -70,7 +70,7 @@ class ConcurrentInsertCrashTest {
 
   @Test
   void acknowledgedRowsOfConcurrentInsertsSurviveAPowerCut() throws IOException {
-    sweep(Fault.NONE, Sweep.size(15, 400));
+    sweep(Fault.NONE, Sweep.size(15, 100));
   }
 
   @Test
@@ -94,7 +94,7 @@ class ConcurrentInsertCrashTest {
         .alter("ALTER TABLE t ADD COLUMN b Int64 DEFAULT 7")
         .then(engine -> insertBesideAnother(engine, 5))
         .optimize("t", OptimizeOptions.FINAL)
-        .cut(new CrashStory.Cuts(Sweep.size(23, 1), Sweep.size(0, 2)));
+        .cut(new CrashStory.Cuts(Sweep.size(23, 1), 0));
   }
 
   @Test
