@@ -92,6 +92,7 @@ final class ClusterCommand implements Callable<Integer> {
                   servers.get(i).addresses().get(0),
                   servers.get(i).nativeAddresses().get(0).getAuthority()));
     }
+    shell.line("see the cluster at " + servers.get(0).addresses().get(0).resolve("ui"));
     shell.line("The cluster '" + LocalCluster.NAME + "' is ready. Ctrl-C stops it. Try:");
     shell.line(
         "  curl %s -d 'CREATE TABLE t ON CLUSTER %s (x Int32) ENGINE = ReplicatedMergeTree ORDER BY x'"

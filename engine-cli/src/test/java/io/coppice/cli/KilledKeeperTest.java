@@ -12,9 +12,6 @@ import io.coppice.coordination.SessionLostException;
 import io.coppice.coordination.zookeeper.ZooKeeperEnsemble;
 import io.coppice.coordination.zookeeper.ZooKeeperSettings;
 import java.io.IOException;
-import java.net.BindException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -121,15 +118,7 @@ class KilledKeeperTest {
 
   private void run(int kindCount) throws Exception {
     System.out.println("seed: -Dcoppice.seed=" + SEED);
-    // Below the range of outgoing connections, which could otherwise take the port of a killed
-    // member.
-    for (int port = 10_000 + new Random().nextInt(10_000); ports.size() < 6; port++) {
-      try (ServerSocket free = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-        ports.add(free.getLocalPort());
-      } catch (BindException inUse) {
-        port += 10;
-      }
-    }
+    ports.addAll(StablePorts.find(6));
     for (int i = 0; i < 3; i++) {
       start(i);
     }

@@ -122,7 +122,7 @@ class SystemTablesPeerTest {
     // Of processes the four aliases of subcolumns, as Settings.Names, are not supported.
     return io.coppice.query.system.SystemTables.all().stream()
         .map(table -> table.name())
-        .filter(name -> !name.matches("(part|query)_log|zookeeper.*|processes"))
+        .filter(name -> !name.matches("(part|query)_log|zookeeper.*|processes|coppice_status"))
         .toList();
   }
 

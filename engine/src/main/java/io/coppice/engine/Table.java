@@ -280,6 +280,11 @@ public final class Table {
     return storage.runningMerges();
   }
 
+  /** A sentence about the merges that are running, or about why none is. */
+  public String explainMerges() {
+    return storage.explainMerges();
+  }
+
   /** The mutations that there are, those too that were done not long ago. */
   public List<MutationInfo> mutations() {
     return storage.mutations();

@@ -226,9 +226,15 @@ public final class DdlNode {
 
   /** All entries, oldest first. */
   public List<EntryState> entries() {
+    return newestEntries(Integer.MAX_VALUE);
+  }
+
+  /** The last entries of the queue, oldest first. */
+  public List<EntryState> newestEntries(int most) {
     Coordinator session = context.ensemble().session();
     session.sync();
+    List<String> names = DdlContext.entries(session.children(context.config().path()));
     return EntryState.read(
-        context, session, DdlContext.entries(session.children(context.config().path())));
+        context, session, names.subList(Math.max(0, names.size() - most), names.size()));
   }
 }

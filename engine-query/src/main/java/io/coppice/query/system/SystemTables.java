@@ -6,6 +6,7 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.Table;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.type.DataType;
+import io.coppice.query.status.ServerStatus;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -143,6 +144,7 @@ public final class SystemTables {
     DistributedTables.addTo(sources);
     sources.put("distributed_ddl_queue", DdlQueueTable::rows);
     sources.put("backups", BackupsTable::rows);
+    sources.put("coppice_status", SystemTables::status);
     StatisticsTables.addTo(sources);
     Map<String, SystemTable> tables = new LinkedHashMap<>();
     columns.forEach(
@@ -154,6 +156,16 @@ public final class SystemTables {
           tables.put(name, new SystemTable(name, list, source));
         });
     return Collections.unmodifiableMap(tables);
+  }
+
+  private static List<SystemRow> status(Asked asked) {
+    List<SystemRow> rows = new ArrayList<>();
+    for (var fact : ServerStatus.of(asked.engine())) {
+      Map<String, String> fields = new LinkedHashMap<>(fact.fields());
+      fields.replaceAll((name, value) -> Secrets.mask(value));
+      rows.add(new SystemRow().set("kind", fact.kind()).texts("fields", fields));
+    }
+    return rows;
   }
 
   /** The lines of a resource beside this class, which hold fields between tabs. */

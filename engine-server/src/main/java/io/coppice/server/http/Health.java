@@ -1,12 +1,18 @@
 package io.coppice.server.http;
 
+import io.coppice.distributed.send.QueueStatus;
+import io.coppice.engine.DistributedTable;
 import io.coppice.engine.Engine;
 import io.coppice.engine.Table;
+import io.coppice.language.statement.TableName;
 import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
+import io.coppice.query.status.TableFigures;
 import io.coppice.replicated.table.ReplicatedTable;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
 
 /** What monitors ask a server without being a user. Asks no coordinator. Stateless. */
 final class Health {
@@ -71,7 +77,55 @@ final class Health {
             .reduce(0, Math::max),
         "gauge",
         out);
+    byTable(engine, out);
     return out.toString();
+  }
+
+  private static void byTable(Engine engine, StringBuilder out) {
+    List<TableFigures> all = TableFigures.of(engine);
+    List<TableFigures> replicas =
+        all.stream().filter(t -> t.table().replica().isPresent()).toList();
+    Function<TableFigures, TableName> name = figures -> figures.table().name();
+    labelled("table_parts", all, name, TableFigures::parts, out);
+    labelled("table_max_parts_in_partition", all, name, TableFigures::mostParts, out);
+    labelled("table_rows", all, name, TableFigures::rows, out);
+    labelled("table_bytes", all, name, TableFigures::bytes, out);
+    labelled("replica_read_only", replicas, name, figures -> figures.readOnly() ? 1 : 0, out);
+    labelled("replica_delay_seconds", replicas, name, TableFigures::delaySeconds, out);
+    labelled("replica_queue_size", replicas, name, TableFigures::queueSize, out);
+    List<DistributedTable> spools = engine.distribution().tables();
+    labelled("spool_files", spools, DistributedTable::name, sum(q -> q.pending().files()), out);
+    labelled("spool_bytes", spools, DistributedTable::name, sum(q -> q.pending().sizeBytes()), out);
+    labelled(
+        "spool_broken_files", spools, DistributedTable::name, sum(q -> q.broken().files()), out);
+  }
+
+  private static ToLongFunction<DistributedTable> sum(ToLongFunction<QueueStatus> value) {
+    return table -> table.queues().stream().mapToLong(value).sum();
+  }
+
+  private static <T> void labelled(
+      String metric,
+      List<T> tables,
+      Function<T, TableName> name,
+      ToLongFunction<T> value,
+      StringBuilder out) {
+    out.append("# TYPE coppice_").append(metric).append(" gauge\n");
+    for (T table : tables) {
+      out.append("coppice_")
+          .append(metric)
+          .append("{database=\"")
+          .append(label(name.apply(table).database().orElseThrow()))
+          .append("\",table=\"")
+          .append(label(name.apply(table).table()))
+          .append("\"} ")
+          .append(value.applyAsLong(table))
+          .append('\n');
+    }
+  }
+
+  private static String label(String text) {
+    return text.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
   }
 
   private static void add(Session session, String query, String type, StringBuilder out)

@@ -9,6 +9,7 @@ import io.coppice.server.admission.Admission;
 import io.coppice.server.admission.QuerySlots;
 import io.coppice.server.listen.Listener;
 import io.coppice.server.listen.Port;
+import io.coppice.server.ui.Pages;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -16,6 +17,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Content;
@@ -119,15 +121,40 @@ public final class HttpInterface implements AutoCloseable {
               complaints.isEmpty() ? OK : complaints,
               callback);
         }
-        default ->
-            say(
-                response,
-                HttpStatus.NOT_FOUND_404,
-                "There are /?query=..., /ping, /replicas_status and /metrics.\n",
-                callback);
+        case "/ui/" -> Response.sendRedirect(request, response, callback, "../ui");
+        default -> page(path, request, response, callback);
       }
     } catch (IOException | RuntimeException | StackOverflowError | OutOfMemoryError e) {
       fail(request, response, Admission.typed(e), callback);
+    }
+  }
+
+  private void page(String path, Request request, Response response, Callback callback)
+      throws IOException {
+    Optional<Pages.Body> body =
+        Pages.DATA.contains(path) ? Optional.of(data(path, request)) : Pages.file(path);
+    if (body.isEmpty()) {
+      say(
+          response,
+          HttpStatus.NOT_FOUND_404,
+          "There are /?query=..., /ping, /replicas_status, /metrics and /ui.\n",
+          callback);
+      return;
+    }
+    response
+        .getHeaders()
+        .put("Content-Type", body.get().type())
+        .put("Content-Security-Policy", Pages.POLICY)
+        .put("X-Content-Type-Options", "nosniff")
+        .put("Cache-Control", "no-store");
+    response.write(true, ByteBuffer.wrap(body.get().bytes()), callback);
+  }
+
+  /** Every user may read all system tables, so a login is all that this data needs. */
+  private Pages.Body data(String path, Request request) throws IOException {
+    Asked asked = new Asked(request, admission);
+    try (QuerySlots.Slot place = admission.slot()) {
+      return Pages.data(path, engine, name -> asked.parameter(name).orElse("default"));
     }
   }
 

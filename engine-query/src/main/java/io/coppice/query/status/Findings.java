@@ -1,0 +1,213 @@
+package io.coppice.query.status;
+
+import io.coppice.backup.BackupState;
+import io.coppice.distributed.send.QueueStatus;
+import io.coppice.engine.Table;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.table.SettingValue;
+import io.coppice.parts.table.TableSettings.Profile;
+import io.coppice.replicated.queue.QueueInfo;
+import io.coppice.replicated.table.ReplicatedTable;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** Says what is wrong on one server, each with the next step. Confined to one thread. */
+final class Findings {
+  /** When a thousand tables have one problem, a few of them stand for the others. */
+  private static final int MOST_OF_A_KIND = 3;
+
+  private static final long DELAY_WARNING_SECONDS = 60;
+
+  /** From here on, Distributed queries avoid the replica. */
+  private static final long DELAY_ERROR_SECONDS = 300;
+
+  private static final long SPOOL_WARNING_SECONDS = 60;
+  private static final int FAILED_TRIES = 3;
+  private static final String PARTS_TO_DELAY = "parts_to_delay_insert";
+
+  private final Map<String, List<Fact>> byKind = new LinkedHashMap<>();
+
+  private final boolean classic;
+
+  Findings(Profile profile) {
+    this.classic = profile == Profile.CLASSIC;
+  }
+
+  private void add(String kind, Fact finding) {
+    byKind.computeIfAbsent(kind, any -> new ArrayList<>()).add(finding);
+  }
+
+  /** The findings; of each kind the worst few, and how many more there are. */
+  List<Fact> all() {
+    List<Fact> all = new ArrayList<>();
+    byKind.forEach(
+        (kind, found) -> {
+          found.sort(ServerStatus.ERRORS_FIRST);
+          all.addAll(found.subList(0, Math.min(found.size(), MOST_OF_A_KIND)));
+          if (found.size() > MOST_OF_A_KIND) {
+            all.add(
+                found
+                    .get(MOST_OF_A_KIND)
+                    .with(
+                        "problem",
+                        "There are %d more %s.".formatted(found.size() - MOST_OF_A_KIND, kind))
+                    .with("next_step", "They are listed when those above are solved."));
+          }
+        });
+    return all;
+  }
+
+  void ofTable(TableFigures figures) {
+    Table table = figures.table();
+    String name = table.name().text();
+    table.replica().ifPresent(replica -> ofReplica(name, replica, figures));
+    Literal given = table.create().settings().get(PARTS_TO_DELAY);
+    long delayed =
+        given != null ? new SettingValue(PARTS_TO_DELAY, given).signed() : classic ? 150 : 1000;
+    if (delayed > 0 && figures.mostParts() > delayed / 2) {
+      String problem =
+          "Table %s has %d parts in one partition, and inserts are delayed from %d on; %s."
+              .formatted(name, figures.mostParts(), delayed, table.explainMerges());
+      String next = "Let merges run, and insert larger blocks or use async_insert.";
+      add(
+          "tables with too many parts",
+          figures.mostParts() >= delayed ? Fact.error(problem, next) : Fact.warning(problem, next));
+    }
+    table.mutations().stream()
+        .filter(mutation -> !mutation.toDo().isEmpty() && mutation.failure().isPresent())
+        .findFirst()
+        .ifPresent(
+            mutation ->
+                add(
+                    "failing mutations",
+                    Fact.error(
+                        "Mutation %s of table %s fails: %s."
+                            .formatted(mutation.id(), name, mutation.failure().get().reason()),
+                        "Remove the cause, or end it with KILL MUTATION.")));
+  }
+
+  private void ofReplica(String name, ReplicatedTable replica, TableFigures figures) {
+    if (figures.readOnly()) {
+      add(
+          "read-only tables",
+          Fact.error(
+              "Table %s is read-only: %s."
+                  .formatted(name, replica.status(false).readOnlyReason().orElse("it is starting")),
+              "Check the connection to the keeper. If its znodes are lost, run SYSTEM RESTORE REPLICA %s."
+                  .formatted(name)));
+      return;
+    }
+    List<QueueInfo> queue = figures.queueSize() == 0 ? List.of() : replica.queue();
+    Optional<String> failure =
+        queue.stream()
+            .filter(entry -> entry.tries() >= FAILED_TRIES)
+            .flatMap(entry -> entry.failure().stream())
+            .map(Throwable::getMessage)
+            .findFirst();
+    if (failure.isPresent() || figures.delaySeconds() >= DELAY_WARNING_SECONDS) {
+      String problem =
+          "Table %s is %d s behind, with a queue of %d%s."
+              .formatted(
+                  name,
+                  figures.delaySeconds(),
+                  queue.size(),
+                  failure
+                      .or(() -> first(queue, QueueInfo::postponeReason))
+                      .map(why -> ": " + why)
+                      .orElse(""));
+      String next =
+          "Read system.replication_queue on this server, and check that it reaches the other replicas.";
+      add(
+          "replicas that are behind",
+          figures.delaySeconds() >= DELAY_ERROR_SECONDS
+              ? Fact.error(problem, next)
+              : Fact.warning(problem, next));
+    }
+  }
+
+  private static Optional<String> first(List<QueueInfo> queue, Function<QueueInfo, String> text) {
+    return queue.stream().map(text).filter(one -> !one.isEmpty()).findFirst();
+  }
+
+  /** Asks ZooKeeper which other replicas of a table are active. */
+  void ofOtherReplicas(Table table) {
+    table
+        .replica()
+        .orElseThrow()
+        .status(true)
+        .replicas()
+        .forEach(
+            (replica, active) -> {
+              if (!active) {
+                add(
+                    "inactive replicas",
+                    Fact.warning(
+                        "Replica %s of table %s is not active."
+                            .formatted(replica, table.name().text()),
+                        "Start its server. If it is gone for good, run SYSTEM DROP REPLICA."));
+              }
+            });
+  }
+
+  void ofSpool(TableName table, String destination, QueueStatus queue, long waitedSeconds) {
+    String name = table.text();
+    if (queue.broken().files() > 0) {
+      add(
+          "spools with broken files",
+          Fact.error(
+              "Table %s has %s for %s that cannot be sent."
+                  .formatted(name, files(queue.broken().files()), destination),
+              "Run coppice spool list %s to see why.".formatted(queue.path())));
+    }
+    if (queue.pending().files() == 0) {
+      return;
+    }
+    String waiting =
+        "Table %s has %s waiting for %s"
+            .formatted(name, files(queue.pending().files()), destination);
+    boolean failing =
+        queue.lastError().isPresent()
+            && queue.lastErrorMillis() >= queue.oldestFileMillis().orElse(0);
+    if (queue.stopped()) {
+      add(
+          "stopped spools",
+          Fact.warning(
+              waiting + ", and its sends are stopped.",
+              "Run SYSTEM START DISTRIBUTED SENDS %s.".formatted(name)));
+    } else if (failing) {
+      add(
+          "spools that cannot send",
+          Fact.error(
+              waiting + ": " + queue.lastError().get().getMessage() + ".",
+              "Bring the shard back. The files are then sent without your help."));
+    } else if (waitedSeconds >= SPOOL_WARNING_SECONDS) {
+      add(
+          "slow spools",
+          Fact.warning(
+              waiting + ", the oldest for " + waitedSeconds + " s.",
+              "Insert larger blocks, and check the shard's load."));
+    }
+  }
+
+  private static String files(long count) {
+    return count + (count == 1 ? " file" : " files");
+  }
+
+  void ofLastBackup(BackupState last) {
+    last.error()
+        .filter(error -> last.status().name().endsWith("FAILED"))
+        .ifPresent(
+            error ->
+                add(
+                    "failed backups",
+                    Fact.warning(
+                        "The last backup or restore, %s, has failed: %s."
+                            .formatted(last.name(), error.getMessage()),
+                        "Remove the cause and run it again.")));
+  }
+}

@@ -1,0 +1,135 @@
+package io.coppice.query.status;
+
+import io.coppice.backup.BackupState;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.send.QueueStatus;
+import io.coppice.engine.DistributedTable;
+import io.coppice.engine.Engine;
+import io.coppice.engine.Event;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.WeakHashMap;
+import java.util.function.ToLongFunction;
+
+/** The rows of {@code system.coppice_status}. Thread-safe. */
+public final class ServerStatus {
+  /** The order of findings. */
+  public static final Comparator<Fact> ERRORS_FIRST =
+      Comparator.comparing(finding -> !"error".equals(finding.fields().get("severity")));
+
+  /** Tables mostly share their replicas, so ZooKeeper is asked about the first few alone. */
+  private static final int TABLES_ASKED = 3;
+
+  private static final int MOST_SPOOLS = 50;
+  private static final int MOST_BACKUPS = 5;
+  private static final Map<Engine, UUID> IDS = Collections.synchronizedMap(new WeakHashMap<>());
+
+  private ServerStatus() {}
+
+  /** The server's figures first, then its findings, spools and backups. */
+  public static List<Fact> of(Engine engine) {
+    Findings findings = new Findings(engine.config().profile());
+    List<TableFigures> tables = TableFigures.of(engine);
+    TableFigures.forEach(tables, findings::ofTable);
+    askZooKeeper(tables, findings);
+    List<Fact> spools = spools(engine, findings);
+    List<BackupState> backups = engine.backups().list();
+    if (!backups.isEmpty()) {
+      findings.ofLastBackup(backups.get(backups.size() - 1));
+    }
+    List<Fact> facts = new ArrayList<>();
+    facts.add(server(engine, tables, spools));
+    facts.addAll(findings.all());
+    facts.addAll(spools.subList(0, Math.min(spools.size(), MOST_SPOOLS)));
+    backups.stream()
+        .skip(Math.max(0, backups.size() - MOST_BACKUPS))
+        .forEach(backup -> facts.add(backup(backup)));
+    return facts;
+  }
+
+  /** Tells a running engine from all others, under whatever name it is reached. */
+  public static String id(Engine engine) {
+    return IDS.computeIfAbsent(engine, any -> UUID.randomUUID()).toString();
+  }
+
+  private static void askZooKeeper(List<TableFigures> tables, Findings findings) {
+    try {
+      TableFigures.forEach(
+          tables.stream()
+              .filter(one -> one.table().replica().isPresent() && !one.readOnly())
+              .limit(TABLES_ASKED)
+              .map(TableFigures::table)
+              .toList(),
+          findings::ofOtherReplicas);
+    } catch (EngineException e) {
+      // A lost session makes the tables read-only, which the next status says.
+      if (e.code() != ErrorCode.KEEPER_EXCEPTION) {
+        throw e;
+      }
+    }
+  }
+
+  private static Fact server(Engine engine, List<TableFigures> tables, List<Fact> spools) {
+    return Fact.of("server", "id", id(engine))
+        .with("tables", tables.size())
+        .with("parts", sum(tables, TableFigures::parts))
+        .with("rows", sum(tables, TableFigures::rows))
+        .with("bytes", sum(tables, TableFigures::bytes))
+        .with("read_only", sum(tables, table -> table.readOnly() ? 1 : 0))
+        .with("delay", tables.stream().mapToLong(TableFigures::delaySeconds).max().orElse(0))
+        .with("queue", sum(tables, TableFigures::queueSize))
+        .with("spool_files", sum(spools, spool -> Long.parseLong(spool.fields().get("files"))))
+        .with("merges", engine.backgroundPool().busy())
+        .with("inserted_rows", engine.statistics().count(Event.INSERTED_ROWS));
+  }
+
+  private static <T> long sum(List<T> all, ToLongFunction<T> value) {
+    return all.stream().mapToLong(value).sum();
+  }
+
+  /** The spool directories that hold files. */
+  private static List<Fact> spools(Engine engine, Findings findings) {
+    long now = engine.config().time().wallMillis();
+    List<Fact> spools = new ArrayList<>();
+    for (DistributedTable table : engine.distribution().tables()) {
+      for (QueueStatus queue : table.queues()) {
+        if (queue.pending().files() + queue.broken().files() > 0) {
+          String destination = destination(queue);
+          long waited = Math.max(0, now - queue.oldestFileMillis().orElse(now)) / 1000;
+          findings.ofSpool(table.name(), destination, queue, waited);
+          spools.add(
+              Fact.of("spool", "table", table.name().text(), "destination", destination)
+                  .with("files", queue.pending().files())
+                  .with("bytes", queue.pending().sizeBytes())
+                  .with("broken_files", queue.broken().files())
+                  .with("waited", waited));
+        }
+      }
+    }
+    return spools;
+  }
+
+  /** A directory's name in words. An old name may hold a password, which is left out. */
+  private static String destination(QueueStatus queue) {
+    return queue
+        .path()
+        .substring(queue.path().lastIndexOf('/') + 1)
+        .replaceAll("[^,@]*@", "")
+        .replaceAll("^shard(\\d+)_all_replicas$", "shard $1")
+        .replaceAll("shard(\\d+)_replica(\\d+)", "shard $1 replica $2");
+  }
+
+  private static Fact backup(BackupState state) {
+    boolean restore = state.status().name().startsWith("RESTOR");
+    return Fact.of("backup", "name", state.name(), "status", state.status())
+        .with("started", state.started())
+        .with("running", state.ended().isEmpty())
+        .with("done_bytes", state.doneBytes())
+        .with("bytes", restore ? state.totals().bytes() : state.totals().storedBytes());
+  }
+}

@@ -1,0 +1,71 @@
+package io.coppice.server.ui;
+
+import io.coppice.engine.Engine;
+import io.coppice.engine.MergeInfo;
+import io.coppice.engine.MutationInfo;
+import io.coppice.engine.Table;
+import io.coppice.parts.name.PartName;
+import io.coppice.query.status.TableFigures;
+import io.coppice.query.system.Secrets;
+import java.util.List;
+import java.util.Map;
+
+/** What the page shows of this server's tables. It is read from memory. Stateless. */
+final class TableReport {
+  private TableReport() {}
+
+  static List<Map<String, Object>> all(Engine engine) {
+    return TableFigures.of(engine).stream()
+        .map(
+            figures ->
+                Map.<String, Object>of(
+                    "database", figures.table().name().database().orElseThrow(),
+                    "table", figures.table().name().table(),
+                    "parts", figures.parts(),
+                    "rows", figures.rows(),
+                    "bytes", figures.bytes()))
+        .toList();
+  }
+
+  static Map<String, Object> of(Table table) {
+    return Map.of(
+        "engine", table.create().engine().map(engine -> engine.name()).orElse("MergeTree"),
+        "parts",
+            table.parts().stream()
+                .map(
+                    part ->
+                        List.<Object>of(
+                            part.name().text(),
+                            part.name().partition(),
+                            part.name().minBlock(),
+                            part.name().maxBlock(),
+                            part.name().level(),
+                            part.rows(),
+                            part.sizeBytes()))
+                .toList(),
+        "merges", table.merges().stream().map(TableReport::merge).toList(),
+        "mutations",
+            table.mutations().stream()
+                .filter(mutation -> !mutation.toDo().isEmpty())
+                .map(TableReport::mutation)
+                .toList(),
+        "why", table.explainMerges());
+  }
+
+  private static Map<String, Object> merge(MergeInfo merge) {
+    return Map.of(
+        "result", merge.result().text(),
+        "sources", merge.sources().stream().map(PartName::text).toList(),
+        "mutation", merge.mutation(),
+        "bytes", merge.sourceBytes(),
+        "progress", merge.progress().share());
+  }
+
+  private static Map<String, Object> mutation(MutationInfo mutation) {
+    return Map.of(
+        "id", mutation.id(),
+        "command", Secrets.mask(String.join(", ", mutation.commands())),
+        "parts", mutation.toDo().size(),
+        "failure", Secrets.mask(mutation.failure().map(MutationInfo.Failure::reason).orElse("")));
+  }
+}
