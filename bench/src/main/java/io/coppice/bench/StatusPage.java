@@ -36,7 +36,7 @@ public final class StatusPage {
             "INSERT INTO t%d SELECT number %% 100, number FROM numbers(1000)".formatted(i));
       }
       System.out.println(
-          "| view | usable after, ms | the server's CPU, % of a core |\n|---|---|---|");
+          "| view | usable after, ms | the server's CPU, percent of a core |\n|---|---|---|");
       percentOfACore(seconds / 4); // the JIT finishes with the inserts
       System.out.printf("| none | | %.2f |%n", percentOfACore(seconds));
       browser.run(
@@ -55,6 +55,7 @@ public final class StatusPage {
         "await page.click('%s'); await page.locator('%s').first().waitFor()"
             .formatted(click, awaited));
     double millis = (System.nanoTime() - start) / 1e6;
+    Thread.sleep(seconds * 1000L); // the JIT compiles what the view asks for
     System.out.printf("| %s | %.0f | %.2f |%n", view, millis, percentOfACore(seconds));
   }
 

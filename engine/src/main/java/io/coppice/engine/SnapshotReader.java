@@ -9,6 +9,7 @@ import io.coppice.parts.scan.Scan;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import io.coppice.parts.set.PartSnapshot;
+import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -18,6 +19,11 @@ import java.util.function.Supplier;
 final class SnapshotReader {
   private final TableState table;
   private final PartSet parts;
+
+  /** The totals of a list of active parts. Every change of the parts makes a new list. */
+  private record Summed(WeakReference<List<Part>> active, PartTotals totals) {}
+
+  private volatile Summed summed;
 
   SnapshotReader(TableState table) {
     this.table = table;
@@ -122,6 +128,17 @@ final class SnapshotReader {
     } finally {
       table.end();
     }
+  }
+
+  @SuppressWarnings("ReferenceEquality") // comparing the parts would cost as much as summing them
+  PartTotals totals() {
+    List<Part> active = parts.active();
+    Summed known = summed;
+    if (known == null || known.active().get() != active) {
+      known = new Summed(new WeakReference<>(active), PartTotals.of(active));
+      summed = known;
+    }
+    return known.totals();
   }
 
   List<Part> allParts() {

@@ -280,6 +280,11 @@ public final class Table {
     return storage.runningMerges();
   }
 
+  /** The number and size of the active parts. It is cheap while they do not change. */
+  public PartTotals totals() {
+    return storage.reader().totals();
+  }
+
   /** A sentence about the merges that are running, or about why none is. */
   public String explainMerges() {
     return storage.explainMerges();

@@ -540,6 +540,9 @@ final class TableMutations {
 
   /** All mutations, those too that are done but not forgotten. */
   List<MutationInfo> now() {
+    if (mutations.all().isEmpty()) {
+      return List.of();
+    }
     List<PartName> parts = parts();
     List<MutationRun> runs;
     lock.lock();

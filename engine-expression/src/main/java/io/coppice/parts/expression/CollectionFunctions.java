@@ -451,7 +451,7 @@ final class CollectionFunctions {
           long[] out = new long[count];
           int[] at = find(lists, count, elements, wanted, common);
           for (int i = 0; i < count; i++) {
-            out[i] = ~at[i] >>> 31;
+            out[i] = ~(long) at[i] >>> 63;
           }
           return new Values.Longs(out, Families.allConstant(args), null);
         });

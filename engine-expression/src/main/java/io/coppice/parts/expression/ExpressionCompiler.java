@@ -151,7 +151,8 @@ public final class ExpressionCompiler {
       return FunctionCall.of("isNull", of);
     }
     boolean list = type instanceof DataType.ArrayType || type instanceof DataType.MapType;
-    if ((list && part.equals("size0")) || (type == PlainType.STRING && part.equals("size"))) {
+    if ((list && part.equals("size0"))
+        || (part.equals("size") && compile(of).declaredType() == PlainType.STRING)) {
       return FunctionCall.of("length", of);
     }
     if (type instanceof DataType.MapType && part.equals("keys")) {

@@ -121,7 +121,7 @@ final class StringFunctions {
         values instanceof Values.Lists lists ? lists.offsets : ((Values.Strings) values).offsets;
     long[] out = new long[values.size()];
     for (int i = 0; i < out.length; i++) {
-      out[i] = offsets[i + 1] - offsets[i];
+      out[i] = (long) offsets[i + 1] - offsets[i];
     }
     for (int i = 0; measure != SIZE && i < out.length; i++) {
       out[i] = measure.of(null, 0, (int) out[i]);

@@ -3,14 +3,11 @@ package io.coppice.query.status;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
+import io.coppice.engine.PartTotals;
 import io.coppice.engine.Table;
-import io.coppice.parts.scan.LoadedPart;
-import io.coppice.parts.set.Part;
 import io.coppice.replicated.table.ReplicatedTable;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -52,25 +49,15 @@ public record TableFigures(
   }
 
   private static TableFigures of(Table table) {
-    List<Part> parts = table.activeParts();
-    Map<String, Integer> byPartition = new HashMap<>();
-    int most = 0;
-    long rows = 0;
-    long bytes = 0;
-    for (Part part : parts) {
-      most = Math.max(most, byPartition.merge(part.name().partition(), 1, Integer::sum));
-      LoadedPart loaded = part.loaded().orElse(null);
-      rows += loaded == null || part.name().patch() ? 0 : loaded.rowCount();
-      bytes += loaded == null ? 0 : loaded.sizeBytes();
-    }
+    PartTotals totals = table.totals();
     Optional<ReplicatedTable> replica = table.replica();
     boolean readOnly = replica.filter(ReplicatedTable::readOnly).isPresent();
     return new TableFigures(
         table,
-        parts.size(),
-        most,
-        rows,
-        bytes,
+        totals.parts(),
+        totals.mostParts(),
+        totals.rows(),
+        totals.sizeBytes(),
         readOnly,
         readOnly ? 0 : replica.map(ReplicatedTable::delaySeconds).orElse(0L),
         replica.map(one -> one.queue().size()).orElse(0));

@@ -207,7 +207,9 @@ final class PartTables {
     if (engine.config().path().isEmpty()) {
       return Optional.empty();
     }
-    return Optional.of(Files.getLastModifiedTime(Path.of(disk.describe("columns.txt"))).toMillis());
+    // Parts may share columns.txt by a hard link. Only very old parts have no checksums.txt.
+    String own = disk.exists("checksums.txt") ? "checksums.txt" : "columns.txt";
+    return Optional.of(Files.getLastModifiedTime(Path.of(disk.describe(own))).toMillis());
   }
 
   /** The partition's value as {@code system.parts} prints it. */

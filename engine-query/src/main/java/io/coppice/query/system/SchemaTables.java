@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -39,7 +40,7 @@ final class SchemaTables {
   static void addTo(Map<String, SystemTables.Source> sources) {
     sources.put("databases", asked -> databases(asked.engine()));
     sources.put("tables", asked -> tables(asked.engine()));
-    sources.put("columns", asked -> columns(asked.engine()));
+    sources.put("columns", asked -> columns(asked.engine(), asked.only().apply("table")));
   }
 
   private static List<SystemRow> databases(Engine engine) {
@@ -169,9 +170,13 @@ final class SchemaTables {
     return full.endsWith(comment) ? full.substring(0, full.length() - comment.length()) : full;
   }
 
-  private static List<SystemRow> columns(Engine engine) throws IOException {
-    List<SystemRow> rows =
-        ServedTables.rows(engine.storages(), (table, to) -> columns(engine, table, to));
+  private static List<SystemRow> columns(Engine engine, Optional<Set<String>> names)
+      throws IOException {
+    List<Storage> asked =
+        engine.storages().stream()
+            .filter(table -> names.isEmpty() || names.get().contains(table.name().table()))
+            .toList();
+    List<SystemRow> rows = ServedTables.rows(asked, (table, to) -> columns(engine, table, to));
     for (SystemTables.SystemTable table : SystemTables.all()) {
       int position = 0;
       for (SystemTables.SystemColumn column : table.columns()) {

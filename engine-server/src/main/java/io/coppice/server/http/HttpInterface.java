@@ -181,7 +181,9 @@ public final class HttpInterface implements AutoCloseable {
   private void fail(Request request, Response response, EngineException error, Callback callback) {
     String text = Listener.errorText(error.code(), error.getMessage());
     if (response.isCommitted()) {
-      Content.Sink.write(response, false, text, Callback.from(() -> callback.failed(error)));
+      // If the client has gone, the write's own failure ends the request, which Jetty does not log.
+      Content.Sink.write(
+          response, false, text, Callback.from(() -> callback.failed(error), callback::failed));
       return;
     }
     mark(response, error);
