@@ -164,10 +164,11 @@ public final class ValueComparator {
     if (nullA || nullB) {
       return Boolean.compare(nullA, nullB);
     }
-    long p = start(x, a);
-    long q = start(y, b);
-    int n = size(x, a);
-    int m = size(y, b);
+    return compareBytes(start(x, a), size(x, a), start(y, b), size(y, b));
+  }
+
+  /** Compares {@code n} bytes at address {@code p} with {@code m} bytes at {@code q}. */
+  public static int compareBytes(long p, int n, long q, int m) {
     int common = Math.min(n, m);
     int i = 0;
     for (; common - i >= 8; i += 8) {

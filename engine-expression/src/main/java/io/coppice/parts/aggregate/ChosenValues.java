@@ -55,10 +55,16 @@ final class ChosenValues extends Aggregator {
   void take(List<FieldVector> arguments, int[] groups, int rows) {
     FieldVector values = arguments.get(0);
     FieldVector decisive = arguments.get(arguments.size() - 1);
-    for (int row = 0; row < rows; row++) {
-      if (groups[row] >= 0) {
+    boolean compares = choice == Choice.LEAST || choice == Choice.GREATEST;
+    int row = 0;
+    while (row < rows) {
+      if (compares) {
+        row = deciding.nextCandidate(decisive, groups, row, rows, choice == Choice.GREATEST);
+      }
+      if (row < rows && groups[row] >= 0) {
         take(groups[row], values, row, decisive, row);
       }
+      row++;
     }
   }
 

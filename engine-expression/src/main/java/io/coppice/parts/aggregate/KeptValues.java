@@ -76,6 +76,41 @@ final class KeptValues implements AutoCloseable {
     return greatest ? order > 0 : order < 0;
   }
 
+  /**
+   * For strings, the next row from {@code first} on that may replace its group's value; {@code
+   * rows} if none does. Most rows do not, and this loop asks nothing of the vectors for them.
+   */
+  int nextCandidate(FieldVector from, int[] groups, int first, int rows, boolean greatest) {
+    if (type != PlainType.STRING || first >= rows) {
+      return first;
+    }
+    long offsets = Vectors.offsets(from);
+    long data = Vectors.data(from);
+    long keptOffsets = Vectors.offsets(store);
+    long keptData = Vectors.data(store);
+    for (int row = first; row < rows; row++) {
+      if (groups[row] < 0) {
+        continue;
+      }
+      int kept = rowOf[groups[row]];
+      if (kept < 0) {
+        return row;
+      }
+      int begin = Memory.getInt(offsets + row * 4L);
+      int keptBegin = Memory.getInt(keptOffsets + kept * 4L);
+      int order =
+          ValueComparator.compareBytes(
+              data + begin,
+              Memory.getInt(offsets + row * 4L + 4) - begin,
+              keptData + keptBegin,
+              Memory.getInt(keptOffsets + kept * 4L + 4) - keptBegin);
+      if (greatest ? order > 0 : order < 0) {
+        return row;
+      }
+    }
+    return rows;
+  }
+
   private static boolean isNaN(FieldVector vector, int row) {
     if (vector instanceof Float8Vector) {
       return Double.isNaN(Double.longBitsToDouble(Memory.getLong(Vectors.data(vector) + row * 8L)));

@@ -3,11 +3,14 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Defaults;
+import io.coppice.parts.column.Vectors;
 import java.util.Arrays;
 import java.util.List;
+import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.FieldVector;
 
 /**
@@ -46,6 +49,11 @@ final class LongExtremes extends Aggregator {
 
   @Override
   void take(List<FieldVector> arguments, int[] groups, int rows) {
+    int stride = ((BaseFixedWidthVector) arguments.get(0)).getTypeWidth();
+    if (groups == ALL_OF_ONE && rows > 0 && stride == Integer.BYTES) {
+      takeInts(Vectors.data(arguments.get(0)), rows);
+      return;
+    }
     for (int first = 0; first < rows; first += KeyColumns.BLOCK) {
       int size = Math.min(KeyColumns.BLOCK, rows - first);
       Numbers.longs(arguments.get(0), type(), first, size, values);
@@ -59,6 +67,20 @@ final class LongExtremes extends Aggregator {
         }
       }
     }
+  }
+
+  /** All rows of a vector of 32 bits, as dates and times have, read where they lie. */
+  private void takeInts(long data, int rows) {
+    int order = (signed ? 0 : Integer.MIN_VALUE) ^ (greatest ? -1 : 0); // the best is the least
+    int least = Integer.MAX_VALUE;
+    int other = Memory.getInt(data + (rows - 1) * 4L) ^ order;
+    for (int pair = 0; pair < rows / 2; pair++) {
+      long two = Memory.getLong(data + pair * 8L);
+      least = Math.min(least, (int) two ^ order);
+      other = Math.min(other, (int) (two >>> 32) ^ order);
+    }
+    int value = Math.min(least, other) ^ order;
+    take(0, signed ? value : Integer.toUnsignedLong(value));
   }
 
   private void takeOfOne(int[] groups, int first, int size) {

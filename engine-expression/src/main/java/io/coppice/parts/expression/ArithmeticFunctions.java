@@ -216,8 +216,10 @@ final class ArithmeticFunctions {
           Values.Longs left = (Values.Longs) args[0];
           Values.Longs right = (Values.Longs) args[1];
           int count = Families.rows(args, rows);
-          long[] out = new long[count];
-          if (!PlainLoops.longs(operation, left, right, out, Types.signed(a) || Types.signed(b))) {
+          long[] out =
+              PlainLoops.longs(operation, left, right, count, Types.signed(a) || Types.signed(b));
+          if (out == null) {
+            out = new long[count];
             longs(operation, left, right, out, a, b);
           }
           Types.wrap(out, result);
@@ -480,33 +482,27 @@ final class ArithmeticFunctions {
           int count = Families.rows(args, rows);
           Values.Doubles left = Numbers.doubles(args[0], a);
           Values.Doubles right = Numbers.doubles(args[1], b);
-          double[] x = left.values;
-          double[] y = right.values;
-          int mx = left.mask();
-          int my = right.mask();
-          double[] out = new double[count];
-          switch (operation) {
-            case PLUS, MINUS, MULTIPLY, DIVIDE -> PlainLoops.doubles(operation, left, right, out);
-            case POSITIVE_MODULO -> {
-              for (int i = 0; i < count; i++) {
-                double rest = remainder(x[i & mx], y[i & my]);
-                double divisor = Math.abs(y[i & my]);
-                if (rest < 0 && Types.integer(b)) {
-                  divisor = magnitude((long) y[i & my], b);
-                }
-                out[i] = rest < 0 ? rest + divisor : rest;
-              }
-            }
-            default -> {
-              for (int i = 0; i < count; i++) {
-                out[i] = remainder(x[i & mx], y[i & my]);
-              }
-            }
-          }
+          double[] out =
+              operation.modulo()
+                  ? remainders(operation, left, right, count, b)
+                  : PlainLoops.doubles(operation, left, right, count);
           Numbers.round(out, result);
           return new Values.Doubles(out, Families.allConstant(args), null);
         };
     return new Resolved(result, kernel, inFloats(operation, a, b, call));
+  }
+
+  private static double[] remainders(
+      Operation operation, Values.Doubles left, Values.Doubles right, int count, DataType b) {
+    double[] out = new double[count];
+    for (int i = 0; i < count; i++) {
+      double y = right.values[right.at(i)];
+      out[i] = remainder(left.values[left.at(i)], y);
+      if (out[i] < 0 && operation == Operation.POSITIVE_MODULO) {
+        out[i] += Types.integer(b) ? magnitude((long) y, b) : Math.abs(y);
+      }
+    }
+    return out;
   }
 
   /** By way of the quotient, whose rounding shows in the rest. */

@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -95,15 +96,29 @@ final class Backtracking {
     return matcher.lookingAt() ? matcher.end() : at;
   }
 
-  /** A text that counts its reads. Confined to one thread. */
+  /** A text that counts its reads: ASCII where it lies, or a decoded string. For one thread. */
   static final class Text implements CharSequence {
-    private String text = "";
+    private byte[] ascii;
+    private int first;
+    private String decoded;
+    private int length;
     private long readsLeft;
 
-    Text set(String other) {
-      text = other;
-      readsLeft = (other.length() + 8L) * READS_PER_CHAR;
-      return this;
+    void set(byte[] bytes, int from, int to) {
+      ascii = bytes;
+      first = from;
+      decoded = null;
+      begin(to - from);
+    }
+
+    void set(String text) {
+      decoded = text;
+      begin(text.length());
+    }
+
+    private void begin(int size) {
+      length = size;
+      readsLeft = (size + 8L) * READS_PER_CHAR;
     }
 
     @Override
@@ -111,22 +126,24 @@ final class Backtracking {
       if (--readsLeft < 0) {
         throw new TooSlow();
       }
-      return text.charAt(index);
+      return decoded == null ? (char) ascii[first + index] : decoded.charAt(index);
     }
 
     @Override
     public int length() {
-      return text.length();
+      return length;
     }
 
     @Override
     public CharSequence subSequence(int start, int end) {
-      return text.subSequence(start, end);
+      return toString().subSequence(start, end);
     }
 
     @Override
     public String toString() {
-      return text;
+      return decoded == null
+          ? new String(ascii, first, length, StandardCharsets.US_ASCII)
+          : decoded;
     }
   }
 }

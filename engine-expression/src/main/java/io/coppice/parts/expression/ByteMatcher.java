@@ -130,6 +130,20 @@ final class ByteMatcher {
     return true;
   }
 
+  static boolean isAscii(byte[] bytes, int from, int to) {
+    long all = 0;
+    if (to - from < 8) {
+      for (int at = from; at < to; at++) {
+        all |= bytes[at];
+      }
+      return all >= 0;
+    }
+    for (int at = from; at < to - 8; at += 8) {
+      all |= Memory.getLong(bytes, at);
+    }
+    return ((all | Memory.getLong(bytes, to - 8)) & HIGH_BITS) == 0;
+  }
+
   /** Where {@code needle} first is in {@code bytes[from, to)}, or -1. */
   static int find(byte[] bytes, int from, int to, byte[] needle) {
     int size = needle.length;

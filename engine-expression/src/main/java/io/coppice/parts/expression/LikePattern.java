@@ -81,17 +81,9 @@ final class LikePattern {
       return hasPieces(bytes, from, to);
     }
     byte[] value = Arrays.copyOfRange(bytes, from, to);
-    return bytewise && isAscii(value)
+    return bytewise && ByteMatcher.isAscii(bytes, from, to)
         ? hasPieces(StringFunctions.lower(value), 0, value.length)
         : matchesByCharacter(value);
-  }
-
-  private static boolean isAscii(byte[] value) {
-    int all = 0;
-    for (byte b : value) {
-      all |= b;
-    }
-    return all >= 0;
   }
 
   private boolean hasPieces(byte[] bytes, int from, int to) {

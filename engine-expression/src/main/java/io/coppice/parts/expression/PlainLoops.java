@@ -10,28 +10,27 @@ import java.util.Arrays;
 final class PlainLoops {
   private PlainLoops() {}
 
-  /** Computes a sum, difference or product, or an unsigned division by a constant; else false. */
-  static boolean longs(
-      Operation operation, Values.Longs left, Values.Longs right, long[] out, boolean signed) {
+  /** A sum, difference or product, or an unsigned division by a constant; null for all else. */
+  static long[] longs(
+      Operation operation, Values.Longs left, Values.Longs right, int count, boolean signed) {
     boolean sumLike =
         operation == Operation.PLUS
             || operation == Operation.MINUS
             || operation == Operation.MULTIPLY;
     boolean divides = operation.intDiv() || operation.modulo();
     if (!sumLike && !(divides && !signed && right.constant() && right.values[0] > 0)) {
-      return false;
+      return null;
     }
+    long[] out = Arrays.copyOf(left.values, count); // a copy is not filled with zeros first
     if (left.constant()) {
       Arrays.fill(out, left.values[0]);
-    } else {
-      System.arraycopy(left.values, 0, out, 0, out.length);
     }
     if (right.constant()) {
       apply(operation, out, right.values[0]);
     } else {
       apply(operation, out, right.values);
     }
-    return true;
+    return out;
   }
 
   private static void apply(Operation operation, long[] out, long y) {
@@ -78,20 +77,20 @@ final class PlainLoops {
     }
   }
 
-  /** Computes a sum, difference, product or quotient. */
-  static void doubles(
-      Operation operation, Values.Doubles left, Values.Doubles right, double[] out) {
-    if (left.constant()) {
-      Arrays.fill(out, left.values[0]);
-    } else {
-      System.arraycopy(left.values, 0, out, 0, out.length);
+  /** A sum, difference, product or quotient. */
+  static double[] doubles(
+      Operation operation, Values.Doubles left, Values.Doubles right, int count) {
+    double[] out = spread(left, count);
+    apply(operation, out, right.constant() ? spread(right, count) : right.values);
+    return out;
+  }
+
+  private static double[] spread(Values.Doubles values, int count) {
+    double[] copy = Arrays.copyOf(values.values, count);
+    if (values.constant()) {
+      Arrays.fill(copy, values.values[0]);
     }
-    double[] y = right.values;
-    if (right.constant()) {
-      y = new double[out.length];
-      Arrays.fill(y, right.values[0]);
-    }
-    apply(operation, out, y);
+    return copy;
   }
 
   private static void apply(Operation operation, double[] out, double[] y) {

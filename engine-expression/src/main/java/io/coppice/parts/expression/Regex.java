@@ -103,7 +103,6 @@ public final class Regex {
     /** RE2/J's matcher of the text, or null while the JDK's is used. */
     private Matcher linear;
 
-    private String chars;
     private byte[] bytes;
     private int first;
 
@@ -121,26 +120,33 @@ public final class Regex {
       }
       bytes = value;
       first = from;
-      chars =
-          new String(
-              value,
-              from,
-              to - from,
-              bytewise ? StandardCharsets.ISO_8859_1 : StandardCharsets.UTF_8);
-      boolean stray = chars.indexOf('\uFFFD') >= 0 && !isUtf8(Arrays.copyOfRange(value, from, to));
-      if (stray) {
-        chars = ByteText.of(Arrays.copyOfRange(value, from, to));
-      }
-      narrow = chars.length() == to - from;
-      // The JDK's engine may begin a match between two surrogates.
-      boolean pairs = !narrow && chars.codePointCount(0, chars.length()) != chars.length();
-      if (stray || pairs || quick == null) {
-        linear = (stray ? forStrayBytes : pattern).matcher(chars);
+      linear = null;
+      narrow = ByteMatcher.isAscii(value, from, to);
+      if (narrow) {
+        counted.set(value, from, to);
       } else {
-        linear = null;
-        quick.reset(counted.set(chars));
+        decode(Arrays.copyOfRange(value, from, to));
+      }
+      if (linear == null && quick == null) {
+        linear = pattern.matcher(counted.toString());
+      } else if (linear == null) {
+        quick.reset(counted);
       }
       return true;
+    }
+
+    private void decode(byte[] value) {
+      String chars =
+          new String(value, bytewise ? StandardCharsets.ISO_8859_1 : StandardCharsets.UTF_8);
+      if (chars.indexOf('\uFFFD') >= 0 && !isUtf8(value)) {
+        chars = ByteText.of(value);
+        linear = forStrayBytes.matcher(chars);
+      } else if (chars.codePointCount(0, chars.length()) != chars.length()) {
+        linear =
+            pattern.matcher(chars); // the JDK's engine may begin a match between two surrogates
+      }
+      narrow = chars.length() == value.length;
+      counted.set(chars);
     }
 
     /** Finds the first match that begins at or behind a position. */
@@ -149,7 +155,7 @@ public final class Regex {
         try {
           return quick.find(at);
         } catch (Backtracking.TooSlow | StackOverflowError e) {
-          linear = pattern.matcher(chars);
+          linear = pattern.matcher(counted.toString());
         }
       }
       try {
@@ -172,12 +178,12 @@ public final class Regex {
     }
 
     int length() {
-      return chars.length();
+      return counted.length();
     }
 
     /** The position behind the character at a position. */
     int next(int at) {
-      return at + Character.charCount(chars.codePointAt(at));
+      return at + (narrow ? 1 : Character.charCount(counted.toString().codePointAt(at)));
     }
 
     /** Appends the bytes between two positions. */
@@ -185,7 +191,7 @@ public final class Regex {
       if (from < to && narrow) {
         out.append(bytes, first + from, first + to);
       } else if (from < to) {
-        byte[] part = ByteText.bytes(chars.substring(from, to));
+        byte[] part = ByteText.bytes(counted.toString().substring(from, to));
         out.append(part, 0, part.length);
       }
     }
