@@ -129,6 +129,27 @@ class ExternalSortTest {
   }
 
   @Test
+  void theFilesOfAGroupByGoAwayToo() throws IOException {
+    String query =
+        "SELECT number, sum(intDiv(1, number - %d)) FROM numbers(300000) GROUP BY number"
+            + " SETTINGS max_bytes_before_external_group_by = 200000";
+    try (Engine engine = open(disk)) {
+      Session session = new Session(engine);
+      try (QueryResult result = session.execute(query.formatted(1_000_000))) {
+        assertThat(result.next()).isTrue();
+        assertThat(disk.list("tmp")).isNotEmpty();
+        session.cancel();
+        fails(ErrorCode.QUERY_WAS_CANCELLED, result::next);
+      }
+      assertNothingIsLeft(engine);
+      fails(
+          ErrorCode.ILLEGAL_DIVISION,
+          () -> Texts.tsv(session, engine.allocator(), query.formatted(299_000)));
+      assertNothingIsLeft(engine);
+    }
+  }
+
+  @Test
   void theNextOpenDeletesTheFilesOfASortThatWasKilled(@TempDir Path directory) throws IOException {
     Path running = directory.resolve("running");
     Path killed = directory.resolve("killed");
