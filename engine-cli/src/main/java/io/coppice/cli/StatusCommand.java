@@ -59,7 +59,10 @@ final class StatusCommand implements Callable<Integer> {
       shell.line((error ? "ERROR    " : "WARNING  ") + host + text(finding, "problem"));
       shell.line("         " + text(finding, "next_step"));
     }
-    shell.line(status == 0 ? "OK       Nothing is stuck.\n" : "");
+    if (status == 0) {
+      shell.line("OK       Nothing is stuck.");
+    }
+    shell.line("");
     for (JsonNode server : report.path("server")) {
       shell.line(
           "%s: %s, %s, %s; delay %s s, queue %s, spool %s"
@@ -84,8 +87,7 @@ final class StatusCommand implements Callable<Integer> {
     return status;
   }
 
-  /** A table's name must not move the cursor or begin a line of its own. */
   private static String text(JsonNode node, String field) {
-    return node.path(field).asText().replaceAll("\\p{Cc}", " ");
+    return node.path(field).asText();
   }
 }

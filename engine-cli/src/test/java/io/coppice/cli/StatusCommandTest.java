@@ -47,7 +47,8 @@ class StatusCommandTest {
   void partsThatPileUpAndMutationsThatFail() throws IOException {
     try (CoppiceServer server = new CoppiceServer(config())) {
       assertThat(status(server).status()).isZero();
-      assertThat(status(server).text()).contains("Nothing is stuck.", "this server: 0 tables");
+      assertThat(status(server).text())
+          .startsWith("OK       Nothing is stuck.\n\nthis server: 0 tables");
       for (String table : new String[] {"`a\"\\n`", "b", "c", "d", "e"}) {
         sql(
             server,

@@ -27,7 +27,7 @@ public final class ClusterReport {
   private static final String ASK_ALL =
       "SELECT toInt32(_shard_num) AS number, kind, fields FROM clusterAllReplicas(%s, system.coppice_status)"
           + " SETTINGS skip_unavailable_shards = 1, connections_with_failover_max_tries = 1,"
-          + " log_queries = 0, max_execution_time = 15";
+          + " handshake_timeout_ms = 4000, log_queries = 0, max_execution_time = 15";
 
   /** A fact of the server that has this number among all replicas of a cluster, from 1. */
   public record Answer(int number, String kind, Map<String, String> fields) {}
