@@ -2,10 +2,18 @@ package io.coppice.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.parts.scan.BatchStream;
+import io.coppice.parts.scan.ConditionCache;
+import io.coppice.parts.scan.LoadedPart;
+import io.coppice.parts.scan.MarkCache;
+import io.coppice.parts.scan.Scan;
 import java.io.IOException;
+import java.lang.ref.Reference;
+import java.lang.ref.WeakReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -53,6 +61,32 @@ class ConditionCacheTest {
     assertThat(rowsRead(ONE + " SETTINGS use_query_condition_cache = 0")).isEqualTo(1000);
     sql("SYSTEM DROP QUERY CONDITION CACHE");
     assertThat(rowsRead(ONE)).isEqualTo(1000);
+  }
+
+  /** The caches of marks and conditions are bounded only if they let go of a part's metadata. */
+  @Test
+  void noCacheKeepsAPart() throws IOException {
+    MarkCache marks = new MarkCache(1 << 20);
+    ConditionCache conditions = new ConditionCache(1 << 20);
+    WeakReference<LoadedPart> part = scanned(marks, conditions);
+    for (int attempt = 0; attempt < 200 && part.get() != null; attempt++) {
+      System.gc();
+    }
+    assertThat(part.get()).isNull();
+    Reference.reachabilityFence(marks);
+    Reference.reachabilityFence(conditions);
+  }
+
+  private WeakReference<LoadedPart> scanned(MarkCache marks, ConditionCache conditions)
+      throws IOException {
+    Disk files = engine.table("t").directory().within("all_1_1_0");
+    LoadedPart part =
+        LoadedPart.open(files, "all_1_1_0", LoadedPart.Hints.NONE, engine.allocator());
+    Scan scan = Scan.of(part).where("v = 777").markCache(marks).conditionCache(conditions);
+    try (BatchStream rows = scan.usingConditionCache(true).open(engine.allocator())) {
+      assertThat(rows.next()).isTrue();
+    }
+    return new WeakReference<>(part);
   }
 
   @Test

@@ -23,8 +23,8 @@ public final class ConditionCache {
 
   private static final int MOST_CHARS = 1 << 16;
 
-  /** The part is compared by identity. The text has all else that the answer depends on. */
-  private record Key(LoadedPart part, String condition) {}
+  /** The text has all besides the part that the answer depends on. */
+  private record Key(Object part, String condition) {}
 
   private final Cache<Key, Granules> entries;
 
@@ -33,10 +33,9 @@ public final class ConditionCache {
     this.entries =
         Caffeine.newBuilder()
             .maximumWeight(limitBytes)
-            // An entry also keeps its part's metadata, with a long for each granule.
             .weigher(
                 (Key key, Granules granules) ->
-                    4096 + 2 * key.condition().length() + 9 * key.part().granuleCount())
+                    256 + 2 * key.condition().length() + granules.count / 4)
             .executor(Runnable::run)
             .build();
   }
@@ -88,7 +87,9 @@ public final class ConditionCache {
               && !part.masked()
               && columns.stream().allMatch(column -> column.isStoredIn(part));
       return stored
-          ? Optional.of(entries.get(new Key(part, condition), key -> new Granules()))
+          ? Optional.of(
+              entries.get(
+                  new Key(part.identity(), condition), key -> new Granules(part.granuleCount())))
           : Optional.empty();
     }
   }
@@ -96,6 +97,11 @@ public final class ConditionCache {
   /** The granules of one part in which no row passes. */
   static final class Granules {
     private final BitSet empty = new BitSet();
+    private final int count;
+
+    private Granules(int count) {
+      this.count = count;
+    }
 
     /** The ranges without those granules. */
     synchronized List<GranuleRange> worthReading(List<GranuleRange> ranges) {

@@ -18,7 +18,7 @@ public final class FrameCache {
   /** Smaller files belong to parts that are soon merged. */
   private static final long LEAST_FILE_BYTES = 1 << 20;
 
-  private record Key(LoadedPart part, String file, long offset) {}
+  private record Key(Object part, String file, long offset) {}
 
   /**
    * A decompressed frame.
@@ -56,11 +56,11 @@ public final class FrameCache {
   }
 
   Optional<Frame> get(LoadedPart part, String file, long offset) {
-    return Optional.ofNullable(frames.getIfPresent(new Key(part, file, offset)));
+    return Optional.ofNullable(frames.getIfPresent(new Key(part.identity(), file, offset)));
   }
 
   void put(LoadedPart part, String file, long offset, Frame frame) {
-    frames.put(new Key(part, file, offset), frame);
+    frames.put(new Key(part.identity(), file, offset), frame);
   }
 
   /** Forgets all frames. */

@@ -100,6 +100,8 @@ public final class LoadedPart {
   /** Data files whose hash was found to be right: looked at once, files do not change. */
   private final Set<String> hashesChecked = ConcurrentHashMap.newKeySet();
 
+  private final Object identity = new Object();
+
   /**
    * A column of a part as its table has it, which was altered since.
    *
@@ -971,5 +973,10 @@ public final class LoadedPart {
   @Override
   public String toString() {
     return name;
+  }
+
+  /** What caches know this part by. They outlive it, and must not keep its metadata in memory. */
+  Object identity() {
+    return identity;
   }
 }

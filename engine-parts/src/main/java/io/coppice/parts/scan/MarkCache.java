@@ -9,7 +9,10 @@ import java.io.IOException;
 
 /** Marks and primary indexes that were read, up to a number of bytes. Thread-safe. */
 public final class MarkCache {
-  private record Key(LoadedPart part, String file) {}
+  /** A key, its file name and the cache's own node. */
+  private static final int ENTRY_BYTES = 192;
+
+  private record Key(Object part, String file) {}
 
   private final Cache<Key, MarkFile> marks;
   private final Cache<Key, byte[]> indexes;
@@ -23,19 +26,20 @@ public final class MarkCache {
         Caffeine.newBuilder()
             .maximumWeight(limitBytes)
             .weigher(
-                (Key key, MarkFile file) -> (int) Math.min(Integer.MAX_VALUE, file.weightBytes()))
+                (Key key, MarkFile file) ->
+                    (int) Math.min(Integer.MAX_VALUE, file.weightBytes() + ENTRY_BYTES))
             .executor(Runnable::run)
             .build();
     this.indexes =
         Caffeine.newBuilder()
             .maximumWeight(limitBytes)
-            .weigher((Key key, byte[] content) -> content.length + 64)
+            .weigher((Key key, byte[] content) -> content.length + ENTRY_BYTES)
             .executor(Runnable::run)
             .build();
   }
 
   MarkFile get(LoadedPart part, String stem, Decompressor decompressor) throws IOException {
-    Key key = new Key(part, stem);
+    Key key = new Key(part.identity(), stem);
     MarkFile file = marks.getIfPresent(key);
     if (file == null) {
       file = part.marks(stem, decompressor);
@@ -46,7 +50,7 @@ public final class MarkCache {
 
   /** The content of a part's primary index, out of its frames; not to be changed. */
   byte[] primaryIndex(LoadedPart part, String file, Decompressor decompressor) throws IOException {
-    Key key = new Key(part, file);
+    Key key = new Key(part.identity(), file);
     byte[] content = indexes.getIfPresent(key);
     if (content == null) {
       content =
