@@ -184,6 +184,9 @@ final class Names {
     if (expression instanceof Lambda lambda) {
       return lambda(lambda);
     }
+    if (expression instanceof Expression.Over) {
+      throw new EngineException(ErrorCode.NOT_IMPLEMENTED, "OVER is not supported yet");
+    }
     throw EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
         "%s stands for several columns, which is supported only as an item of SELECT",

@@ -66,12 +66,19 @@ final class SelectAnalyzer {
   }
 
   private Relation from() throws IOException {
-    refuse(select.withTotals(), "WITH TOTALS");
+    refuseUnbuilt();
     refuse(select.orderBy().stream().anyMatch(o -> o.collation().isPresent()), "COLLATE");
     Settings.check(select.settings());
     return select.from().isPresent()
         ? planner.relation(select.from().get(), analysis)
         : analysis.own(planner.one());
+  }
+
+  private void refuseUnbuilt() {
+    refuse(select.withTotals(), "WITH TOTALS");
+    refuse(!select.joins().isEmpty(), "JOIN");
+    refuse(select.subtotals().isPresent(), "ROLLUP, CUBE or GROUPING SETS");
+    refuse(!select.windows().isEmpty() || select.qualify().isPresent(), "WINDOW or QUALIFY");
   }
 
   /** The part of the SELECT that another server asks for. */
@@ -131,6 +138,7 @@ final class SelectAnalyzer {
 
   /** The plan of the SELECT over a source or a subquery; its FROM does not count. */
   PlanNode analyze(Relation from) {
+    refuseUnbuilt();
     names = new Names(from, analysis.own(new Subqueries(context, planner).over(from)));
     Optional<Expression> sampled = sampled(from);
     List<Expression> items = items(from);

@@ -1,6 +1,6 @@
 /*
- * ClickHouse's dialect, as far as Coppice speaks it: expressions, queries over one table, and the
- * statements of a MergeTree database.
+ * ClickHouse's dialect, as far as Coppice speaks it: expressions, queries, and the statements
+ * of a MergeTree database.
  *
  * Keywords are not reserved: nearly every one of them may name a column or a function. Types are
  * recognised here only by their extent; io.coppice.language.parse.TypeParser reads what is inside.
@@ -69,12 +69,14 @@ selectOperand: select | '(' selectUnion ')';
 select
   : (WITH withElement (',' withElement)*)?
     SELECT distinct? selectItem (',' selectItem)* ','?
-    (FROM source sampling*)?
+    (FROM source sampling* join*)?
     (PREWHERE expression)?
     (WHERE expression)?
-    (GROUP BY (ALL | direction (',' direction)*))?
+    (GROUP BY (ALL | groupingSets | direction (',' direction)*))?
     (WITH groupModifier)*
     (HAVING expression)?
+    (WINDOW namedWindow (',' namedWindow)*)?
+    (QUALIFY expression)?
     (ORDER BY (ALL ASC? | orderElement (',' orderElement)*))?
     limitClause*
     (SETTINGS setting (',' setting)*)?
@@ -97,10 +99,10 @@ alias
   | CLEANUP | CLEAR | CLUSTER | COLUMN | COLUMNS | COMMENT | COMPRESSION | CREATE | CUBE
   | DATABASE | DATABASES | DATE | DEDUPLICATE | DEFAULT | DELAY | DELETE | DESCRIBE | DETACH
   | DETACHED | DISK | DROP | EMPTY | ENGINE | EPHEMERAL | ESTIMATE | EXCHANGE | EXISTS | EXPLAIN
-  | EXTRACT | FALSE | FETCH | FIRST | FREEZE | FULL | FUNCTION | GRANULARITY | ID_WORD | INFILE
+  | EXTRACT | FALSE | FETCH | FIRST | FREEZE | FUNCTION | GRANULARITY | ID_WORD | INFILE
   | BACKUP | RESTORE
   | INSERT | KEY | KILL | LAST | LEVEL | MATERIALIZED | MODIFY | MOVE | MUTATION | NAME | NO
-  | OPTIMIZE | OUTFILE | PART | PARTITION | PERMANENTLY | PIPELINE | PLAN | RECOMPRESS | REMOVE
+  | OPTIMIZE | OUTER | OUTFILE | PART | PARTITION | PERMANENTLY | PIPELINE | PLAN | RECOMPRESS | REMOVE
   | RENAME | RESET | ROLLUP | SETTING | SHOW | SYNC | SYNTAX | SYSTEM | TABLE | TABLES | TEST
   | TIES | TIMESTAMP | TOTALS | TRUE | TRUNCATE | UNFREEZE | UPDATE | USE | UUID | VOLUME
   ;
@@ -108,6 +110,37 @@ alias
 source
   : (tableName | tableFunction | '(' selectUnion ')') (AS identifier | alias)?
   ;
+
+join
+  : LEFT? ARRAY JOIN arguments                                                 # arrayJoin
+  | joinWord* JOIN source sampling* joinCondition?                             # tableJoin
+  | ',' source sampling*                                                       # commaJoin
+  ;
+
+// In any order; the tree builder knows which go together.
+joinWord: GLOBAL | INNER | LEFT | RIGHT | FULL | OUTER | CROSS | ALL | ANY | SEMI | ANTI | ASOF;
+
+joinCondition
+  : ON expression
+  | USING ('(' compoundName (',' compoundName)* ')' | compoundName (',' compoundName)*)
+  ;
+
+// The names are GROUPING and SETS.
+groupingSets: ID ID '(' arguments ')';
+
+namedWindow: identifier AS window;
+
+window
+  : '(' alias? (PARTITION BY arguments)? (ORDER BY orderElement (',' orderElement)*)? frame? ')'
+  ;
+
+// The name is ROWS or RANGE.
+frame: ID (BETWEEN frameBound AND frameBound | frameBound);
+
+// UNBOUNDED PRECEDING and CURRENT ROW have this form too.
+frameBound: value ID;
+
+over: OVER (alias | window);
 
 tableFunction: (functionName | NULL) '(' arguments? ')';
 
@@ -369,7 +402,7 @@ assignment: identifier '=' expression;
 
 dataType: typeName typeWord* parenthesized?;
 
-typeName: ID | QUOTED_ID | DATE | TIMESTAMP | SET | UUID;
+typeName: ID | QUOTED_ID | ARRAY | DATE | TIMESTAMP | SET | UUID;
 
 typeWord: ID;
 
@@ -426,8 +459,8 @@ primary
   | '[' arguments? ']'                                                         # arrayPrimary
   | EXISTS '(' selectUnion ')'                                                 # existsPrimary
   | COLUMNS '(' STRING ')' columnsModifier*                                    # matchingColumnsPrimary
-  | functionName '(' DISTINCT direction (',' direction)* ')'                   # distinctCallPrimary
-  | functionName '(' arguments? ')' ('(' DISTINCT? arguments? ')')?            # callPrimary
+  | functionName '(' DISTINCT direction (',' direction)* ')' over?             # distinctCallPrimary
+  | functionName '(' arguments? ')' ('(' DISTINCT? arguments? ')')? over?      # callPrimary
   | compoundName                                                               # namePrimary
   | '*' columnsModifier*                                                       # asteriskPrimary
   ;
@@ -464,6 +497,8 @@ anyName
   | REPLACE | RESET | ROLLUP | SAMPLE | SET | SETTING | SETTINGS | SHOW | SYNC | SYNTAX | SYSTEM
   | TABLE | TABLES | TEST | THEN | TIES | TIMESTAMP | TO | TOTALS | TRUE | TRUNCATE | TTL | TYPE
   | UNFREEZE | UNION | UPDATE | USE | UUID | VALUES | VOLUME | WHEN | WHERE
+  | ANTI | ANY | ARRAY | ASOF | CROSS | INNER | JOIN | LEFT | OUTER | OVER | QUALIFY | RIGHT
+  | SEMI | USING | WINDOW
   ;
 
 // Words
@@ -474,9 +509,13 @@ ALIAS: 'ALIAS';
 ALL: 'ALL';
 ALTER: 'ALTER';
 AND: 'AND';
+ANTI: 'ANTI';
+ANY: 'ANY';
 APPEND: 'APPEND';
+ARRAY: 'ARRAY';
 AS: 'AS';
 ASC: 'ASC' | 'ASCENDING';
+ASOF: 'ASOF';
 ASSUME: 'ASSUME';
 AST: 'AST';
 ASYNC: 'ASYNC';
@@ -499,6 +538,7 @@ COMMENT: 'COMMENT';
 COMPRESSION: 'COMPRESSION';
 CONSTRAINT: 'CONSTRAINT';
 CREATE: 'CREATE';
+CROSS: 'CROSS';
 CUBE: 'CUBE';
 DATABASE: 'DATABASE';
 DATABASES: 'DATABASES';
@@ -546,17 +586,20 @@ ILIKE: 'ILIKE';
 IN: 'IN';
 INDEX: 'INDEX';
 INFILE: 'INFILE';
+INNER: 'INNER';
 INSERT: 'INSERT';
 INTERSECT: 'INTERSECT';
 INTERVAL: 'INTERVAL';
 INTO: 'INTO';
 IS: 'IS';
+JOIN: 'JOIN';
 KEY: 'KEY';
 KILL: 'KILL';
 BACKUP: 'BACKUP';
 RESTORE: 'RESTORE';
 LAST: 'LAST';
 LEADING: 'LEADING';
+LEFT: 'LEFT';
 LEVEL: 'LEVEL';
 LIKE: 'LIKE';
 LIMIT: 'LIMIT';
@@ -576,7 +619,9 @@ ON: 'ON';
 OPTIMIZE: 'OPTIMIZE';
 OR: 'OR';
 ORDER: 'ORDER';
+OUTER: 'OUTER';
 OUTFILE: 'OUTFILE';
+OVER: 'OVER';
 PART: 'PART';
 PARTITION: 'PARTITION';
 PERMANENTLY: 'PERMANENTLY';
@@ -585,15 +630,18 @@ PLAN: 'PLAN';
 PREWHERE: 'PREWHERE';
 PRIMARY: 'PRIMARY';
 PROJECTION: 'PROJECTION';
+QUALIFY: 'QUALIFY';
 RECOMPRESS: 'RECOMPRESS';
 REGEXP: 'REGEXP';
 REMOVE: 'REMOVE';
 RENAME: 'RENAME';
 REPLACE: 'REPLACE';
 RESET: 'RESET';
+RIGHT: 'RIGHT';
 ROLLUP: 'ROLLUP';
 SAMPLE: 'SAMPLE';
 SELECT: 'SELECT';
+SEMI: 'SEMI';
 SET: 'SET';
 SETTING: 'SETTING';
 SETTINGS: 'SETTINGS';
@@ -621,11 +669,13 @@ UNFREEZE: 'UNFREEZE';
 UNION: 'UNION';
 UPDATE: 'UPDATE';
 USE: 'USE';
+USING: 'USING';
 UUID: 'UUID';
 VALUES: 'VALUES';
 VOLUME: 'VOLUME';
 WHEN: 'WHEN';
 WHERE: 'WHERE';
+WINDOW: 'WINDOW';
 WITH: 'WITH';
 
 // Literals and names

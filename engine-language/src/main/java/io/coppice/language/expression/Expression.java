@@ -21,7 +21,8 @@ public sealed interface Expression
         Expression.Aliased,
         Expression.Asterisk,
         Expression.Columns,
-        Expression.Subquery {
+        Expression.Subquery,
+        Expression.Over {
 
   /** As ClickHouse's max_ast_depth. */
   int MAX_DEPTH = 1000;
@@ -192,6 +193,27 @@ public sealed interface Expression
    * @param exists whether only its having rows matters
    */
   record Subquery(QueryBody body, boolean exists) implements Expression {}
+
+  /**
+   * A window function: {@code function(arguments) OVER window}. Its children are the arguments and
+   * the window's expressions. The call itself is no child, because it aggregates no groups.
+   */
+  record Over(FunctionCall function, Window window) implements Expression {
+    @Override
+    public List<Expression> children() {
+      List<Expression> all = new java.util.ArrayList<>(function.arguments());
+      all.addAll(window.expressions());
+      return all;
+    }
+
+    /** The same call with each child replaced. */
+    public Over withChildren(java.util.function.UnaryOperator<Expression> change) {
+      List<Expression> arguments = function.arguments().stream().map(change).toList();
+      return new Over(
+          new FunctionCall(function.name(), function.parameters(), arguments, false),
+          window.withExpressions(change));
+    }
+  }
 
   /** The integer that this expression is, if it is a literal. */
   default Optional<java.math.BigInteger> integerValue() {

@@ -88,6 +88,9 @@ final class ExpressionText {
       columns(columns);
     } else if (expression instanceof Subquery subquery) {
       subquery(subquery);
+    } else if (expression instanceof Expression.Over over) {
+      call(over.function());
+      out.append(" OVER ").append(over.window().text(part -> print(part, indent)));
     }
   }
 

@@ -122,28 +122,19 @@ final class QueryBuilder {
     if (node.distinct() != null && node.distinct().ON() != null) {
       limits.distinctOn(node.distinct());
     }
-    boolean totals = false;
-    for (ClickHouseParser.GroupModifierContext modifier : node.groupModifier()) {
-      if (modifier.TOTALS() == null) {
-        throw UnservedWords.error(
-            "WITH " + modifier.getText().toUpperCase(java.util.Locale.ROOT), modifier.getStart());
-      }
-      totals = true;
-    }
-    ClickHouseParser.SamplingContext sampled =
-        node.sampling().stream().filter(s -> s.SAMPLE() != null).findFirst().orElse(null);
+    GroupByBuilder groups = new GroupByBuilder(expressions, node);
     return new Select(
         node.withElement().stream().map(this::with).toList(),
         node.distinct() != null && node.distinct().ON() == null,
         node.selectItem().stream().map(this::item).toList(),
         Optional.ofNullable(node.source()).map(this::source),
-        node.sampling().stream().anyMatch(s -> s.FINAL() != null),
-        Optional.ofNullable(sampled).map(QueryBuilder::sample),
+        isFinal(node.sampling()),
+        sample(node.sampling()),
         clauses.after(node.PREWHERE()),
         clauses.after(node.WHERE()),
-        node.direction().stream().map(expressions::withoutDirection).toList(),
-        node.GROUP() != null && node.direction().isEmpty(),
-        totals,
+        groups.keys(),
+        node.GROUP() != null && node.direction().isEmpty() && node.groupingSets() == null,
+        groups.totals(),
         clauses.after(node.HAVING()),
         node.orderElement().stream().map(this::order).toList(),
         node.ORDER() != null && node.orderElement().isEmpty(),
@@ -151,7 +142,19 @@ final class QueryBuilder {
         Optional.ofNullable(limits.limit),
         Optional.ofNullable(limits.offset),
         limits.ties,
-        expressions.settings(node.setting()));
+        expressions.settings(node.setting()),
+        new JoinBuilder(expressions, this).joins(node),
+        groups.subtotals(),
+        node.namedWindow().stream().map(new WindowBuilder(expressions)::named).toList(),
+        clauses.after(node.QUALIFY()));
+  }
+
+  static boolean isFinal(List<ClickHouseParser.SamplingContext> nodes) {
+    return nodes.stream().anyMatch(node -> node.FINAL() != null);
+  }
+
+  static Optional<Select.Sample> sample(List<ClickHouseParser.SamplingContext> nodes) {
+    return nodes.stream().filter(s -> s.SAMPLE() != null).findFirst().map(QueryBuilder::sample);
   }
 
   /** Finds a clause's expression by the word before it. */

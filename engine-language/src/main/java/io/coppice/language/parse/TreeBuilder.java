@@ -230,7 +230,7 @@ final class TreeBuilder {
 
   // Values
 
-  private Expression value(ClickHouseParser.ValueContext tree) {
+  Expression value(ClickHouseParser.ValueContext tree) {
     Deque<ClickHouseParser.ValueContext> chain = new ArrayDeque<>();
     ClickHouseParser.ValueContext node = tree;
     for (var left = leftOf(node); left != null; left = leftOf(node)) {
@@ -478,7 +478,7 @@ final class TreeBuilder {
       return new FunctionCall("array", List.of(), arguments(array.arguments()), true);
     }
     if (node instanceof ClickHouseParser.CallPrimaryContext call) {
-      return call(call);
+      return new WindowBuilder(this).over(call(call), call.over());
     }
     if (node instanceof ClickHouseParser.NamePrimaryContext name) {
       return named(name);
@@ -491,11 +491,13 @@ final class TreeBuilder {
     }
     if (node instanceof ClickHouseParser.DistinctCallPrimaryContext call) {
       // As ClickHouse's parser has it: count(DISTINCT x) is countDistinct(x).
-      return new FunctionCall(
-          named(call.functionName().getStart()) + "Distinct",
-          List.of(),
-          call.direction().stream().map(this::withoutDirection).toList(),
-          false);
+      FunctionCall distinct =
+          new FunctionCall(
+              named(call.functionName().getStart()) + "Distinct",
+              List.of(),
+              call.direction().stream().map(this::withoutDirection).toList(),
+              false);
+      return new WindowBuilder(this).over(distinct, call.over());
     }
     if (node instanceof ClickHouseParser.MatchingColumnsPrimaryContext columns) {
       return columns(
@@ -580,12 +582,13 @@ final class TreeBuilder {
     String name = named(node.functionName().getStart());
     String lower = name.toLowerCase(Locale.ROOT);
     // Two pairs of brackets: parameters, then arguments. The first pair may be empty.
-    boolean parametric = node.getChildCount() - node.arguments().size() > 3;
+    int childCount = node.getChildCount() - (node.over() == null ? 0 : 1);
+    boolean parametric = childCount - node.arguments().size() > 3;
     List<Expression> first = new ArrayList<>();
     List<Expression> second = new ArrayList<>();
     boolean behind = false;
     int brackets = 0;
-    for (int i = 1; i < node.getChildCount(); i++) {
+    for (int i = 1; i < childCount; i++) {
       if (node.getChild(i) instanceof ClickHouseParser.ArgumentsContext list) {
         (behind ? second : first).addAll(arguments(list));
       } else if (node.getChild(i).getText().equals(")")) {

@@ -18,29 +18,6 @@ import org.antlr.v4.runtime.Token;
 final class UnservedWords {
   private static final Set<String> COMPARISONS =
       Set.of("=", "==", "!=", "<>", "<", "<=", ">", ">=");
-  private static final Set<String> BEHIND_FROM =
-      Set.of(
-          "WHERE",
-          "PREWHERE",
-          "GROUP",
-          "HAVING",
-          "ORDER",
-          "LIMIT",
-          "OFFSET",
-          "SETTINGS",
-          "FORMAT",
-          "UNION",
-          "INTERSECT",
-          "EXCEPT",
-          "QUALIFY",
-          "WINDOW",
-          "INTO",
-          "SAMPLE",
-          "FINAL");
-  private static final Set<String> KINDS_OF_JOIN =
-      Set.of(
-          "INNER", "LEFT", "RIGHT", "FULL", "OUTER", "CROSS", "ANY", "ALL", "ASOF", "SEMI", "ANTI",
-          "GLOBAL", "PASTE", "NATURAL");
   private static final Set<String> OBJECTS =
       Set.of(
           "VIEW",
@@ -74,11 +51,8 @@ final class UnservedWords {
     }
     UnservedWords words = new UnservedWords(tokens);
     for (int i = 0; i < tokens.size(); i++) {
-      boolean far = tokens.get(i).getTokenIndex() < stopped - 1 && words.word(i).equals(",");
-      // Only a comma that stopped the grammar is asked for what stands before it.
-      Optional<String> what = far ? Optional.empty() : words.at(i);
-      boolean join = words.word(i).equals("JOIN"); // it may have two words before it
-      if (what.isPresent() && (join || tokens.get(i).getTokenIndex() <= stopped + 1)) {
+      Optional<String> what = words.at(i);
+      if (what.isPresent() && tokens.get(i).getTokenIndex() <= stopped + 1) {
         return Optional.of(error(what.get(), tokens.get(i)));
       }
     }
@@ -108,33 +82,22 @@ final class UnservedWords {
     }
     String next = word(i + 1);
     switch (word(i)) {
-      case "JOIN":
-        return Optional.of(
-            word(i - 1).equals("ARRAY")
-                ? "ARRAY JOIN"
-                : KINDS_OF_JOIN.contains(word(i - 1)) ? word(i - 1) + " JOIN" : "JOIN");
-      case "OVER":
-        return given(word(i - 1).equals(")") && !next.equals(","), "OVER, a window function");
+      case "PASTE", "NATURAL":
+        return given(next.equals("JOIN") || word(i + 2).equals("JOIN"), word(i) + " JOIN");
+      case "RESPECT", "IGNORE":
+        return given(word(i - 1).equals(")") && next.equals("NULLS"), word(i) + " NULLS");
       case "FILTER":
         return given(word(i - 1).equals(")") && next.equals("("), "FILTER after an aggregate");
-      case "QUALIFY":
-        return Optional.of("QUALIFY");
       case "FETCH":
         return given(next.equals("FIRST") || next.equals("NEXT"), "FETCH; LIMIT is");
       case "ROW", "ROWS":
         return given(word(i - 2).equals("OFFSET"), "OFFSET … ROWS; without ROWS it is");
       case "FILL":
         return given(word(i - 1).equals("WITH"), "WITH FILL");
-      case "SETS":
-        return given(word(i - 1).equals("GROUPING"), "GROUPING SETS");
       case "RECURSIVE":
         return given(word(i - 1).equals("WITH"), "WITH RECURSIVE");
-      case "WINDOW":
-        return given(word(i + 2).equals("AS"), "WINDOW");
       case "ANY", "ALL", "SOME":
         return given(COMPARISONS.contains(word(i - 1)) && next.equals("("), word(i) + " (…)");
-      case ",":
-        return given(behindFrom(i), "a list of several tables after FROM");
       default:
         return object(i);
     }
@@ -161,26 +124,5 @@ final class UnservedWords {
       }
     }
     return Optional.empty();
-  }
-
-  /** Whether a comma stands between tables: behind FROM, within no deeper bracket. */
-  private boolean behindFrom(int comma) {
-    int depth = 0;
-    for (int i = comma - 1; i >= 0; i--) {
-      String word = word(i);
-      if (word.equals(")") || word.equals("]")) {
-        depth++;
-      } else if (word.equals("(") || word.equals("[")) {
-        depth--;
-        if (depth < 0) {
-          return false;
-        }
-      } else if (depth == 0 && BEHIND_FROM.contains(word)) {
-        return false;
-      } else if (depth == 0 && word.equals("FROM")) {
-        return true;
-      }
-    }
-    return false;
   }
 }

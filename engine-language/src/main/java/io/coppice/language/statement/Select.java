@@ -3,18 +3,25 @@ package io.coppice.language.statement;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.expression.Window;
 import java.math.BigInteger;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /**
- * One SELECT over at most one table.
+ * One SELECT.
  *
  * @param distinct whether equal rows come once; {@code DISTINCT ON} is a limit by
  * @param items what is selected, aliased where written so
+ * @param from the first table; {@code finalRead} and {@code sample} belong to it
  * @param groupBy none also where there is no GROUP BY at all
  * @param offset rows left out before the limit
+ * @param joins what follows the first table, from left to right
+ * @param subtotals ROLLUP, CUBE or GROUPING SETS over {@code groupBy}
+ * @param windows those that WINDOW names
  */
 public record Select(
     List<With> with,
@@ -35,7 +42,11 @@ public record Select(
     Optional<Expression> limit,
     Optional<Expression> offset,
     boolean withTies,
-    Map<String, Literal> settings)
+    Map<String, Literal> settings,
+    List<Join> joins,
+    Optional<Subtotals> subtotals,
+    List<NamedWindow> windows,
+    Optional<Expression> qualify)
     implements Query.Body {
   public Select {
     with = List.copyOf(with);
@@ -43,6 +54,124 @@ public record Select(
     groupBy = List.copyOf(groupBy);
     orderBy = List.copyOf(orderBy);
     settings = StatementText.ordered(settings);
+    joins = List.copyOf(joins);
+    windows = List.copyOf(windows);
+  }
+
+  /** A SELECT without joins, subtotals, WINDOW and QUALIFY. */
+  public Select(
+      List<With> with,
+      boolean distinct,
+      List<Expression> items,
+      Optional<Source> from,
+      boolean finalRead,
+      Optional<Sample> sample,
+      Optional<Expression> prewhere,
+      Optional<Expression> where,
+      List<Expression> groupBy,
+      boolean groupByAll,
+      boolean withTotals,
+      Optional<Expression> having,
+      List<OrderElement> orderBy,
+      boolean orderByAll,
+      Optional<LimitBy> limitBy,
+      Optional<Expression> limit,
+      Optional<Expression> offset,
+      boolean withTies,
+      Map<String, Literal> settings) {
+    this(
+        with,
+        distinct,
+        items,
+        from,
+        finalRead,
+        sample,
+        prewhere,
+        where,
+        groupBy,
+        groupByAll,
+        withTotals,
+        having,
+        orderBy,
+        orderByAll,
+        limitBy,
+        limit,
+        offset,
+        withTies,
+        settings,
+        List.of(),
+        Optional.empty(),
+        List.of(),
+        Optional.empty());
+  }
+
+  /** Everything that FROM and its joins read, from left to right. */
+  public List<Source> sources() {
+    List<Source> all = new ArrayList<>(from.stream().toList());
+    for (Join join : joins) {
+      if (join instanceof Join.Table table) {
+        all.add(table.source());
+      }
+    }
+    return all;
+  }
+
+  /** The same SELECT with each of its {@link #sources} replaced. */
+  public Select withSources(UnaryOperator<Source> change) {
+    Optional<Source> first = from.map(change);
+    List<Join> others =
+        joins.stream()
+            .map(
+                join ->
+                    join instanceof Join.Table table
+                        ? table.withSource(change.apply(table.source()))
+                        : join)
+            .toList();
+    return new Select(
+        with,
+        distinct,
+        items,
+        first,
+        finalRead,
+        sample,
+        prewhere,
+        where,
+        groupBy,
+        groupByAll,
+        withTotals,
+        having,
+        orderBy,
+        orderByAll,
+        limitBy,
+        limit,
+        offset,
+        withTies,
+        settings,
+        others,
+        subtotals,
+        windows,
+        qualify);
+  }
+
+  /** {@code WINDOW name AS (…)}. */
+  public record NamedWindow(String name, Window window) {}
+
+  /**
+   * Several groupings of the same rows.
+   *
+   * @param sets for GROUPING SETS, the places in GROUP BY of each set's keys; otherwise none
+   */
+  public record Subtotals(Kind kind, List<List<Integer>> sets) {
+    public Subtotals {
+      sets = sets.stream().map(List::copyOf).toList();
+    }
+
+    /** How the groupings are given. */
+    public enum Kind {
+      ROLLUP,
+      CUBE,
+      GROUPING_SETS
+    }
   }
 
   /** An element of WITH. */

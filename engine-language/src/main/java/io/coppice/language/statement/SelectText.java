@@ -99,29 +99,27 @@ final class SelectText {
     }
     list(select.items(), Expression::text);
     select.from().ifPresent(this::from);
-    if (select.finalRead()) {
-      out.append(line).append("FINAL");
-    }
-    select
-        .sample()
-        .ifPresent(
-            sample -> {
-              out.append(line).append("SAMPLE ").append(sample.ratio().text());
-              sample.offset().ifPresent(o -> out.append(" OFFSET ").append(o.text()));
-            });
+    modifiers(select.finalRead(), select.sample());
+    select.joins().forEach(this::join);
     clause("PREWHERE", select.prewhere());
     clause("WHERE", select.where());
-    if (select.groupByAll()) {
-      out.append(line).append("GROUP BY ALL");
-    } else if (!select.groupBy().isEmpty()) {
-      out.append(line).append("GROUP BY");
-      list(select.groupBy(), Expression::text);
-    }
+    groupBy(select);
     if (select.withTotals()) {
       out.append(line).append(select.groupBy().isEmpty() ? "" : " ".repeat(STEP));
       out.append("WITH TOTALS");
     }
     clause("HAVING", select.having());
+    if (!select.windows().isEmpty()) {
+      out.append(line).append("WINDOW");
+      list(
+          select.windows(),
+          (named, at) ->
+              StatementText.name(named.name())
+                  + " AS ("
+                  + named.window().definition(part -> part.text(at))
+                  + ")");
+    }
+    clause("QUALIFY", select.qualify());
     if (select.orderByAll()) {
       out.append(line).append("ORDER BY ALL ASC");
     } else if (!select.orderBy().isEmpty()) {
@@ -148,8 +146,66 @@ final class SelectText {
     out.append(StatementText.settings(line + "SETTINGS ", select.settings()));
   }
 
+  private void groupBy(Select select) {
+    Select.Subtotals.Kind kind = select.subtotals().map(Select.Subtotals::kind).orElse(null);
+    String step = " ".repeat(STEP);
+    if (kind == Select.Subtotals.Kind.GROUPING_SETS) {
+      out.append(line).append("GROUP BY").append(line).append(step).append("GROUPING SETS (");
+      String comma = "";
+      for (List<Integer> set : select.subtotals().get().sets()) {
+        List<String> keys = set.stream().map(i -> select.groupBy().get(i).text(indent)).toList();
+        out.append(comma).append(line).append(step).append(step);
+        out.append('(').append(String.join(", ", keys)).append(')');
+        comma = ",";
+      }
+      out.append(')');
+      return;
+    }
+    if (select.groupByAll()) {
+      out.append(line).append("GROUP BY ALL");
+    } else if (!select.groupBy().isEmpty()) {
+      out.append(line).append("GROUP BY");
+      list(select.groupBy(), Expression::text);
+    }
+    if (kind != null) {
+      out.append(line).append(step).append("WITH ").append(kind);
+    }
+  }
+
+  private void modifiers(boolean finalRead, Optional<Select.Sample> sampled) {
+    if (finalRead) {
+      out.append(line).append("FINAL");
+    }
+    sampled.ifPresent(
+        sample -> {
+          out.append(line).append("SAMPLE ").append(sample.ratio().text());
+          sample.offset().ifPresent(o -> out.append(" OFFSET ").append(o.text()));
+        });
+  }
+
+  private void join(Join join) {
+    if (join instanceof Join.Arrays arrays) {
+      out.append(line).append(arrays.left() ? "LEFT ARRAY JOIN" : "ARRAY JOIN");
+      list(arrays.arrays(), Expression::text);
+      return;
+    }
+    Join.Table table = (Join.Table) join;
+    out.append(table.kind() == Join.Kind.COMMA ? "," : line + table.words());
+    reads(table.source());
+    modifiers(table.finalRead(), table.sample());
+    table.on().ifPresent(on -> out.append(" ON ").append(on.text(indent)));
+    if (!table.using().isEmpty()) {
+      List<String> names = table.using().stream().map(StatementText::name).toList();
+      out.append(" USING (").append(String.join(", ", names)).append(')');
+    }
+  }
+
   private void from(Source source) {
     out.append(line).append("FROM");
+    reads(source);
+  }
+
+  private void reads(Source source) {
     // A subquery begins a line of its own, a name stays on this one.
     out.append(source instanceof Source.Subquery ? line : " ");
     out.append(source(source, indent));

@@ -86,7 +86,7 @@ class ScriptTest {
         .hasMessageContaining("line 3, column");
     assertThatThrownBy(() -> Parser.statement("SELECT 1; SELECT 2"))
         .hasMessageContaining("more than one statement");
-    assertThatThrownBy(() -> Parser.statement("SELECT a FROM t JOIN u ON 1"))
+    assertThatThrownBy(() -> Parser.statement("SELECT a FROM t JOIN u"))
         .isInstanceOf(EngineException.class)
         .hasMessageContaining("line 1, column");
   }

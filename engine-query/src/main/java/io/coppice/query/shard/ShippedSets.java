@@ -126,9 +126,8 @@ public final class ShippedSets implements AutoCloseable {
       inner.add(Trees.name(element));
     }
     return Trees.withSource(
-        Trees.withExpressions(select, one -> qualified(one, inner)),
-        with,
-        select.from().map(from -> qualified(from, inner)));
+            Trees.withExpressions(select, one -> qualified(one, inner)), with, select.from())
+        .withSources(from -> qualified(from, inner));
   }
 
   private Expression qualified(Expression expression, Set<String> named) {

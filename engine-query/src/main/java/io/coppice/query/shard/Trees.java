@@ -100,6 +100,9 @@ public final class Trees {
   /** As {@link #replace}, for the children of an expression only. */
   static Expression replaceWithin(
       Expression expression, Function<Expression, Optional<Expression>> replacement) {
+    if (expression instanceof Expression.Over over) {
+      return over.withChildren(child -> replace(child, replacement));
+    }
     List<Expression> children =
         expression.children().stream().map(child -> replace(child, replacement)).toList();
     if (expression instanceof FunctionCall call) {
@@ -140,7 +143,13 @@ public final class Trees {
         select.limit(),
         select.offset(),
         select.withTies(),
-        select.settings());
+        select.settings(),
+        select.joins().stream().map(join -> join.withExpressions(change)).toList(),
+        select.subtotals(),
+        select.windows().stream()
+            .map(one -> new Select.NamedWindow(one.name(), one.window().withExpressions(change)))
+            .toList(),
+        select.qualify().map(change));
   }
 
   /** A SELECT that reads something else. */
@@ -174,7 +183,11 @@ public final class Trees {
         select.limit(),
         select.offset(),
         select.withTies(),
-        select.settings());
+        select.settings(),
+        select.joins(),
+        select.subtotals(),
+        select.windows(),
+        select.qualify());
   }
 
   static Select.OrderElement with(Select.OrderElement element, Expression other) {

@@ -66,6 +66,7 @@ public final class QuerySlots {
         || statement instanceof Show show && show.kind() == Show.Kind.PROCESSLIST
         || statement instanceof Query query
             && query.body() instanceof Select select
+            && select.joins().isEmpty()
             && select.from().orElse(null) instanceof Select.Source.Table table
             && table.name().in(database).equals(PROCESSES);
   }

@@ -1,0 +1,127 @@
+package io.coppice.language.parse;
+
+import io.coppice.language.statement.Join;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import org.antlr.v4.runtime.Token;
+
+/** The trees of joins. */
+final class JoinBuilder {
+  /** Each is a level of the plan, which is walked by recursion. */
+  private static final int MOST_JOINS = 200;
+
+  private final TreeBuilder expressions;
+  private final QueryBuilder queries;
+
+  JoinBuilder(TreeBuilder expressions, QueryBuilder queries) {
+    this.expressions = expressions;
+    this.queries = queries;
+  }
+
+  List<Join> joins(ClickHouseParser.SelectContext select) {
+    List<Join> joins = new ArrayList<>();
+    ClickHouseParser.SourceContext before = select.source();
+    for (ClickHouseParser.JoinContext node : select.join()) {
+      if (joins.size() == MOST_JOINS) {
+        throw UnservedWords.error("more than " + MOST_JOINS + " joins", node.getStart());
+      }
+      if (node instanceof ClickHouseParser.ArrayJoinContext arrays) {
+        joins.add(
+            new Join.Arrays(arrays.LEFT() != null, expressions.arguments(arrays.arguments())));
+      } else if (node instanceof ClickHouseParser.CommaJoinContext comma) {
+        joins.add(
+            new Join.Table(
+                Join.Kind.COMMA,
+                Optional.empty(),
+                false,
+                queries.source(comma.source()),
+                QueryBuilder.isFinal(comma.sampling()),
+                QueryBuilder.sample(comma.sampling()),
+                Optional.empty(),
+                List.of()));
+        before = comma.source();
+      } else {
+        ClickHouseParser.TableJoinContext join = (ClickHouseParser.TableJoinContext) node;
+        refuseKindAsAlias(before);
+        joins.add(table(join));
+        before = join.source();
+      }
+    }
+    return joins;
+  }
+
+  /** The grammar takes the first word of these joins for the alias of the table before. */
+  private static void refuseKindAsAlias(ClickHouseParser.SourceContext before) {
+    String alias = before.alias() == null ? "" : before.alias().getText().toUpperCase(Locale.ROOT);
+    if (alias.equals("PASTE") || alias.equals("NATURAL")) {
+      throw UnservedWords.error(alias + " JOIN", before.alias().getStart());
+    }
+  }
+
+  private Join table(ClickHouseParser.TableJoinContext node) {
+    Join.Kind kind = null;
+    Join.Strictness strictness = null;
+    boolean global = false;
+    for (ClickHouseParser.JoinWordContext word : node.joinWord()) {
+      String text = word.getText().toUpperCase(Locale.ROOT);
+      boolean fits;
+      switch (text) {
+        case "GLOBAL" -> {
+          fits = !global;
+          global = true;
+        }
+        case "OUTER" ->
+            fits = kind == Join.Kind.LEFT || kind == Join.Kind.RIGHT || kind == Join.Kind.FULL;
+        case "INNER", "LEFT", "RIGHT", "FULL", "CROSS" -> {
+          fits = kind == null;
+          kind = Join.Kind.valueOf(text);
+        }
+        default -> {
+          fits = strictness == null;
+          strictness = Join.Strictness.valueOf(text);
+        }
+      }
+      require(fits, word.getStart(), "JOIN");
+    }
+    boolean filters = strictness == Join.Strictness.SEMI || strictness == Join.Strictness.ANTI;
+    if (kind == null) {
+      kind = filters ? Join.Kind.LEFT : Join.Kind.INNER;
+    }
+    boolean sided = kind == Join.Kind.LEFT || kind == Join.Kind.RIGHT;
+    require(sided || !filters, node.getStart(), "LEFT or RIGHT with SEMI and ANTI");
+    ClickHouseParser.JoinConditionContext condition = node.joinCondition();
+    if (kind == Join.Kind.CROSS) {
+      require(
+          strictness == null && condition == null,
+          node.getStart(),
+          "CROSS JOIN without ANY, ALL, ON and USING");
+    } else {
+      require(condition != null, node.getStop(), "ON or USING after it");
+    }
+    return new Join.Table(
+        kind,
+        Optional.ofNullable(strictness),
+        global,
+        queries.source(node.source()),
+        QueryBuilder.isFinal(node.sampling()),
+        QueryBuilder.sample(node.sampling()),
+        Optional.ofNullable(condition).map(c -> c.expression()).map(expressions::expression),
+        condition == null
+            ? List.of()
+            : condition.compoundName().stream().map(JoinBuilder::name).toList());
+  }
+
+  private static String name(ClickHouseParser.CompoundNameContext node) {
+    List<String> parts = new ArrayList<>(List.of(TreeBuilder.named(node.getStart())));
+    node.identifier().forEach(part -> parts.add(TreeBuilder.name(part)));
+    return String.join(".", parts);
+  }
+
+  private static void require(boolean holds, Token at, String expected) {
+    if (!holds) {
+      throw SyntaxErrors.error(at, expected);
+    }
+  }
+}
