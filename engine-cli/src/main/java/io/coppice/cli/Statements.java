@@ -122,6 +122,7 @@ final class Statements {
         writer.write(result.batch());
         rows += result.batch().getRowCount();
       }
+      result.totals().ifPresent(writer::totals);
       writer.finish(
           new BatchWriter.Statistics(
               Amounts.secondsSince(started),

@@ -285,17 +285,17 @@ abstract class Capabilities extends Unwrappable implements DatabaseMetaData {
 
   @Override
   public final boolean supportsOuterJoins() {
-    return false;
+    return true;
   }
 
   @Override
   public final boolean supportsFullOuterJoins() {
-    return false;
+    return true;
   }
 
   @Override
   public final boolean supportsLimitedOuterJoins() {
-    return false;
+    return true;
   }
 
   @Override
@@ -545,7 +545,7 @@ abstract class Capabilities extends Unwrappable implements DatabaseMetaData {
 
   @Override
   public final int getMaxTablesInSelect() {
-    return 1;
+    return 201;
   }
 
   @Override

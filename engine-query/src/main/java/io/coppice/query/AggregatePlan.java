@@ -84,6 +84,7 @@ final class AggregatePlan {
 
   /** Refuses aggregate functions where they have no meaning. */
   static void refuseAggregates(Expression expression, String where) {
+    WindowAnalyzer.refuse(expression, where);
     if (in(expression)) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_AGGREGATION,
@@ -127,6 +128,9 @@ final class AggregatePlan {
       parameters.retainAll(outer);
       return new Lambda(lambda.parameters(), body);
     }
+    if (expression instanceof Expression.Over over) {
+      return over.withChildren(this::rewrite);
+    }
     if (!(expression instanceof FunctionCall call)) {
       return expression;
     }
@@ -138,6 +142,12 @@ final class AggregatePlan {
         call.parameters(),
         call.arguments().stream().map(this::rewrite).toList(),
         false);
+  }
+
+  /** A call as an aggregate function over the rows. */
+  GroupRows.Aggregate resolved(FunctionCall call) {
+    aggregate(call);
+    return aggregates.get(aggregates.size() - 1);
   }
 
   private String aggregate(FunctionCall call) {

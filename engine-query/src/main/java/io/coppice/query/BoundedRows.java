@@ -11,6 +11,7 @@ import io.coppice.query.settings.Settings;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** The result of a query, within {@code max_result_rows} and {@code max_result_bytes}. */
@@ -18,14 +19,19 @@ final class BoundedRows implements Rows {
   private static final String MAX_BYTES = "max_result_bytes";
 
   private final Rows from;
+
+  /** The rows before any were cut off. */
+  private final Rows whole;
+
   private final long mostRows;
   private final long mostBytes;
   private final boolean breaks;
   private long rowCount;
   private long sizeBytes;
 
-  private BoundedRows(Rows from, long mostRows, long mostBytes, boolean breaks) {
+  private BoundedRows(Rows from, Rows whole, long mostRows, long mostBytes, boolean breaks) {
     this.from = from;
+    this.whole = whole;
     this.mostRows = mostRows;
     this.mostBytes = mostBytes;
     this.breaks = breaks;
@@ -47,6 +53,7 @@ final class BoundedRows implements Rows {
         breaks && most > 0
             ? new LimitRows(from, most, 0, from.columns().size(), context.allocator())
             : from,
+        from,
         most,
         Settings.number(context.settings(), MAX_BYTES),
         breaks);
@@ -86,6 +93,11 @@ final class BoundedRows implements Rows {
   @Override
   public VectorSchemaRoot batch() {
     return from.batch();
+  }
+
+  @Override
+  public Optional<Rows> totals() throws IOException {
+    return whole.totals();
   }
 
   @Override

@@ -11,6 +11,7 @@ import io.coppice.query.exec.NamedRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.plan.Needed;
+import io.coppice.query.plan.Relation;
 import io.coppice.query.shard.ResolvedSelect;
 import io.coppice.query.shard.SelectSplit;
 import io.coppice.query.shard.ShardPruning;
@@ -26,15 +27,25 @@ import java.util.Optional;
 /** Makes the chain of a SELECT whose table is on shards: their rows, then the merging SELECT. */
 final class DistributedSelect {
   private final Context context;
-  private final DistributedSource source;
+
+  /** The table, or all tables where there are joins. */
+  private final Relation source;
+
+  private final Optional<ShardJoins> joins;
   private final ShardedTable table;
   private final ShardAccess access;
   private final QueryPlanner planner;
 
   DistributedSelect(Context context, DistributedSource source) {
+    this(context, source, source, Optional.empty());
+  }
+
+  DistributedSelect(
+      Context context, DistributedSource first, Relation source, Optional<ShardJoins> joins) {
+    this.joins = joins;
     this.context = context;
     this.source = source;
-    this.table = source.table();
+    this.table = first.table();
     this.access = new ShardAccess(context);
     // Names are resolved, so what WITH names must not apply again.
     this.planner = QueryPlanner.of(context);
@@ -61,7 +72,10 @@ final class DistributedSelect {
         split = split(query, true);
         columns = columns(split.shard(), query);
       }
-      Select sent = sets.prepare(split.shard());
+      Select sent =
+          joins.isPresent()
+              ? joins.get().prepare(split.shard(), sets)
+              : sets.prepare(split.shard());
       shards.start(
           number -> Query.of(forShard(sent, number)),
           sets.tables(),

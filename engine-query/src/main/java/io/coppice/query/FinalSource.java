@@ -33,6 +33,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 
 /**
@@ -91,6 +92,11 @@ final class FinalSource implements Source {
   @Override
   public Optional<Expression> samplingKey() {
     return plain.samplingKey();
+  }
+
+  @Override
+  public OptionalLong estimatedRows() {
+    return plain.estimatedRows();
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** The rows of another chain, and what must be held as long as they come. */
@@ -31,6 +32,11 @@ final class HoldingRows implements Rows {
   @Override
   public VectorSchemaRoot batch() {
     return from.batch();
+  }
+
+  @Override
+  public Optional<Rows> totals() throws IOException {
+    return from.totals();
   }
 
   @Override

@@ -12,6 +12,7 @@ import io.coppice.language.expression.Expression.Lambda;
 import io.coppice.language.expression.Expression.Parenthesized;
 import io.coppice.language.expression.Expression.Subquery;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.expression.Window;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.expression.Regex;
@@ -39,6 +40,7 @@ final class Names {
   private final Relation source;
   private final Subqueries subqueries;
   private final Map<String, Expression> aliases = new HashMap<>();
+  private final Map<String, Window> windows = new HashMap<>();
   private final Deque<String> within = new ArrayDeque<>();
 
   /** Parameters of the lambdas around what is resolved, and the names they get. */
@@ -52,6 +54,18 @@ final class Names {
   /** A name for an expression; the first expression of a name counts. */
   void alias(String name, Expression expression) {
     aliases.putIfAbsent(name, expression);
+  }
+
+  /** Ends an alias: its name means a column from now on. */
+  void forget(String alias) {
+    aliases.remove(alias);
+  }
+
+  /** Names a window. It may extend one that was named before. */
+  void window(String name, Window window) {
+    if (windows.put(name, WindowAnalyzer.complete(window, windows)) != null) {
+      throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "two windows are named %s", name);
+    }
   }
 
   /** The aliases that are given anywhere in an expression. */
@@ -81,8 +95,14 @@ final class Names {
             });
     Optional<Regex> pattern = columns.matching().map(Regex::of);
     List<Expression> found = new ArrayList<>();
-    for (OutputColumn column : source.visible()) {
-      String name = column.name();
+    List<Map.Entry<String, Aliased>> all =
+        source instanceof JoinedRelation joined
+            ? joined.expand(columns.qualifier(), aliases.keySet())
+            : source.visible().stream()
+                .map(one -> Map.entry(one.name(), named(one.name())))
+                .toList();
+    for (Map.Entry<String, Aliased> column : all) {
+      String name = column.getKey();
       if (columns.except().contains(name) || pattern.filter(p -> !p.isFoundIn(name)).isPresent()) {
         continue;
       }
@@ -90,7 +110,7 @@ final class Names {
           columns.replaced().stream()
               .filter(replaced -> replaced.alias().equals(name))
               .findFirst()
-              .orElseGet(() -> named(name)));
+              .orElse(column.getValue()));
     }
     return found;
   }
@@ -117,6 +137,12 @@ final class Names {
           call.parameters(),
           call.arguments().stream().map(this::unqualified).toList(),
           call.operator());
+    }
+    if (expression instanceof Expression.Over over) {
+      return over.withChildren(this::unqualified);
+    }
+    if (source instanceof JoinedRelation joined && expression instanceof Identifier identifier) {
+      return joined.shown(identifier, aliases.keySet());
     }
     return expression instanceof Identifier identifier
         ? withoutQualifier(identifier)
@@ -184,8 +210,10 @@ final class Names {
     if (expression instanceof Lambda lambda) {
       return lambda(lambda);
     }
-    if (expression instanceof Expression.Over) {
-      throw new EngineException(ErrorCode.NOT_IMPLEMENTED, "OVER is not supported yet");
+    if (expression instanceof Expression.Over over) {
+      return new Expression.Over(
+          withArguments(over.function()),
+          WindowAnalyzer.complete(over.window(), windows).withExpressions(this::resolve));
     }
     throw EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
@@ -236,6 +264,15 @@ final class Names {
         return FunctionCall.of(call.name(), resolve(arguments.get(0)), set.get());
       }
     }
+    if (WindowPlan.needsWindow(call.name())) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS, "%s is a window function; it needs OVER", call.name());
+    }
+    return withArguments(call);
+  }
+
+  private FunctionCall withArguments(FunctionCall call) {
+    List<Expression> arguments = call.arguments();
     boolean counts = AggregateFunctions.known(call.name());
     List<Expression> resolved = new ArrayList<>();
     for (Expression argument : arguments) {
@@ -270,6 +307,16 @@ final class Names {
     return Optional.empty();
   }
 
+  private Optional<Identifier> column(Identifier identifier) {
+    if (source.types().containsKey(identifier.name())) {
+      return Optional.of(Identifier.of(identifier.name()));
+    }
+    return withoutQualifier(identifier)
+        .map(
+            plain -> source.types().containsKey(plain.name()) ? Identifier.of(plain.name()) : plain)
+        .or(() -> Needed.column(identifier, source).map(name -> identifier));
+  }
+
   private Expression identifier(Identifier identifier) {
     String name = identifier.name();
     if (bound.containsKey(identifier.parts().get(0))) {
@@ -285,18 +332,12 @@ final class Names {
         within.pop();
       }
     }
-    if (source.types().containsKey(name)) {
-      return Identifier.of(name);
+    Optional<Identifier> column =
+        source instanceof JoinedRelation joined ? joined.resolve(identifier) : column(identifier);
+    if (column.isPresent()) {
+      return column.get();
     }
     List<String> parts = identifier.parts();
-    Optional<Identifier> plain = withoutQualifier(identifier);
-    if (plain.isPresent()) {
-      String column = plain.get().name();
-      return source.types().containsKey(column) ? Identifier.of(column) : plain.get();
-    }
-    if (Needed.column(identifier, source).isPresent()) {
-      return identifier;
-    }
     if (parts.size() > 1 && aliases.containsKey(parts.get(0)) && !within.contains(parts.get(0))) {
       Expression element = unbound(Identifier.of(parts.get(0)));
       for (String part : parts.subList(1, parts.size())) {

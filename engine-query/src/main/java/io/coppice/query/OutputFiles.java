@@ -85,6 +85,11 @@ final class OutputFiles {
         writer.write(rows.batch());
         count += rows.batch().getRowCount();
       }
+      try (Rows totals = rows.totals().orElse(null)) {
+        if (totals != null && totals.next()) {
+          writer.totals(totals.batch());
+        }
+      }
     } catch (IOException e) {
       if (e instanceof FileSystemException || e instanceof InterruptedIOException) {
         throw e;

@@ -3,11 +3,16 @@ package io.coppice.query;
 import io.coppice.base.error.Closing;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.statement.Select;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.query.exec.DistinctRows;
+import io.coppice.query.exec.FallbackRows;
 import io.coppice.query.exec.FilterRows;
+import io.coppice.query.exec.FixedRows;
+import io.coppice.query.exec.GroupRows;
+import io.coppice.query.exec.GroupingSetRows;
 import io.coppice.query.exec.LimitByRows;
 import io.coppice.query.exec.LimitRows;
 import io.coppice.query.exec.NamedRows;
@@ -16,6 +21,7 @@ import io.coppice.query.exec.ProjectRows;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.exec.SortRows;
 import io.coppice.query.exec.TiesRows;
+import io.coppice.query.exec.Totals;
 import io.coppice.query.exec.UnionRows;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.Source;
@@ -24,6 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.apache.arrow.memory.BufferAllocator;
@@ -32,14 +39,90 @@ import org.apache.arrow.memory.BufferAllocator;
 final class PhysicalPlanner {
   private final Context context;
   private final BufferAllocator allocator;
+  private final PipelinePlanner pipelines;
+
+  /** The totals of the plan that is being opened, by the identity of their nodes. */
+  private final List<Map.Entry<PlanNode, Totals>> totals = new ArrayList<>();
 
   PhysicalPlanner(Context context) {
     this.context = context;
     this.allocator = context.allocator();
+    this.pipelines = new PipelinePlanner(context, this::rows);
   }
 
   /** The rows of a plan; the caller closes them. */
-  Rows open(PlanNode node) throws IOException {
+  Rows open(PlanNode plan) throws IOException {
+    try {
+      Rows rows = rows(plan);
+      return totals.isEmpty() ? rows : new TotalledRows(rows, () -> totals(plan), held());
+    } catch (IOException | RuntimeException | Error e) {
+      Closing.all(held());
+      throw e;
+    }
+  }
+
+  private List<Totals> held() {
+    return totals.stream().map(Map.Entry::getValue).toList();
+  }
+
+  /**
+   * The row of totals of a node. It is computed on as the other rows are, but nothing filters it.
+   * An aggregation or a join ends it.
+   */
+  private Optional<Rows> totals(PlanNode node) throws IOException {
+    for (Map.Entry<PlanNode, Totals> known : totals) {
+      if (known.getKey() == node) {
+        return Optional.of(known.getValue().row());
+      }
+    }
+    if (node instanceof PlanNode.Union union) {
+      for (PlanNode input : union.inputs()) {
+        Optional<Rows> row = totals(input);
+        if (row.isPresent()) {
+          return Optional.of(
+              over(
+                  row.get(),
+                  one -> new NamedRows(converted(one, union.columns()), union.columns())));
+        }
+      }
+    }
+    if (!(node instanceof PlanNode.Unary unary)
+        || node instanceof PlanNode.Aggregate
+        || PipelinePlanner.needs(node)) {
+      return Optional.empty();
+    }
+    Optional<Rows> row = totals(unary.input());
+    boolean computes =
+        node instanceof PlanNode.Project
+            || node instanceof PlanNode.Trim
+            || node instanceof PlanNode.Window;
+    return row.isPresent() && computes
+        ? Optional.of(over(row.get(), one -> operator(unary, one)))
+        : row;
+  }
+
+  private Rows totalled(PlanNode.Totals node) throws IOException {
+    Optional<TypedExpression> counted =
+        node.counted().map(one -> Conditions.compile(context, one, node.types()));
+    Totals all =
+        new Totals(
+            (GroupRows) piped((PlanNode.Aggregate) node.input()),
+            node.columns(),
+            counted,
+            allocator);
+    totals.add(Map.entry(node, all));
+    return all.groups();
+  }
+
+  private Rows rows(PlanNode node) throws IOException {
+    if (PipelinePlanner.needs(node)) {
+      try (Pipeline pipeline = pipelines.of(node)) {
+        return pipeline.open(List.of(), Optional.empty());
+      }
+    }
+    if (node instanceof PlanNode.Totals totalled) {
+      return totalled(totalled);
+    }
     if (node instanceof PlanNode.Read read) {
       return read.order().isPresent()
           ? read.source().openOrdered(read.names(), read.condition(), read.order().get())
@@ -55,7 +138,7 @@ final class PhysicalPlanner {
       return union(union);
     }
     PlanNode.Unary unary = (PlanNode.Unary) node;
-    return over(open(unary.input()), input -> operator(unary, input));
+    return over(rows(unary.input()), input -> operator(unary, input));
   }
 
   /** An operator over an input, which is closed if the operator can't be made. */
@@ -98,6 +181,10 @@ final class PhysicalPlanner {
               input, numbers(limit.ties().get()), limit.limit(), limit.offset(), width, allocator)
           : new LimitRows(input, limit.limit(), limit.offset(), width, allocator);
     }
+    if (node instanceof PlanNode.Window window) {
+      return new WindowPlan(context, input.types(), window.kept(), window.calls())
+          .open(input, window.columns());
+    }
     if (node instanceof PlanNode.Trim trim) {
       return new LimitRows(input, Long.MAX_VALUE, 0, trim.columnCount(), allocator);
     }
@@ -110,9 +197,16 @@ final class PhysicalPlanner {
 
   /** The aggregation reads a source itself, so that the scan's threads can do its work. */
   private Rows aggregate(PlanNode.Aggregate node) throws IOException {
+    if (node.input() instanceof PlanNode.GroupingSets sets
+        && sets.kind() == Select.Subtotals.Kind.GROUPING_SETS) {
+      return over(piped(node), groups -> new FallbackRows(groups, ofNoRows(node, sets)));
+    }
+    if (PipelinePlanner.ends(node.input())) {
+      return piped(node);
+    }
     if (!(node.input() instanceof PlanNode.Read read)) {
       AggregatePlan groups = compiled(node, node.input().types());
-      try (Source input = new RowsSource(context, open(node.input()), Optional.empty())) {
+      try (Source input = new RowsSource(context, rows(node.input()), Optional.empty())) {
         return groups.open(input, Optional.empty());
       }
     }
@@ -125,6 +219,44 @@ final class PhysicalPlanner {
           case SUMMARIES -> summaries(node, read);
         };
     return known.isPresent() ? known.get() : groups.open(read.source(), read.condition());
+  }
+
+  private Rows piped(PlanNode.Aggregate node) throws IOException {
+    AggregatePlan groups = compiled(node, node.input().types());
+    try (Pipeline input = pipelines.of(node.input())) {
+      return groups.open(input, Optional.empty());
+    }
+  }
+
+  /** An empty grouping set has its row even if the input has none. */
+  private Rows ofNoRows(PlanNode.Aggregate node, PlanNode.GroupingSets sets) {
+    AggregatePlan functions = new AggregatePlan(context, sets.types(), List.of());
+    List<GroupRows.Aggregate> aggregates = node.calls().stream().map(functions::resolved).toList();
+    Rows one =
+        new GroupRows(
+            GroupRows.ofRows(
+                FixedRows.empty(List.of(), allocator), List.of(), aggregates, allocator),
+            List.of(),
+            aggregates);
+    List<OutputColumn> results = node.columns().subList(node.keys().size(), node.columns().size());
+    Map<Integer, List<Integer>> empty = new TreeMap<>();
+    IntStream.range(0, sets.sets().size())
+        .filter(i -> sets.sets().get(i).isEmpty())
+        .forEach(i -> empty.put(i + 1, List.of()));
+    List<OutputColumn> columns = new ArrayList<>(results);
+    columns.addAll(node.columns().subList(0, node.keys().size()));
+    List<TypedExpression> keys =
+        sets.expressions().stream().map(context.compiler(sets.input().types())::compile).toList();
+    Rows rows =
+        new GroupingSetRows(new NamedRows(one, results), columns, keys, empty, () -> {}, allocator);
+    ExpressionCompiler compiler = context.compiler(node.types());
+    return new ProjectRows(
+        rows,
+        node.columns(),
+        node.columns().stream()
+            .map(column -> compiler.compile(Identifier.of(column.name())))
+            .toList(),
+        allocator);
   }
 
   private AggregatePlan compiled(PlanNode.Aggregate node, Map<String, DataType> types) {
@@ -146,7 +278,7 @@ final class PhysicalPlanner {
     List<Rows> parts = new ArrayList<>();
     try {
       for (PlanNode input : union.inputs()) {
-        parts.add(over(open(input), rows -> converted(rows, union.columns())));
+        parts.add(over(rows(input), rows -> converted(rows, union.columns())));
       }
       return new UnionRows(parts);
     } catch (IOException | RuntimeException | Error e) {

@@ -1,6 +1,7 @@
 package io.coppice.query;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.InsertResult;
 import io.coppice.parts.row.RowCursor;
@@ -16,6 +17,7 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
@@ -40,6 +42,8 @@ public final class QueryResult implements AutoCloseable {
   private final long writtenRows;
   private final Optional<InsertResult> inserted;
   private final NamedBatch named = new NamedBatch();
+  private Optional<Rows> totals = Optional.empty();
+  private boolean ended;
   private boolean closed;
 
   private QueryResult(
@@ -131,6 +135,13 @@ public final class QueryResult implements AutoCloseable {
           return true;
         }
       }
+      if (rows != null && !ended) {
+        ended = true;
+        totals = rows.totals();
+        if (totals.isPresent()) {
+          totals.get().next();
+        }
+      }
       return false;
     } catch (OutOfMemoryException | OversizedAllocationException e) {
       throw Failures.counted(context.engine().statistics(), DirectMemory.lacking(e, "the query"));
@@ -165,6 +176,14 @@ public final class QueryResult implements AutoCloseable {
     return batch;
   }
 
+  /**
+   * The one row of WITH TOTALS, which stays owned by the result. It is there once {@link #next} has
+   * returned false.
+   */
+  public Optional<VectorSchemaRoot> totals() {
+    return totals.filter(row -> !closed).map(row -> named.of(row.batch(), context.allocator()));
+  }
+
   /** The rows as Java values, instead of {@link #next}. Closing the cursor closes this result. */
   public RowCursor rows() {
     return new RowCursor(
@@ -193,7 +212,7 @@ public final class QueryResult implements AutoCloseable {
     if (rows != null) {
       try {
         named.close();
-        rows.close();
+        Closing.all(Stream.concat(totals.stream(), Stream.of(rows)).toList());
       } finally {
         context.allocator().close();
       }

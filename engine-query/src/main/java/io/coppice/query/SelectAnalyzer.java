@@ -5,6 +5,8 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Join;
+import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
@@ -19,29 +21,35 @@ import io.coppice.query.plan.Source;
 import io.coppice.query.settings.Settings;
 import io.coppice.query.shard.ResolvedSelect;
 import io.coppice.query.shard.StagedSelect;
+import io.coppice.query.shard.Trees;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
- * Resolves the names of one SELECT and makes its logical plan, in the order that SQL defines: rows
- * that pass WHERE, their groups and HAVING, the columns asked for and those that only the order
- * needs, DISTINCT, ORDER BY, LIMIT BY, LIMIT. It optimizes nothing. Used once.
+ * Resolves the names of one SELECT and makes its logical plan, in the order that SQL defines:
+ * joins, rows that pass WHERE, their groups and HAVING, windows and QUALIFY, the columns asked for
+ * and those that only the order needs, DISTINCT, ORDER BY, LIMIT BY, LIMIT. It optimizes nothing.
+ * Used once.
  */
 final class SelectAnalyzer {
   private final Context context;
   private final QueryPlanner planner;
   private final Select select;
   private final Analysis analysis;
+
+  /** The first table, or all tables where there are joins. */
+  private Relation scope;
+
   private Names names;
+  private Subqueries subqueries;
+  private Optional<ShardJoins> shardJoins = Optional.empty();
   private List<Expression> rawItems = List.of();
   private final List<PlanNode.Project.Item> outputs = new ArrayList<>();
 
@@ -59,14 +67,14 @@ final class SelectAnalyzer {
     }
     refuse(analysis.explaining(), "EXPLAIN of a query across shards");
     ResolvedSelect query = rewritable(from, Subqueries.Left.FOR_SHARDS);
+    refuse(select.qualify().isPresent(), "QUALIFY across shards");
     Rows rows =
-        new DistributedSelect(context, shards)
+        new DistributedSelect(context, shards, scope, shardJoins)
             .plan(query, IntStream.range(0, rawItems.size()).mapToObj(this::itemName).toList());
     return new PlanNode.Opaque(analysis.own(new RowsSource(context, rows, Optional.empty())));
   }
 
   private Relation from() throws IOException {
-    refuseUnbuilt();
     refuse(select.orderBy().stream().anyMatch(o -> o.collation().isPresent()), "COLLATE");
     Settings.check(select.settings());
     return select.from().isPresent()
@@ -74,29 +82,34 @@ final class SelectAnalyzer {
         : analysis.own(planner.one());
   }
 
-  private void refuseUnbuilt() {
-    refuse(select.withTotals(), "WITH TOTALS");
-    refuse(!select.joins().isEmpty(), "JOIN");
-    refuse(select.subtotals().isPresent(), "ROLLUP, CUBE or GROUPING SETS");
-    refuse(!select.windows().isEmpty() || select.qualify().isPresent(), "WINDOW or QUALIFY");
-  }
-
   /** The part of the SELECT that another server asks for. */
   StagedSelect staged(StagedSelect.Request request) throws IOException {
+    refuse(
+        !select.joins().isEmpty()
+            || select.subtotals().isPresent()
+            || select.withTotals()
+            || select.qualify().isPresent(),
+        "a stage of a query with a join, QUALIFY, totals or subtotals");
     Relation from = from();
     ResolvedSelect query = rewritable(from, Subqueries.Left.FOR_STAGE);
+    refuse(query.windowed(), "a stage of a query with a window function");
     return StagedSelect.of(query, request, from.types(), context::compiler);
   }
 
-  private ResolvedSelect rewritable(Relation source, Subqueries.Left left) {
-    try (Subqueries subqueries = new Subqueries(context, planner, left)) {
-      names = new Names(source, subqueries);
-      List<Expression> items = items(source);
+  private ResolvedSelect rewritable(Relation from, Subqueries.Left left) throws IOException {
+    try (Subqueries own = new Subqueries(context, planner, left)) {
+      begin(from, own);
+      collectAliases();
+      Optional<Expression> prewhere = select.prewhere().map(names::resolve);
+      if (scope instanceof JoinedRelation) {
+        joined(read(from, select.from().orElseThrow(), false, Optional.empty()));
+      }
+      List<Expression> items = items();
       Limits limits = limits();
       return new ResolvedSelect(
           select,
           items,
-          select.prewhere().map(names::resolve),
+          prewhere,
           select.where().map(names::resolve),
           keys(items),
           select.having().map(names::resolve),
@@ -109,8 +122,13 @@ final class SelectAnalyzer {
     }
   }
 
-  private List<Expression> items(Relation source) {
-    collectAliases(source);
+  private void begin(Relation from, Subqueries own) {
+    subqueries = own;
+    scope = select.joins().isEmpty() ? from : new JoinedRelation(from);
+    names = new Names(scope, own);
+  }
+
+  private List<Expression> items() {
     rawItems = select.items().stream().flatMap(item -> names.expand(item).stream()).toList();
     if (rawItems.isEmpty()) {
       throw EngineException.of(
@@ -137,36 +155,45 @@ final class SelectAnalyzer {
   }
 
   /** The plan of the SELECT over a source or a subquery; its FROM does not count. */
-  PlanNode analyze(Relation from) {
-    refuseUnbuilt();
-    names = new Names(from, analysis.own(new Subqueries(context, planner).over(from)));
-    Optional<Expression> sampled = sampled(from);
-    List<Expression> items = items(from);
-    PlanNode plan = filtered(from, sampled);
-    List<Expression> order = order(items);
-    Optional<Expression> having = select.having().map(names::resolve);
-    List<Expression> limitBy = limitBy(items);
-    Map<String, DataType> types = from.types();
-
-    List<Expression> all =
-        Stream.of(items, order, limitBy, having.stream().toList()).flatMap(List::stream).toList();
+  PlanNode analyze(Relation from) throws IOException {
+    begin(from, analysis.own(new Subqueries(context, planner).over(from)));
+    Optional<Expression> sampled = sampled(from, select.sample(), names);
+    collectAliases();
+    PlanNode rows;
+    List<Expression> resolved;
+    if (scope instanceof JoinedRelation) {
+      rows = joined(filter(first(from), sampled, PlanNode.Filter.Clause.WHERE));
+      sampled = Optional.empty();
+      resolved = items();
+    } else {
+      resolved = items();
+      rows = first(from);
+    }
+    Optional<Expression> where = PlanNode.Filter.both(sampled, condition(select.where(), "WHERE"));
+    SelectClauses clauses =
+        new SelectClauses(
+            resolved,
+            order(resolved),
+            select.having().map(names::resolve),
+            limitBy(resolved),
+            select.qualify().map(names::resolve));
+    SelectSteps steps = new SelectSteps(context, select, rows, clauses);
+    steps.where(where);
     if (!select.groupBy().isEmpty()
         || select.groupByAll()
-        || all.stream().anyMatch(AggregatePlan::in)) {
-      AggregateRewrites cheaper = new AggregateRewrites(context.compiler(types));
-      List<Expression> keys = cheaper.independent(keys(items));
-      AggregatePlan groups = new AggregatePlan(context, types, keys);
-      all = all.stream().map(cheaper::sums).toList();
-      items = items.stream().map(cheaper::sums).map(groups::rewrite).toList();
-      order = order.stream().map(cheaper::sums).map(groups::rewrite).toList();
-      limitBy = limitBy.stream().map(cheaper::sums).map(groups::rewrite).toList();
-      having = having.map(cheaper::sums).map(groups::rewrite);
-      types = groups.types();
-      plan = aggregate(plan, keys, all, types);
+        || clauses.all().stream().anyMatch(AggregatePlan::in)) {
+      steps.group(keys(resolved));
+    } else {
+      refuse(
+          select.withTotals() || select.subtotals().isPresent(),
+          "WITH TOTALS, ROLLUP or CUBE without aggregation");
     }
-    plan = filter(plan, having, PlanNode.Filter.Clause.HAVING);
+    PlanNode plan = steps.finish();
+    List<Expression> items = steps.clauses().items();
+    List<Expression> order = steps.clauses().order();
+    List<Expression> limitBy = steps.clauses().limitBy();
 
-    ExpressionCompiler compiler = context.compiler(types);
+    ExpressionCompiler compiler = context.compiler(plan.types());
     addItems(items, compiler);
     List<Integer> orderColumns = hidden(order, "order", compiler);
     List<Integer> byColumns = hidden(limitBy, "by", compiler);
@@ -178,25 +205,75 @@ final class SelectAnalyzer {
     return items.size() < outputs.size() ? new PlanNode.Trim(plan, items.size()) : plan;
   }
 
-  /** The rows that pass SAMPLE, PREWHERE and WHERE. */
-  private PlanNode filtered(Relation from, Optional<Expression> sampled) {
-    Optional<Expression> prewhere = condition(select.prewhere(), "PREWHERE");
-    PlanNode rows;
-    if (select.finalRead()) {
-      rows = PlanNode.Read.of(from.merged(prewhere), fromName());
-    } else {
-      rows = from instanceof Source source ? PlanNode.Read.of(source, fromName()) : (PlanNode) from;
-      rows = filter(rows, prewhere, PlanNode.Filter.Clause.PREWHERE);
-    }
-    Optional<Expression> where = PlanNode.Filter.both(sampled, condition(select.where(), "WHERE"));
-    return filter(rows, where, PlanNode.Filter.Clause.WHERE);
+  /** The rows of the first table that pass PREWHERE. */
+  private PlanNode first(Relation from) {
+    return read(
+        from,
+        select.from().orElse(null),
+        select.finalRead(),
+        condition(select.prewhere(), "PREWHERE"));
   }
 
-  private String fromName() {
-    Select.Source from = select.from().orElse(null);
-    return from instanceof Select.Source.Function function
-        ? function.call().name()
-        : from instanceof Select.Source.Table table ? table.name().table() : "one";
+  /**
+   * @param written null where there is no FROM
+   */
+  private PlanNode read(
+      Relation from, Select.Source written, boolean finalRead, Optional<Expression> prewhere) {
+    String name =
+        written instanceof Select.Source.Function function
+            ? function.call().name()
+            : written instanceof Select.Source.Table table ? table.name().table() : "one";
+    if (from instanceof DistributedSource shards) {
+      return PlanNode.Read.of(
+          new ShardTableSource(context, shards, Trees.all(written, false, Optional.empty())), name);
+    }
+    if (finalRead) {
+      return PlanNode.Read.of(from.merged(prewhere), name);
+    }
+    PlanNode rows =
+        from instanceof Source source ? PlanNode.Read.of(source, name) : (PlanNode) from;
+    return filter(rows, prewhere, PlanNode.Filter.Clause.PREWHERE);
+  }
+
+  private PlanNode joined(PlanNode first) throws IOException {
+    JoinAnalyzer joins =
+        new JoinAnalyzer(context, (JoinedRelation) scope, names, new JoinedTables(), first);
+    shardJoins = Optional.of(joins.forShards());
+    return joins.analyze(select);
+  }
+
+  private final class JoinedTables implements JoinAnalyzer.Tables {
+    @Override
+    public Relation relation(Select.Source source) throws IOException {
+      return planner.relation(source, analysis);
+    }
+
+    @Override
+    public PlanNode rows(Relation relation, Join.Table join) {
+      if (relation instanceof DistributedSource shards) {
+        Select all = Trees.all(join.source(), join.finalRead(), join.sample());
+        return PlanNode.Read.of(new ShardTableSource(context, shards, all), "Distributed");
+      }
+      return filter(
+          read(relation, join.source(), join.finalRead(), Optional.empty()),
+          sampled(relation, join.sample(), new Names(relation, subqueries)),
+          PlanNode.Filter.Clause.WHERE);
+    }
+
+    @Override
+    public Select.Source selfContained(Select.Source source) {
+      if (source instanceof Select.Source.Subquery subquery) {
+        return new Select.Source.Subquery(planner.selfContained(subquery.body()), source.alias());
+      }
+      if (source instanceof Select.Source.Table table && table.name().database().isEmpty()) {
+        Query.Body all = Trees.all(table.name());
+        Query.Body contained = planner.selfContained(all);
+        return contained.equals(all)
+            ? source
+            : new Select.Source.Subquery(contained, source.alias());
+      }
+      return source;
+    }
   }
 
   private Optional<Expression> condition(Optional<Expression> written, String clause) {
@@ -205,23 +282,9 @@ final class SelectAnalyzer {
     return resolved;
   }
 
-  private static PlanNode filter(
+  static PlanNode filter(
       PlanNode input, Optional<Expression> condition, PlanNode.Filter.Clause clause) {
     return condition.isPresent() ? new PlanNode.Filter(input, condition.get(), clause) : input;
-  }
-
-  /**
-   * @param used the expressions over the groups, in the order in which they were rewritten
-   * @param types of the keys, then of the aggregate functions
-   */
-  private static PlanNode aggregate(
-      PlanNode input, List<Expression> keys, List<Expression> used, Map<String, DataType> types) {
-    Set<FunctionCall> calls = new LinkedHashSet<>();
-    used.forEach(expression -> collectAggregates(expression, calls));
-    List<OutputColumn> columns = new ArrayList<>();
-    types.forEach((name, type) -> columns.add(new OutputColumn(name, type)));
-    return new PlanNode.Aggregate(
-        input, keys, List.copyOf(calls), List.copyOf(columns), PlanNode.Aggregate.Method.ROWS);
   }
 
   /** Adds the calls of aggregate functions in an expression. */
@@ -233,24 +296,33 @@ final class SelectAnalyzer {
     }
   }
 
-  private void collectAliases(Relation source) {
+  private void collectAliases() {
     select.items().forEach(names::collect);
     select.prewhere().ifPresent(names::collect);
     select.where().ifPresent(names::collect);
     select.groupBy().forEach(names::collect);
     select.having().ifPresent(names::collect);
     select.orderBy().forEach(element -> names.collect(element.expression()));
-    planner.values(source).forEach(names::alias);
+    select.qualify().ifPresent(names::collect);
+    for (Join join : select.joins()) {
+      if (join instanceof Join.Table table) {
+        table.on().ifPresent(names::collect);
+      } else {
+        ((Join.Arrays) join).arrays().forEach(array -> names.collect(array.bare()));
+      }
+    }
+    select.windows().forEach(named -> names.window(named.name(), named.window()));
+    planner.values(scope).forEach(names::alias);
   }
 
   /** The condition by which SAMPLE chooses rows, and what {@code _sample_factor} is then. */
-  private Optional<Expression> sampled(Relation source) {
-    if (select.sample().isEmpty()) {
+  private Optional<Expression> sampled(Relation source, Optional<Select.Sample> sample, Names own) {
+    if (sample.isEmpty()) {
       return Optional.empty();
     }
-    Sampling sampling = Sampling.of(select.sample().get(), source.samplingKey());
+    Sampling sampling = Sampling.of(sample.get(), source.samplingKey());
     names.alias("_sample_factor", sampling.factor());
-    return sampling.condition(names, context.compiler(source.types()));
+    return sampling.condition(own, context.compiler(source.types()));
   }
 
   private List<Expression> order(List<Expression> items) {
@@ -261,7 +333,9 @@ final class SelectAnalyzer {
 
   private List<Expression> keys(List<Expression> items) {
     return select.groupByAll()
-        ? items.stream().filter(item -> !AggregatePlan.in(item)).toList()
+        ? items.stream()
+            .filter(item -> !AggregatePlan.in(item) && !WindowAnalyzer.in(item))
+            .toList()
         : select.groupBy().stream().map(key -> positional(key, items)).toList();
   }
 

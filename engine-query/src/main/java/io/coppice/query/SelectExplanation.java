@@ -3,13 +3,17 @@ package io.coppice.query;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.expression.Literal;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.scan.ScanReport;
+import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.explain.PlanStep;
 import io.coppice.query.explain.PlanTexts;
 import io.coppice.query.explain.PrewhereOrder;
+import io.coppice.query.plan.JoinCondition;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.ReadOrder;
+import io.coppice.query.settings.Settings;
 import io.coppice.query.shard.Trees;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -36,7 +40,6 @@ final class SelectExplanation {
   private final List<PlanNode> nodes = new ArrayList<>();
 
   private final List<SelectExplanation> inputs = new ArrayList<>();
-  private final Map<Expression, Expression> groupColumns = new HashMap<>();
   private final PlanTexts texts;
   private final Optional<ReadExplanation> read;
   private final boolean counting;
@@ -60,6 +63,9 @@ final class SelectExplanation {
     nodes.add(input);
     if (input instanceof PlanNode.Subquery subquery) {
       inputs.add(new SelectExplanation(context, subquery.input(), setNames));
+    } else if (input instanceof PlanNode.Join join) {
+      inputs.add(new SelectExplanation(context, join.left(), setNames));
+      inputs.add(new SelectExplanation(context, join.right(), setNames));
     } else if (input instanceof PlanNode.Union union) {
       for (PlanNode part : union.inputs()) {
         inputs.add(new SelectExplanation(context, part, setNames));
@@ -70,17 +76,16 @@ final class SelectExplanation {
             input instanceof PlanNode.Read from ? from.source().types() : input.types());
     this.texts = new PlanTexts(compiler, context.surroundings().zone().getId(), setNames);
     Optional<PlanNode.Aggregate> groups = find(PlanNode.Aggregate.class);
-    groups.ifPresent(this::nameGroupColumns);
-    this.counting = groups.filter(node -> node.onlyCounts(compiler)).isPresent();
+    this.counting = groups.filter(node -> !piped() && node.onlyCounts(compiler)).isPresent();
     this.itemCount = plan.columns().size();
     find(PlanNode.Project.class)
         .map(PlanNode.Project::expressions)
-        .orElseGet(
-            () -> plan.columns().stream().<Expression>map(c -> Identifier.of(c.name())).toList())
+        .orElseGet(() -> names(plan))
         .forEach(expression -> outputs.add(overInput(expression)));
     this.read =
         input instanceof PlanNode.Read from
-            ? Optional.of(new ReadExplanation(context, from, used(), counting, texts))
+            ? Optional.of(
+                new ReadExplanation(context, from, piped() ? names(from) : used(), counting, texts))
             : Optional.empty();
   }
 
@@ -88,23 +93,41 @@ final class SelectExplanation {
     return nodes.stream().filter(kind::isInstance).map(kind::cast).findFirst();
   }
 
-  private void nameGroupColumns(PlanNode.Aggregate groups) {
-    List<Expression> expressions = groups.expressions();
-    for (int i = 0; i < expressions.size(); i++) {
-      groupColumns.put(Identifier.of(groups.columns().get(i).name()), expressions.get(i));
-    }
+  private static List<Expression> names(PlanNode node) {
+    return node.columns().stream().<Expression>map(column -> Identifier.of(column.name())).toList();
   }
 
-  /** An expression over groups, with their keys and aggregate functions written out. */
+  /** Whether rows are joined, multiplied or extended before the columns are computed. */
+  private boolean piped() {
+    return nodes.stream()
+        .anyMatch(node -> PipelinePlanner.needs(node) || node instanceof PlanNode.Window);
+  }
+
+  /** An expression with its window functions, aggregate functions and keys written out. */
   private Expression overInput(Expression expression) {
-    return groupColumns.isEmpty()
-        ? expression
-        : Trees.replace(
-            expression,
-            part ->
-                part instanceof Identifier || !hasNames(part)
-                    ? Optional.of(groupColumns.getOrDefault(part, part))
-                    : Optional.empty());
+    Expression written = expression;
+    for (PlanNode node : nodes) {
+      if (node instanceof PlanNode.Aggregate groups) {
+        written = writtenOut(written, groups.columns(), groups.expressions());
+      } else if (node instanceof PlanNode.Extension more && !(node instanceof PlanNode.ArrayJoin)) {
+        written = writtenOut(written, more.made(), more.expressions());
+      }
+    }
+    return written;
+  }
+
+  private static Expression writtenOut(
+      Expression expression, List<OutputColumn> columns, List<Expression> values) {
+    Map<Expression, Expression> byColumn = new HashMap<>();
+    for (int i = 0; i < values.size(); i++) {
+      byColumn.put(Identifier.of(columns.get(i).name()), values.get(i));
+    }
+    return Trees.replace(
+        expression,
+        part ->
+            part instanceof Identifier || !hasNames(part)
+                ? Optional.of(byColumn.getOrDefault(part, part))
+                : Optional.empty());
   }
 
   /** Constants are left as they are, because a set is named by its identity. */
@@ -113,9 +136,12 @@ final class SelectExplanation {
   }
 
   private Optional<Expression> having() {
-    return find(PlanNode.Filter.class)
+    return nodes.stream()
+        .filter(PlanNode.Filter.class::isInstance)
+        .map(PlanNode.Filter.class::cast)
         .filter(filter -> filter.clause() == PlanNode.Filter.Clause.HAVING)
-        .map(filter -> overInput(filter.condition()));
+        .map(filter -> overInput(filter.condition()))
+        .findFirst();
   }
 
   /** What is computed of the rows that pass WHERE, in the order of the clauses. */
@@ -171,10 +197,16 @@ final class SelectExplanation {
   private PlanStep input(boolean indexes) {
     PlanNode input = nodes.get(nodes.size() - 1);
     if (input instanceof PlanNode.Read from) {
-      PlanStep step = read.orElseThrow().step(indexes, byPartition(), itemCount);
+      PlanStep step =
+          read.orElseThrow()
+              .step(indexes, byPartition(), piped() ? from.names().size() : itemCount);
       return from.order().map(order -> sorting(order, step)).orElse(step);
     }
     List<PlanStep> steps = inputs.stream().map(one -> one.step(indexes)).toList();
+    if (input instanceof PlanNode.Join join) {
+      return JoinExplanation.join(
+          join, JoinCondition.of(join, context::compiler), this::text, steps);
+    }
     return input instanceof PlanNode.Subquery
         ? steps.get(0)
         : new PlanStep(
@@ -184,13 +216,35 @@ final class SelectExplanation {
   /** 26.7 prints no projections. */
   private PlanStep step(PlanNode node, PlanStep input) {
     if (node instanceof PlanNode.Filter filter) {
-      boolean having = filter.clause() == PlanNode.Filter.Clause.HAVING;
+      boolean having =
+          filter.clause() == PlanNode.Filter.Clause.HAVING
+              || filter.clause() == PlanNode.Filter.Clause.QUALIFY;
       Expression condition = having ? overInput(filter.condition()) : filter.condition();
       return PlanStep.over(
-          input, having ? "Filter (HAVING)" : WHERE, "Filter column: " + text(condition));
+          input,
+          having ? "Filter (" + filter.clause() + ")" : WHERE,
+          "Filter column: " + text(condition));
     }
     if (node instanceof PlanNode.Aggregate groups) {
-      return aggregating(groups, input);
+      PlanStep step = aggregating(groups, input);
+      return groups.input() instanceof PlanNode.GroupingSets sets
+          ? JoinExplanation.subtotals(sets, this::text, step)
+          : step;
+    }
+    if (node instanceof PlanNode.ArrayJoin arrays) {
+      return JoinExplanation.arrays(arrays, this::text, input);
+    }
+    if (node instanceof PlanNode.Window window) {
+      return JoinExplanation.window(window, one -> text(overInput(one)), input);
+    }
+    if (node instanceof PlanNode.Totals totals) {
+      Literal mode = context.settings().get("totals_mode");
+      return PlanStep.over(
+          input,
+          "TotalsHaving",
+          "Filter column: "
+              + having().filter(one -> totals.counted().isPresent()).map(this::text).orElse(""),
+          "Mode: " + (mode == null ? "after_having_exclusive" : Settings.text(mode)));
     }
     if (node instanceof PlanNode.Distinct) {
       PlanStep step =
@@ -257,6 +311,7 @@ final class SelectExplanation {
 
   private boolean byPartition() {
     return find(PlanNode.Aggregate.class)
+        .filter(groups -> !piped())
         .flatMap(groups -> read.map(from -> from.byPartition(groups.keys())))
         .orElse(false);
   }
@@ -265,7 +320,14 @@ final class SelectExplanation {
     Set<FunctionCall> calls = new LinkedHashSet<>();
     used().forEach(expression -> SelectAnalyzer.collectAggregates(expression, calls));
     List<String> aggregates = calls.stream().map(this::text).distinct().toList();
-    List<String> details = new ArrayList<>(List.of("Keys: " + list(groups.keys())));
+    List<String> details =
+        new ArrayList<>(
+            List.of(
+                "Keys: "
+                    + list(
+                        groups.input() instanceof PlanNode.GroupingSets sets
+                            ? sets.expressions()
+                            : groups.keys())));
     if (!aggregates.isEmpty()) {
       details.add("Aggregates: " + String.join(", ", aggregates));
     }

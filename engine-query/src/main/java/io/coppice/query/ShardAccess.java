@@ -124,6 +124,11 @@ final class ShardAccess implements ShardFunctions.Environment, ShippedSets.Envir
   }
 
   @Override
+  public Rows runWhole(Query.Body query) throws IOException {
+    return QueryPlanner.of(context).plan(query);
+  }
+
+  @Override
   public Rows run(Query.Body query) throws IOException {
     Rows rows = QueryPlanner.of(context).plan(query);
     return new LimitByRows(

@@ -133,6 +133,11 @@ final class TableSource implements Source {
     return OptionalLong.of(rows);
   }
 
+  @Override
+  public OptionalLong estimatedRows() {
+    return OptionalLong.of(table.totals().rows());
+  }
+
   /** The granules of all parts. */
   long granuleCount() {
     return table.activeParts().stream()

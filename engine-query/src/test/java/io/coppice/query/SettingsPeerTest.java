@@ -95,11 +95,13 @@ class SettingsPeerTest {
   void otherValuesOfWhatIsNotServedAreRefusedByName() throws Exception {
     try (Engine engine = Engine.open(EngineConfig.at(directory))) {
       Session session = new Session(engine);
-      session.execute("SELECT 1 SETTINGS join_use_nulls = 0, optimize_read_in_order = 0").close();
+      session
+          .execute("SELECT 1 SETTINGS join_any_take_last_row = 0, optimize_read_in_order = 0")
+          .close();
       org.assertj.core.api.Assertions.assertThatThrownBy(
-              () -> session.execute("SELECT 1 SETTINGS join_use_nulls = 1"))
+              () -> session.execute("SELECT 1 SETTINGS join_any_take_last_row = 1"))
           .isInstanceOf(EngineException.class)
-          .hasMessageContaining("setting join_use_nulls = 1 is not supported");
+          .hasMessageContaining("setting join_any_take_last_row = 1 is not supported");
     }
   }
 }

@@ -27,6 +27,7 @@ final class Texts {
       while (result.next()) {
         writer.write(result.batch());
       }
+      result.totals().ifPresent(writer::totals);
     }
     String text = out.toString(StandardCharsets.UTF_8);
     return text.endsWith("\n") ? text.substring(0, text.length() - 1) : text;

@@ -97,6 +97,7 @@ final class ShardedRows {
           while (result.next()) {
             writer.write(result.batch());
           }
+          result.totals().ifPresent(writer::totals);
         }
       }
     }

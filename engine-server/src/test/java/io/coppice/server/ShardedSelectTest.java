@@ -234,6 +234,46 @@ class ShardedSelectTest {
   }
 
   @Test
+  void joinsSubtotalsAndWindowsEqualThoseOverOneTable() throws IOException {
+    assertThat(
+            differences(
+                List.of(
+                    "SELECT a.k, count(), sum(b.u8) FROM t AS a JOIN t AS b ON a.id = b.id + 1 WHERE b.s != '' GROUP BY a.k ORDER BY 1",
+                    "SELECT k, id, m FROM t GLOBAL LEFT JOIN (SELECT k, max(id) AS m FROM t WHERE k > 2 GROUP BY k) AS g USING k ORDER BY id LIMIT 9 SETTINGS join_use_nulls = 1",
+                    "SELECT count() FROM t GLOBAL CROSS JOIN numbers(3) AS two",
+                    "WITH q AS (SELECT number AS id FROM numbers(7)) SELECT * FROM t JOIN q USING id ORDER BY id",
+                    "SELECT number, s FROM numbers(9) AS l LEFT JOIN t ON number * 3 = id AND k > 0 ORDER BY 1",
+                    "SELECT count() FROM numbers(9) AS l, t WHERE id IN (SELECT number * 2 FROM numbers(10000))",
+                    "SELECT e, count() FROM t LEFT ARRAY JOIN arr AS e WHERE e != 1 GROUP BY e ORDER BY e",
+                    "SELECT id, arr FROM t ARRAY JOIN arr ORDER BY id, arr LIMIT 9",
+                    "SELECT arrayJoin(arr) AS x, uniqExact(k) FROM t GROUP BY x ORDER BY x",
+                    "SELECT k, b, sum(id), grouping(k, b) AS g FROM t GROUP BY CUBE(k, b) ORDER BY g, k, b",
+                    "SELECT k, avg(id) FROM t GROUP BY GROUPING SETS ((k), ()) ORDER BY 2, 1",
+                    "SELECT k, uniqExact(u8) FROM t GROUP BY k WITH TOTALS HAVING k > 3 ORDER BY k LIMIT 2",
+                    "SELECT id, sum(u8) OVER w, row_number() OVER w FROM t WINDOW w AS (PARTITION BY k ORDER BY id) ORDER BY id DESC LIMIT 5",
+                    "SELECT k, rank() OVER (ORDER BY sum(id)) FROM t GROUP BY k ORDER BY k")))
+        .isEmpty();
+    refused(ErrorCode.NOT_IMPLEMENTED, () -> ask("SELECT id FROM t QUALIFY rank() OVER () = 1"));
+  }
+
+  @Test
+  void aPlainJoinReadsEachShardsOwnTableAndAGlobalOneThatOfTheInitiator() throws IOException {
+    String join = "SELECT count() FROM t AS a %s JOIN %s AS b ON a.id = b.id + 1";
+    assertThat(ask(join.formatted("", "share.t"))).isEqualTo("0");
+    assertThat(ask(join.formatted("GLOBAL", "share.t"))).isEqualTo("667");
+    assertThat(ask(join.formatted("GLOBAL", "t"))).isEqualTo("1999");
+    refused(ErrorCode.DISTRIBUTED_IN_JOIN_SUBQUERY_DENIED, () -> ask(join.formatted("", "t")));
+    assertThat(ask(join.formatted("", "t") + " SETTINGS distributed_product_mode = 'local'"))
+        .isEqualTo("0");
+  }
+
+  @Test
+  void totalsComeOverHttp() {
+    assertThat(http(1).sql("SELECT number, count() FROM numbers(2) GROUP BY number WITH TOTALS"))
+        .isEqualTo("0\t1\n1\t1\n\n0\t2\n");
+  }
+
+  @Test
   void unusedShardsAreSkippedOnlyWhereTheFilterProvesIt() throws IOException {
     ask("SET optimize_skip_unused_shards = 1");
     for (String filter :

@@ -38,8 +38,8 @@ public final class KeyHashes {
     }
   }
 
-  /** The hashes of a block of rows, in an array that the next call uses again. */
-  long[] of(List<FieldVector> keys, int first, int size) {
+  /** The hashes of at most 1,024 rows, in an array that the next call uses again. */
+  public long[] of(List<FieldVector> keys, int first, int size) {
     long[] all = hashes;
     long[] one = column;
     Arrays.fill(all, 0, size, 0);

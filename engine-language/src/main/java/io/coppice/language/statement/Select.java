@@ -188,6 +188,17 @@ public record Select(
     /** The name that columns may be qualified by, if one was given. */
     Optional<String> alias();
 
+    /** The same source under an alias. */
+    default Source as(String name) {
+      Optional<String> alias = Optional.of(name);
+      if (this instanceof Table table) {
+        return new Table(table.name(), alias);
+      }
+      return this instanceof Function function
+          ? new Function(function.call(), alias)
+          : new Subquery(((Subquery) this).body(), alias);
+    }
+
     /** A table. */
     record Table(TableName name, Optional<String> alias) implements Source {}
 

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
@@ -48,6 +49,12 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
   private final Deque<CompletableFuture<S>> running = new ArrayDeque<>();
   private final ConcurrentLinkedDeque<GranuleReader> free = new ConcurrentLinkedDeque<>();
   private final ConcurrentLinkedDeque<GranuleReader> all = new ConcurrentLinkedDeque<>();
+  private Stage stage = (batch, to, stop) -> to.add(batch);
+
+  /** Whether the stage was given to these runs, which then close it. */
+  private boolean ownsStage;
+
+  private boolean staged;
   private int begun;
   private volatile boolean stopped;
   private boolean closed;
@@ -111,6 +118,30 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
     return runs;
   }
 
+  /** Work between the scan and the sinks, on the threads of the runs. */
+  public interface Stage extends AutoCloseable {
+    /** Gets ready, on the thread that takes the runs. */
+    default void prepare() throws IOException {}
+
+    /**
+     * Gives a sink what comes of a batch, which is borrowed.
+     *
+     * @param stopped whether nobody wants the run any more
+     */
+    void add(VectorSchemaRoot batch, BatchSink to, BooleanSupplier stopped) throws IOException;
+
+    @Override
+    default void close() throws IOException {}
+  }
+
+  /** Puts a stage before the sinks, before any run has begun. It is taken over. */
+  public Runs<S> through(Stage given) {
+    stage = given;
+    staged = true;
+    ownsStage = true;
+    return this;
+  }
+
   /** How many runs there are. */
   public int count() {
     return runs.size();
@@ -127,23 +158,30 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
     stop();
     Closing.all(List.copyOf(all));
     all.clear();
-    return new Runs<>(
-        allocator.newChildAllocator("scan", 0, Long.MAX_VALUE),
-        () -> {},
-        schema,
-        readers,
-        others,
-        tasks,
-        runBatches,
-        executor,
-        ahead,
-        chosen);
+    Runs<T> anew =
+        new Runs<>(
+            allocator.newChildAllocator("scan", 0, Long.MAX_VALUE),
+            () -> {},
+            schema,
+            readers,
+            others,
+            tasks,
+            runBatches,
+            executor,
+            ahead,
+            chosen);
+    anew.stage = stage;
+    anew.staged = staged;
+    return anew;
   }
 
   /** What the next run's batches went into; the caller closes it. Empty at the end. */
   public Optional<S> next() throws IOException {
     if (stopped) {
       throw new IllegalStateException("the scan is closed");
+    }
+    if (begun == 0) {
+      stage.prepare();
     }
     while (running.size() < (executor.isPresent() ? ahead : 1) && begun < runs.size()) {
       int run = begun++;
@@ -163,7 +201,7 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
   private S work(int number) {
     List<GranuleReader.Task> run = runs.get(number);
     S sink = sinks.get();
-    Map<String, CodedColumn> coded = sink.coded();
+    Map<String, CodedColumn> coded = staged ? Map.of() : sink.coded();
     List<Field> fields =
         schema.getFields().stream().filter(f -> !coded.containsKey(f.getName())).toList();
     List<FieldVector> vectors = fields.stream().map(f -> f.createVector(allocator)).toList();
@@ -181,7 +219,7 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
             break;
           }
           if (reader.fill(task, root, coded) > 0) {
-            sink.add(root);
+            stage.add(root, sink, () -> stopped);
           }
         }
       } finally {
@@ -233,6 +271,9 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
     closed = true;
     stop();
     List<AutoCloseable> owned = new ArrayList<>(all);
+    if (ownsStage) {
+      owned.add(stage);
+    }
     owned.add(lease);
     owned.add(allocator);
     Closing.all(owned);

@@ -20,6 +20,9 @@ public interface BatchWriter extends AutoCloseable {
   /** Writes the rows of a batch, which has the schema that the writer was opened with. */
   void write(VectorSchemaRoot batch) throws IOException;
 
+  /** Takes the row of WITH TOTALS, behind all others. Formats without a place for it ignore it. */
+  default void totals(VectorSchemaRoot row) {}
+
   /**
    * Says what some formats tell about the whole result, before {@link #close}.
    *

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Field;
 import org.apache.arrow.vector.types.pojo.Schema;
 
@@ -19,6 +20,8 @@ import org.apache.arrow.vector.types.pojo.Schema;
 final class JsonWholeWriter extends RowTextWriter {
   private final List<byte[]> keys = new ArrayList<>();
   private final List<JsonValues> values = new ArrayList<>();
+  private final List<JsonValues> totalValues = new ArrayList<>();
+  private final TextBuffer totals = new TextBuffer();
   private final boolean compact;
   private final FormatSettings settings;
   private Optional<Statistics> statistics = Optional.empty();
@@ -48,6 +51,7 @@ final class JsonWholeWriter extends RowTextWriter {
               : compact
                   ? JsonValues.plain(type, options)
                   : JsonValues.indented(type, options, "\t", 3));
+      totalValues.add(texts ? JsonValues.texts(type, options) : JsonValues.plain(type, options));
     }
     buffer.put("\n\t],\n\n\t\"data\":\n\t[\n");
     flush();
@@ -74,13 +78,32 @@ final class JsonWholeWriter extends RowTextWriter {
   }
 
   @Override
+  public void totals(VectorSchemaRoot row) {
+    totals.put(compact ? "\t\"totals\": [" : "\t\"totals\":\n\t{\n");
+    for (int i = 0; i < totalValues.size(); i++) {
+      if (i > 0) {
+        totals.put(compact ? ", " : ",\n");
+      }
+      if (!compact) {
+        totals.put("\t\t");
+        totals.put(keys.get(i), 0, keys.get(i).length);
+        totals.put(": ");
+      }
+      totalValues.get(i).append(row.getVector(i), 0, totals);
+    }
+    totals.put(compact ? "],\n\n" : "\n\t},\n\n");
+  }
+
+  @Override
   public void finish(Statistics given) {
     statistics = Optional.of(given);
   }
 
   @Override
   void end() {
-    buffer.put("\n\t],\n\n\t\"rows\": ");
+    buffer.put("\n\t],\n\n");
+    buffer.put(totals.array(), 0, totals.size());
+    buffer.put("\t\"rows\": ");
     buffer.putLong(rows());
     if (statistics.isPresent() && statistics.get().rowsBeforeLimit().isPresent()) {
       buffer.put(",\n\n\t\"rows_before_limit_at_least\": ");

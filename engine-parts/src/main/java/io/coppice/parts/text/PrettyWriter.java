@@ -152,6 +152,25 @@ final class PrettyWriter implements BatchWriter {
     }
   }
 
+  @Override
+  public void totals(VectorSchemaRoot row) {
+    endTable();
+    put("\nTotals:\n");
+    write(row);
+  }
+
+  private void endTable() {
+    if (rows > 0) {
+      List<byte[][]> shown = new ArrayList<>(first);
+      shown.addAll(last);
+      table(shown);
+    }
+    first.clear();
+    last.clear();
+    rows = 0;
+    gap = false;
+  }
+
   private boolean gap;
 
   private void cutOne() {
@@ -170,11 +189,7 @@ final class PrettyWriter implements BatchWriter {
 
   @Override
   public void close() throws IOException {
-    if (rows > 0) {
-      List<byte[][]> shown = new ArrayList<>(first);
-      shown.addAll(last);
-      table(shown);
-    }
+    endTable();
     buffer.writeTo(out);
     buffer.clear();
     out.flush();

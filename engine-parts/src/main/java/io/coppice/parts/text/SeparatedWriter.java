@@ -10,6 +10,7 @@ import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Field;
 import org.apache.arrow.vector.types.pojo.Schema;
 
@@ -86,6 +87,12 @@ final class SeparatedWriter extends RowTextWriter {
       ValueText.appendString(bytes, 0, bytes.length, style, buffer);
     }
     buffer.put(lineEnd);
+  }
+
+  @Override
+  public void totals(VectorSchemaRoot row) {
+    buffer.put('\n');
+    row(row.getFieldVectors(), 0);
   }
 
   @Override

@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Field;
 import org.apache.arrow.vector.types.pojo.Schema;
 
@@ -54,6 +55,19 @@ final class VerticalWriter extends RowTextWriter {
         "─".repeat(Long.toString(rows() + 2).length() + 5).getBytes(StandardCharsets.UTF_8);
     buffer.put(line, 0, line.length);
     buffer.put('\n');
+    values(vectors, row);
+  }
+
+  @Override
+  public void totals(VectorSchemaRoot row) {
+    end();
+    cut = false;
+    byte[] headline = "\n\nTotals:\n───────\n".getBytes(StandardCharsets.UTF_8);
+    buffer.put(headline, 0, headline.length);
+    values(row.getFieldVectors(), 0);
+  }
+
+  private void values(List<FieldVector> vectors, int row) {
     for (int i = 0; i < texts.size(); i++) {
       buffer.put(names.get(i), 0, names.get(i).length);
       int before = buffer.size();

@@ -42,6 +42,9 @@ public final class ColumnNames {
           + of(lambda.body())
           + ")";
     }
+    if (expression instanceof Expression.Over over) {
+      return of(over.function()) + " OVER " + over.window().text(ColumnNames::of);
+    }
     return expression.text();
   }
 

@@ -42,6 +42,7 @@ public final class GroupRows implements Rows {
   }
 
   private final States from;
+  private final List<Aggregate> aggregates;
   private final List<OutputColumn> columns = new ArrayList<>();
   private Optional<GroupStates> states = Optional.empty();
   private Schema schema;
@@ -50,6 +51,7 @@ public final class GroupRows implements Rows {
 
   public GroupRows(States from, List<OutputColumn> keyColumns, List<Aggregate> aggregates) {
     this.from = from;
+    this.aggregates = List.copyOf(aggregates);
     columns.addAll(keyColumns);
     for (Aggregate aggregate : aggregates) {
       columns.add(new OutputColumn(aggregate.name(), aggregate.function().type()));
@@ -95,6 +97,15 @@ public final class GroupRows implements Rows {
     schema = schema == null ? Batches.schema(columns) : schema;
     batch = Batches.of(schema, states.get().finish(), states.get().count());
     return true;
+  }
+
+  List<Aggregate> aggregates() {
+    return aggregates;
+  }
+
+  /** The states of the groups of the present batch. */
+  GroupStates states() {
+    return states.orElseThrow();
   }
 
   @Override

@@ -171,7 +171,8 @@ public final class GroupStates implements BatchSink {
     }
   }
 
-  private void merge(GroupStates other, int[] mapping) {
+  /** Adds each group of other states to the group here that the mapping names, or to none at -1. */
+  void merge(GroupStates other, int[] mapping) {
     for (int i = 0; i < states.size(); i++) {
       states.get(i).merge(other.states.get(i), mapping, count());
     }

@@ -2,6 +2,7 @@ package io.coppice.query.exec;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
@@ -44,6 +45,11 @@ public final class NamedRows implements Rows {
   public VectorSchemaRoot batch() {
     VectorSchemaRoot batch = from.batch();
     return Batches.of(schema, batch.getFieldVectors(), batch.getRowCount());
+  }
+
+  @Override
+  public Optional<Rows> totals() throws IOException {
+    return from.totals().map(row -> new NamedRows(row, columns));
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
 import java.util.List;
@@ -49,6 +50,14 @@ final class RowBuffer implements AutoCloseable {
       Gather.append(block.vectors().get(i), chosen, 0, count, vectors().get(i), rows);
     }
     appended(block, count);
+  }
+
+  /** Adds a row of default values. */
+  void appendDefault() {
+    for (int i = 0; i < columns.size(); i++) {
+      Defaults.of(columns.get(i).type()).appendMissing(vectors().get(i), rows, 1);
+    }
+    rows++;
   }
 
   private void appended(Block from, int count) {

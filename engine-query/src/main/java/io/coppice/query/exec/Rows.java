@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** A link in the chain that a query is: batches one after the other. Confined to one thread. */
@@ -16,6 +17,14 @@ public interface Rows extends AutoCloseable {
 
   /** The batch moved to; it stays owned here and is valid until the next call of next. */
   VectorSchemaRoot batch();
+
+  /**
+   * The row of WITH TOTALS, asked once behind the last batch. Only the chain of a whole query has
+   * it. The caller closes it before the chain.
+   */
+  default Optional<Rows> totals() throws IOException {
+    return Optional.empty();
+  }
 
   @Override
   void close() throws IOException;

@@ -9,6 +9,7 @@ final class FilterPushdown implements Rule {
   public PlanNode apply(PlanNode node) {
     if (!(node instanceof PlanNode.Filter filter
         && filter.clause() != PlanNode.Filter.Clause.HAVING
+        && filter.clause() != PlanNode.Filter.Clause.QUALIFY
         && filter.input() instanceof PlanNode.Read read)) {
       return node;
     }

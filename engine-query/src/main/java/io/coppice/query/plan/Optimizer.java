@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
-/** Applies the rules to a plan, each once and from the leaves up. */
+/** Rewrites the joins of a plan. Then applies the rules, each once and from the leaves up. */
 public final class Optimizer {
   private Optimizer() {}
 
@@ -27,7 +27,7 @@ public final class Optimizer {
             new LimitPushdown(),
             new ReadSizes(),
             new ColumnPruning());
-    PlanNode plan = analyzed;
+    PlanNode plan = JoinRewrite.of(analyzed);
     for (Rule rule : rules) {
       plan = rewrite(plan, rule);
     }

@@ -2,6 +2,9 @@ package io.coppice.query.plan;
 
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.statement.Join.Kind;
+import io.coppice.language.statement.Join.Strictness;
+import io.coppice.language.statement.Select;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
@@ -119,7 +122,8 @@ public sealed interface PlanNode {
     public enum Clause {
       PREWHERE,
       WHERE,
-      HAVING
+      HAVING,
+      QUALIFY
     }
 
     /** The conjunction of the conditions that are present. */
@@ -267,6 +271,159 @@ public sealed interface PlanNode {
     @Override
     public PlanNode withInputs(UnaryOperator<PlanNode> change) {
       return new Union(inputs.stream().map(change).toList(), columns);
+    }
+  }
+
+  /**
+   * Columns under other names or of other types. Unlike a {@link Project} it ends no SELECT, so
+   * filters pass it and its unused columns are dropped.
+   */
+  record Compute(PlanNode input, List<OutputColumn> columns, List<Expression> expressions)
+      implements Unary {
+    /** The columns of a node as they are. */
+    public static Compute of(PlanNode input) {
+      List<OutputColumn> columns =
+          input.types().entrySet().stream()
+              .map(one -> new OutputColumn(one.getKey(), one.getValue()))
+              .toList();
+      return new Compute(
+          input,
+          columns,
+          columns.stream().<Expression>map(one -> Expression.Identifier.of(one.name())).toList());
+    }
+
+    @Override
+    public PlanNode withInputs(UnaryOperator<PlanNode> change) {
+      return new Compute(change.apply(input), columns, expressions);
+    }
+  }
+
+  /**
+   * Pairs of rows. No column of one input has the name of a column of the other.
+   *
+   * @param kind INNER, LEFT, RIGHT or FULL
+   * @param conditions what a pair must fulfil; none for a cross join
+   * @param filled left columns that take the value of a right one where there is no left row
+   * @param columns of the inputs; with {@code join_use_nulls} they may have become Nullable
+   */
+  record Join(
+      PlanNode left,
+      PlanNode right,
+      Kind kind,
+      Strictness strictness,
+      List<Expression> conditions,
+      Map<String, String> filled,
+      List<OutputColumn> columns)
+      implements PlanNode {
+    /** All pairs that fulfil the conditions, with all columns. */
+    static Join inner(PlanNode left, PlanNode right, List<Expression> conditions) {
+      List<OutputColumn> columns =
+          Stream.concat(left.columns().stream(), right.columns().stream()).toList();
+      return new Join(left, right, Kind.INNER, Strictness.ALL, conditions, Map.of(), columns);
+    }
+
+    @Override
+    public PlanNode withInputs(UnaryOperator<PlanNode> change) {
+      return new Join(
+          change.apply(left), change.apply(right), kind, strictness, conditions, filled, columns);
+    }
+  }
+
+  /** A node that gives some columns of its input, and then columns of its own. */
+  sealed interface Extension extends Unary {
+    /** The columns that it makes, which are its last. */
+    List<OutputColumn> made();
+
+    /** The columns of the input that it gives. */
+    List<OutputColumn> kept();
+
+    /** All that it computes over the input. */
+    List<Expression> expressions();
+
+    /** The same node over another input, of which it gives these columns. */
+    Extension over(PlanNode other, List<OutputColumn> keeping);
+
+    @Override
+    default List<OutputColumn> columns() {
+      return Stream.concat(kept().stream(), made().stream()).toList();
+    }
+
+    @Override
+    default PlanNode withInputs(UnaryOperator<PlanNode> change) {
+      return over(change.apply(input()), kept());
+    }
+  }
+
+  /**
+   * A row for each element of arrays of equal sizes.
+   *
+   * @param made the element of each array
+   * @param expressions the arrays
+   * @param left whether a row with empty arrays is kept
+   */
+  record ArrayJoin(
+      PlanNode input,
+      List<OutputColumn> kept,
+      List<OutputColumn> made,
+      List<Expression> expressions,
+      boolean left)
+      implements Extension {
+    @Override
+    public Extension over(PlanNode other, List<OutputColumn> keeping) {
+      return new ArrayJoin(other, keeping, made, expressions, left);
+    }
+  }
+
+  /**
+   * Each row once for each grouping set, for the aggregation above.
+   *
+   * @param made each key, with its default value in the sets that lack it; then the set's number
+   * @param expressions the keys
+   * @param sets the places of each set's keys; sets are numbered from 1
+   */
+  record GroupingSets(
+      PlanNode input,
+      List<OutputColumn> kept,
+      List<OutputColumn> made,
+      List<Expression> expressions,
+      List<List<Integer>> sets,
+      Select.Subtotals.Kind kind)
+      implements Extension {
+    @Override
+    public Extension over(PlanNode other, List<OutputColumn> keeping) {
+      return new GroupingSets(other, keeping, made, expressions, sets, kind);
+    }
+  }
+
+  /**
+   * Rows with the values of window functions, sorted by partition and order.
+   *
+   * @param made the value of each call
+   * @param calls which differ in their frames at most
+   */
+  record Window(
+      PlanNode input, List<OutputColumn> kept, List<OutputColumn> made, List<Expression.Over> calls)
+      implements Extension {
+    @Override
+    public List<Expression> expressions() {
+      return List.copyOf(calls);
+    }
+
+    @Override
+    public Extension over(PlanNode other, List<OutputColumn> keeping) {
+      return new Window(other, keeping, made, calls);
+    }
+  }
+
+  /**
+   * The groups of an {@link Aggregate}, and apart from them the row of WITH TOTALS.
+   *
+   * @param counted the groups that count for that row, where not all do
+   */
+  record Totals(PlanNode input, Optional<Expression> counted) implements Unary {
+    @Override
+    public PlanNode withInputs(UnaryOperator<PlanNode> change) {
+      return new Totals(change.apply(input), counted);
     }
   }
 }

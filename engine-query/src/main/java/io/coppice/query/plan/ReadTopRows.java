@@ -1,9 +1,5 @@
 package io.coppice.query.plan;
 
-import io.coppice.language.expression.Expression;
-import io.coppice.language.expression.Expression.FunctionCall;
-import io.coppice.parts.expression.ExpressionCompiler;
-
 /**
  * Moves a sort with a small limit into the scan of a table. The scan then reads the other columns,
  * and the projection computes its items, only for the rows that win.
@@ -20,14 +16,8 @@ final class ReadTopRows implements Rule {
             && sort.input() instanceof PlanNode.Project project
             && project.input() instanceof PlanNode.Read read
             && read.source().storedTable().isPresent()
-            && project.expressions().stream().allMatch(ReadTopRows::deterministic)
+            && project.expressions().stream().allMatch(Expressions::deterministic)
         ? project.withInputs(old -> read.ordered(ReadOrder.of(sort, project)))
         : node;
-  }
-
-  private static boolean deterministic(Expression expression) {
-    return (!(expression instanceof FunctionCall call)
-            || ExpressionCompiler.deterministic(ExpressionCompiler.canonicalName(call.name())))
-        && expression.children().stream().allMatch(ReadTopRows::deterministic);
   }
 }

@@ -24,6 +24,11 @@ public interface Source extends Relation, AutoCloseable {
     return OptionalLong.empty();
   }
 
+  /** About how many rows there are, by which joins are ordered. */
+  default OptionalLong estimatedRows() {
+    return rowCount();
+  }
+
   /** Whether the metadata of parts may answer an aggregation, so that no data is read. */
   default boolean summarizes(
       Optional<Expression> filter, List<Expression> keys, List<FunctionCall> calls) {

@@ -5,6 +5,7 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Select;
 import io.coppice.parts.aggregate.AggregateFunctions;
+import io.coppice.query.plan.Expressions;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -47,6 +48,12 @@ public record ResolvedSelect(
     } else {
       expression.children().forEach(child -> collect(child, to));
     }
+  }
+
+  /** Whether it has a window function, which must see the rows of all shards. */
+  public boolean windowed() {
+    return projected().stream()
+        .anyMatch(one -> Expressions.any(one, Expression.Over.class::isInstance));
   }
 
   boolean grouped() {

@@ -28,6 +28,7 @@ import java.util.stream.Collectors;
  *       limits as far as its own rows allow.
  *   <li>With aggregation it sends a state for each group and function.
  *   <li>If a function has no state that both sides read, it sends keys and arguments row by row.
+ *   <li>Subtotals, totals and window functions are computed over the rows of all shards.
  * </ul>
  *
  * @param merge has no FROM; its columns are the items of {@code shard}
@@ -44,7 +45,9 @@ public record SelectSplit(Select shard, Select merge) {
   public static SelectSplit of(
       ResolvedSelect query, Select.Source from, ExpressionCompiler compiler, boolean classic) {
     if (!query.grouped()) {
-      return sorting(query, ShardSelect.leading(query, from, false, false), true);
+      return query.windowed()
+          ? byColumns(query, from)
+          : sorting(query, ShardSelect.leading(query, from, false, false), true);
     }
     Map<FunctionCall, PartialAggregate> partial = new LinkedHashMap<>();
     for (FunctionCall call : query.aggregates()) {
@@ -69,6 +72,13 @@ public record SelectSplit(Select shard, Select merge) {
    */
   public static SelectSplit withoutMerge(
       ResolvedSelect query, Select.Source from, boolean sortsAll) {
+    if (query.windowed()
+        || query.written().withTotals()
+        || query.written().subtotals().isPresent()) {
+      throw new EngineException(
+          ErrorCode.NOT_IMPLEMENTED,
+          "distributed_group_by_no_merge is not supported with windows, totals or subtotals");
+    }
     if (query.distinctIsAmbiguous() || (!sortsAll && query.offset() > 0)) {
       throw new EngineException(
           ErrorCode.NOT_IMPLEMENTED,
@@ -86,6 +96,29 @@ public record SelectSplit(Select shard, Select merge) {
   private static SelectSplit sorting(ResolvedSelect query, ShardSelect shard, boolean limitsBy) {
     return new SelectSplit(
         shard.select(), merge(query, shard::column, List.of(), Optional.empty(), limitsBy));
+  }
+
+  /** The shards send the columns of the rows that pass the filters. */
+  private static SelectSplit byColumns(ResolvedSelect query, Select.Source from) {
+    Set<String> names = new TreeSet<>();
+    query.projected().forEach(one -> one.collectNames(names));
+    List<Expression> wanted = new ArrayList<>();
+    query.projected().forEach(one -> collectColumns(one, names, wanted));
+    ShardSelect shard = ShardSelect.filtered(query, from, wanted);
+    UnaryOperator<Expression> sent =
+        one ->
+            Trees.replace(
+                one,
+                part -> wanted.contains(part) ? Optional.of(shard.column(part)) : Optional.empty());
+    return new SelectSplit(shard.select(), merge(query, sent, List.of(), Optional.empty(), true));
+  }
+
+  private static void collectColumns(
+      Expression expression, Set<String> names, List<Expression> to) {
+    if (expression instanceof Identifier column && names.contains(column.name())) {
+      to.add(column);
+    }
+    expression.children().forEach(child -> collectColumns(child, names, to));
   }
 
   private static SelectSplit byRows(ResolvedSelect query, Select.Source from) {
@@ -165,7 +198,7 @@ public record SelectSplit(Select shard, Select merge) {
         Optional.empty(),
         keys,
         false,
-        false,
+        query.written().withTotals(),
         having,
         query.orderBy(notPositional),
         false,
@@ -173,6 +206,10 @@ public record SelectSplit(Select shard, Select merge) {
         ResolvedSelect.number(query.limit(), Long.MAX_VALUE),
         ResolvedSelect.number(query.offset(), 0),
         query.written().withTies(),
-        Map.of());
+        Map.of(),
+        List.of(),
+        query.written().subtotals(),
+        List.of(),
+        Optional.empty());
   }
 }

@@ -9,6 +9,8 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Expression.Subquery;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Join;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
@@ -33,8 +35,8 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
  * The subqueries of IN in a shard's SELECT. A plain one is sent as text and runs on each shard,
- * over that shard's tables. A GLOBAL one runs here once, and its rows go to each shard as an
- * external table. Confined to one thread; the owner closes it.
+ * over that shard's tables. So does the right side of a join. A GLOBAL one runs here once, and its
+ * rows go to each shard as an external table. Confined to one thread; the owner closes it.
  */
 public final class ShippedSets implements AutoCloseable {
   private static final Map<String, String> PLAIN =
@@ -59,8 +61,13 @@ public final class ShippedSets implements AutoCloseable {
 
     Optional<Storage> storage(TableName table);
 
-    /** The rows of a query; the caller closes them. */
+    /** The distinct rows of a query; the caller closes them. */
     Rows run(Query.Body query) throws IOException;
+
+    /** The same with repeated rows, where {@link #run} leaves them out. */
+    default Rows runWhole(Query.Body query) throws IOException {
+      return run(query);
+    }
   }
 
   public ShippedSets(
@@ -81,6 +88,36 @@ public final class ShippedSets implements AutoCloseable {
     return Trees.withExpressions(select, one -> Trees.replace(one, this::shipped));
   }
 
+  /**
+   * A join as it is sent. Reads its right side if it is GLOBAL.
+   *
+   * @param columns of the right side that are used
+   */
+  public Join.Table prepare(Join.Table join, List<String> columns) {
+    needsThisServer = join.global() || settings.flag("prefer_global_in_and_join");
+    Select.Source source = needsThisServer ? join.source() : qualified(join.source(), Set.of());
+    if (!needsThisServer) {
+      return join.withSource(source);
+    }
+    List<Expression> items =
+        columns.isEmpty()
+            ? List.of(Literal.IntegerLiteral.of(1))
+            : columns.stream().<Expression>map(Identifier::of).toList();
+    String name =
+        table(
+            Trees.select(items, join.source(), join.finalRead(), join.sample()),
+            Optional.of(columns));
+    return new Join.Table(
+        join.kind(),
+        join.strictness(),
+        false,
+        new Select.Source.Table(TableName.of(name), source.alias()),
+        false,
+        Optional.empty(),
+        join.on(),
+        join.using());
+  }
+
   private Optional<Expression> shipped(Expression part) {
     if (!(part instanceof FunctionCall call && PLAIN.containsKey(call.name()))
         || !(call.arguments().get(1) instanceof Subquery subquery)) {
@@ -90,7 +127,10 @@ public final class ShippedSets implements AutoCloseable {
     needsThisServer =
         call.name().startsWith("global") || settings.flag("prefer_global_in_and_join");
     Query.Body qualified = needsThisServer ? body : qualified(body, Set.of());
-    Expression set = needsThisServer ? Identifier.of(table(body)) : new Subquery(qualified, false);
+    Expression set =
+        needsThisServer
+            ? Identifier.of(names.computeIfAbsent(body, one -> table(one, Optional.empty())))
+            : new Subquery(qualified, false);
     return Optional.of(
         FunctionCall.of(
             PLAIN.get(call.name()), Trees.replace(call.arguments().get(0), this::shipped), set));
@@ -196,7 +236,7 @@ public final class ShippedSets implements AutoCloseable {
     if (mode.equals("deny")) {
       throw EngineException.of(
           ErrorCode.DISTRIBUTED_IN_JOIN_SUBQUERY_DENIED,
-          "every shard would query the Distributed table %s again; write GLOBAL IN, name the"
+          "every shard would query the Distributed table %s again; write GLOBAL, name the"
               + " shards' own table, or set distributed_product_mode",
           full.text());
     }
@@ -207,29 +247,32 @@ public final class ShippedSets implements AutoCloseable {
         : new Select.Source.Table(full, table.alias());
   }
 
-  /** The name of the external table that holds the distinct rows of a query. */
-  private String table(Query.Body query) {
-    if (!names.containsKey(query)) {
-
-      String name = "_data_coppice_" + (names.size() + 1);
-      names.put(query, name);
-      tables.put(name, new ArrayList<>());
-      try (Rows rows = environment.run(query)) {
-        collect(rows, tables.get(name));
-      } catch (IOException e) {
-        throw new EngineException(
-            ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR, "a subquery can't be read: " + e, e);
-      }
+  /**
+   * The name of a new external table that holds the rows of a query.
+   *
+   * @param named the names of its columns, where they matter
+   */
+  private String table(Query.Body query, Optional<List<String>> named) {
+    String name = "_data_coppice_" + (tables.size() + 1);
+    tables.put(name, new ArrayList<>());
+    try (Rows rows = named.isPresent() ? environment.runWhole(query) : environment.run(query)) {
+      collect(rows, named.orElse(List.of()), tables.get(name));
+    } catch (IOException e) {
+      throw new EngineException(
+          ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR, "a subquery can't be read: " + e, e);
     }
-    return names.get(query);
+    return name;
   }
 
-  private void collect(Rows all, List<VectorSchemaRoot> to) throws IOException {
+  private void collect(Rows all, List<String> named, List<VectorSchemaRoot> to) throws IOException {
     List<OutputColumn> columns =
         IntStream.range(0, all.columns().size())
-            .mapToObj(i -> new OutputColumn("c" + (i + 1), all.columns().get(i).type()))
+            .mapToObj(
+                i ->
+                    new OutputColumn(
+                        i < named.size() ? named.get(i) : "c" + (i + 1),
+                        all.columns().get(i).type()))
             .toList();
-
     to.add(
         VectorSchemaRoot.create(
             Batches.schema(columns), allocator)); // the columns, if no row comes
@@ -255,7 +298,10 @@ public final class ShippedSets implements AutoCloseable {
     long most = settings.number(limit);
     if (most > 0 && amount > most) {
       throw EngineException.of(
-          ErrorCode.SET_SIZE_LIMIT_EXCEEDED, "the set of GLOBAL IN exceeds %s = %d", limit, most);
+          ErrorCode.SET_SIZE_LIMIT_EXCEEDED,
+          "the right side of GLOBAL IN or JOIN exceeds %s = %d",
+          limit,
+          most);
     }
   }
 

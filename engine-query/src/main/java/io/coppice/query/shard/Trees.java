@@ -6,6 +6,7 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Expression.Lambda;
 import io.coppice.language.expression.Expression.Parenthesized;
+import io.coppice.language.statement.Join;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
@@ -57,6 +58,39 @@ public final class Trees {
         false,
         List.of(new Expression.Asterisk()),
         new Select.Source.Table(table, Optional.empty()));
+  }
+
+  /** {@code SELECT *} from a source, with FINAL and SAMPLE. */
+  public static Select all(Select.Source from, boolean finalRead, Optional<Select.Sample> sample) {
+    return select(List.of(new Expression.Asterisk()), from, finalRead, sample);
+  }
+
+  /** A SELECT with no other clause than FINAL and SAMPLE. */
+  static Select select(
+      List<Expression> items,
+      Select.Source from,
+      boolean finalRead,
+      Optional<Select.Sample> sample) {
+    return new Select(
+        List.of(),
+        false,
+        items,
+        Optional.of(from),
+        finalRead,
+        sample,
+        Optional.empty(),
+        Optional.empty(),
+        List.of(),
+        false,
+        false,
+        Optional.empty(),
+        List.of(),
+        false,
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        false,
+        Map.of());
   }
 
   /** A query after those elements of a WITH whose names occur in it, or in another that does. */
@@ -154,16 +188,25 @@ public final class Trees {
 
   /** A SELECT that reads something else. */
   static Select withSource(Select select, List<Select.With> with, Optional<Select.Source> from) {
-    return withSource(select, with, from, true);
+    return withSource(select, with, from, true, select.joins());
+  }
+
+  /** A SELECT with other joins. */
+  public static Select withJoins(Select select, List<Join> joins) {
+    return withSource(select, select.with(), select.from(), true, joins);
   }
 
   /** A SELECT without FROM, FINAL and SAMPLE, for a source that the planner is handed. */
   public static Select withoutSource(Select select) {
-    return withSource(select, select.with(), Optional.empty(), false);
+    return withSource(select, select.with(), Optional.empty(), false, select.joins());
   }
 
   private static Select withSource(
-      Select select, List<Select.With> with, Optional<Select.Source> from, boolean modifiers) {
+      Select select,
+      List<Select.With> with,
+      Optional<Select.Source> from,
+      boolean modifiers,
+      List<Join> joins) {
     return new Select(
         with,
         select.distinct(),
@@ -184,7 +227,7 @@ public final class Trees {
         select.offset(),
         select.withTies(),
         select.settings(),
-        select.joins(),
+        joins,
         select.subtotals(),
         select.windows(),
         select.qualify());

@@ -222,6 +222,7 @@ final class QueryCall {
         resultRows.add(result.batch().getRowCount());
         writer.write(result.batch());
       }
+      result.totals().ifPresent(writer::totals);
       writer.finish(
           new BatchWriter.Statistics(
               elapsedNanos() / 1e9,

@@ -263,6 +263,10 @@ final class NativeQuery implements AutoCloseable {
       bytes += batch.getFieldVectors().stream().mapToLong(FieldVector::getBufferSize).sum();
       watch();
     }
+    Optional<VectorSchemaRoot> totals = result.totals();
+    if (totals.isPresent()) {
+      send(() -> blocks.write(ServerPacket.TOTALS.number(), "", totals.get()));
+    }
     ProfileInfo info = new ProfileInfo(resultRows.sum(), count, bytes);
     transfer(
         Damage.OUTPUT,

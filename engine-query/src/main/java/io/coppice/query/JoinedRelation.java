@@ -1,0 +1,303 @@
+package io.coppice.query;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.type.DataType;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.plan.Expressions;
+import io.coppice.query.plan.Relation;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * What names mean over the tables of a FROM with joins. It grows join by join. In the plan each
+ * column has a name of its own; those of the first table keep theirs.
+ */
+final class JoinedRelation implements Relation {
+  /** An identifier with this first part names a column of the plan. */
+  private static final String OF_PLAN = "";
+
+  /** The table of a column that belongs to none. */
+  private static final int NO_TABLE = -1;
+
+  private final List<Relation> tables = new ArrayList<>();
+
+  /** For each table, the plan's name of each column. */
+  private final List<Map<String, String>> columns = new ArrayList<>();
+
+  /** The columns that USING has merged or ARRAY JOIN has named. They hide those of tables. */
+  private final Map<String, String> shared = new HashMap<>();
+
+  /** The columns of tables that USING has merged. */
+  private final Set<Column> merged = new HashSet<>();
+
+  /** The names that USING took from the right side of a RIGHT JOIN. */
+  private final Set<String> fromRight = new HashSet<>();
+
+  private final Set<String> elements = new HashSet<>();
+  private final List<Column> asterisk = new ArrayList<>();
+  private final Map<String, DataType> types = new LinkedHashMap<>();
+
+  /** A column as a query names it. */
+  private record Column(int table, String name) {}
+
+  /** A column, and the parts of a name that follow it. */
+  private record Found(Column column, List<String> rest) {}
+
+  JoinedRelation(Relation first) {
+    add(first);
+  }
+
+  /**
+   * Adds a table.
+   *
+   * @return the plan's name of each of its columns
+   */
+  Map<String, String> add(Relation table) {
+    int number = tables.size();
+    tables.add(table);
+    Map<String, String> names = new LinkedHashMap<>();
+    columns.add(names);
+    table
+        .types()
+        .forEach(
+            (name, type) ->
+                names.put(
+                    name,
+                    newColumn(types.containsKey(name) ? qualified(number, name) : name, type)));
+    table.visible().forEach(column -> asterisk.add(new Column(number, column.name())));
+    return names;
+  }
+
+  /** The plan's name for a further column. */
+  String newColumn(String wanted, DataType type) {
+    String name = Expressions.free(wanted, types::containsKey);
+    types.put(name, type);
+    return name;
+  }
+
+  /** Notes the types that columns have behind a join. */
+  void retype(List<OutputColumn> given) {
+    given.forEach(column -> types.put(column.name(), column.type()));
+  }
+
+  /** Makes the names of a column of the plan mean another. */
+  void replace(String old, String other) {
+    columns.forEach(
+        names -> names.replaceAll((name, column) -> column.equals(old) ? other : column));
+    shared.replaceAll((name, column) -> column.equals(old) ? other : column);
+  }
+
+  /** Names the element of an array. */
+  void element(String name, String column) {
+    shared.put(name, column);
+    elements.add(name);
+  }
+
+  /** Makes one column of those that USING names on both sides of the last join. */
+  void merge(Map<String, String> using, boolean ofRight) {
+    List<Column> first = new ArrayList<>();
+    using.forEach(
+        (name, column) -> {
+          List<Column> sides = new ArrayList<>(List.of(new Column(tables.size() - 1, name)));
+          sides.add(candidates(name).get(0));
+          merged.addAll(sides);
+          asterisk.removeAll(sides);
+          shared.put(name, column);
+          first.add(new Column(NO_TABLE, name));
+        });
+    asterisk.addAll(0, first);
+    if (ofRight) {
+      fromRight.addAll(using.keySet());
+    }
+  }
+
+  /** The plan's name of the leftmost column of a name. */
+  Optional<String> leftmost(String name) {
+    return candidates(name).stream().findFirst().map(this::inPlan);
+  }
+
+  /** The arrays of a Nested column, by the rest of their names. */
+  Map<String, String> nested(Identifier identifier) {
+    Map<String, String> arrays = new LinkedHashMap<>();
+    for (int table = 0; table < tables.size() && arrays.isEmpty(); table++) {
+      String prefix =
+          String.join(".", behindQualifier(table, identifier.parts()).orElse(identifier.parts()))
+              + ".";
+      columns
+          .get(table)
+          .forEach(
+              (name, column) -> {
+                if (name.startsWith(prefix) && types.get(column) instanceof DataType.ArrayType) {
+                  arrays.put(name.substring(prefix.length()), column);
+                }
+              });
+    }
+    return arrays;
+  }
+
+  /**
+   * The column of the plan that a name means, or the subcolumn of one.
+   *
+   * @throws EngineException AMBIGUOUS_IDENTIFIER
+   */
+  Optional<Identifier> resolve(Identifier identifier) {
+    if (identifier.parts().size() == 2 && identifier.parts().get(0).equals(OF_PLAN)) {
+      return Optional.of(Identifier.of(identifier.parts().get(1)));
+    }
+    return find(identifier).map(found -> with(inPlan(found.column()), found.rest()));
+  }
+
+  private static Identifier with(String first, List<String> rest) {
+    return new Identifier(Stream.concat(Stream.of(first), rest.stream()).toList());
+  }
+
+  private String inPlan(Column column) {
+    return (column.table() == NO_TABLE ? shared : columns.get(column.table())).get(column.name());
+  }
+
+  private Optional<Found> find(Identifier identifier) {
+    List<String> parts = identifier.parts();
+    Optional<Found> found = unqualified(parts, parts.size());
+    for (int table = 0; found.isEmpty() && table < tables.size(); table++) {
+      List<String> rest = behindQualifier(table, parts).orElse(List.of());
+      for (int size = rest.size(); found.isEmpty() && size > 0; size--) {
+        String name = String.join(".", rest.subList(0, size));
+        if (columns.get(table).containsKey(name)) {
+          found = Optional.of(new Found(new Column(table, name), rest.subList(size, rest.size())));
+        }
+      }
+    }
+    for (int size = parts.size() - 1; found.isEmpty() && size > 0; size--) {
+      found = unqualified(parts, size);
+    }
+    return found;
+  }
+
+  private Optional<List<String>> behindQualifier(int table, List<String> parts) {
+    return tables.get(table).qualifiers().stream()
+        .filter(one -> parts.size() > one.size() && parts.subList(0, one.size()).equals(one))
+        .findFirst()
+        .map(one -> parts.subList(one.size(), parts.size()));
+  }
+
+  /** Of two tables the left one counts; of more, a name must be in one only. */
+  private Optional<Found> unqualified(List<String> parts, int size) {
+    String name = String.join(".", parts.subList(0, size));
+    List<Column> candidates = candidates(name);
+    if (candidates.size() > 1 && tables.size() > 2 && !elements.contains(name)) {
+      throw EngineException.of(
+          ErrorCode.AMBIGUOUS_IDENTIFIER,
+          "column %s is in several of the joined tables; write the table before it",
+          name);
+    }
+    return candidates.stream()
+        .findFirst()
+        .map(column -> new Found(column, parts.subList(size, parts.size())));
+  }
+
+  private List<Column> candidates(String name) {
+    List<Column> found = new ArrayList<>();
+    if (shared.containsKey(name)) {
+      found.add(new Column(NO_TABLE, name));
+    }
+    for (int table = 0; table < tables.size(); table++) {
+      if (columns.get(table).containsKey(name) && !merged.contains(new Column(table, name))) {
+        found.add(new Column(table, name));
+      }
+    }
+    return found;
+  }
+
+  /**
+   * The name that a column has in a result.
+   *
+   * @param aliases the names of the SELECT's aliases
+   */
+  Identifier shown(Identifier identifier, Set<String> aliases) {
+    if (identifier.parts().size() == 1 || !candidates(identifier.name()).isEmpty()) {
+      return identifier;
+    }
+    return find(identifier)
+        .map(found -> with(shown(found.column(), aliases), found.rest()))
+        .orElse(identifier);
+  }
+
+  private String shown(Column column, Set<String> aliases) {
+    String name = column.name();
+    if (column.table() == NO_TABLE) {
+      return name;
+    }
+    boolean several = columns.stream().filter(names -> names.containsKey(name)).count() > 1;
+    boolean hidden =
+        several && (column.table() > 0 || tables.size() > 2 || fromRight.contains(name));
+    return hidden || aliases.contains(name) ? qualified(column.table(), name) : name;
+  }
+
+  /** A name behind the shortest qualifier of its table that no earlier table has. */
+  private String qualified(int table, String name) {
+    List<List<String>> own = tables.get(table).qualifiers();
+    if (own.isEmpty()) {
+      return name;
+    }
+    List<String> shortest = own.get(own.size() - 1);
+    boolean taken =
+        tables.subList(0, table).stream().anyMatch(one -> one.qualifiers().contains(shortest));
+    return String.join(".", taken ? own.get(0) : shortest) + "." + name;
+  }
+
+  /**
+   * The columns of {@code *} or {@code table.*}.
+   *
+   * @return for each, its own name and an item that gives it
+   */
+  List<Map.Entry<String, Expression.Aliased>> expand(
+      Optional<String> qualifier, Set<String> aliases) {
+    List<Column> chosen = asterisk;
+    for (int table = tables.size() - 1; table >= 0; table--) {
+      int number = table;
+      if (tables.get(table).qualifiers().stream()
+          .anyMatch(one -> qualifier.equals(Optional.of(String.join(".", one))))) {
+        chosen =
+            tables.get(table).visible().stream()
+                .map(one -> new Column(number, one.name()))
+                .toList();
+      }
+    }
+    return chosen.stream()
+        .map(
+            one ->
+                Map.entry(
+                    one.name(),
+                    new Expression.Aliased(
+                        new Identifier(List.of(OF_PLAN, inPlan(one))), shown(one, aliases))))
+        .toList();
+  }
+
+  @Override
+  public List<OutputColumn> visible() {
+    return asterisk.stream()
+        .map(one -> new OutputColumn(shown(one, Set.of()), types.get(inPlan(one))))
+        .toList();
+  }
+
+  /** By the plan's names. */
+  @Override
+  public Map<String, DataType> types() {
+    return types;
+  }
+
+  @Override
+  public List<List<String>> qualifiers() {
+    return tables.stream().flatMap(table -> table.qualifiers().stream()).toList();
+  }
+}

@@ -1,0 +1,184 @@
+package io.coppice.query;
+
+import io.coppice.base.check.Check;
+import io.coppice.base.error.Closing;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.aggregate.RewrittenStates;
+import io.coppice.parts.scan.BatchSink;
+import io.coppice.parts.scan.Runs;
+import io.coppice.parts.write.Workers;
+import io.coppice.query.exec.Feed;
+import io.coppice.query.exec.JoinTable;
+import io.coppice.query.exec.LentRows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.Rows;
+import io.coppice.query.plan.PlanNode;
+import io.coppice.query.plan.Source;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.apache.arrow.vector.VectorSchemaRoot;
+
+/**
+ * A source and the operators over it that need one batch at a time: filters, projections, ARRAY
+ * JOIN and the probes of joins. Where the source has runs, its threads run the operators too.
+ */
+final class Pipeline implements Source {
+  private final Context context;
+  private final PlanNode.Read read;
+  private final List<Operator> operators = new ArrayList<>();
+  private final List<JoinTable> tables = new ArrayList<>();
+  private List<OutputColumn> columns;
+  private boolean concurrent;
+
+  /** Whether what it holds has been handed over. */
+  private boolean opened;
+
+  /** Makes an operator for some rows. Any thread may call it. */
+  interface Operator {
+    /**
+     * The operator over an input, which is taken over.
+     *
+     * @param check throws once no more rows are wanted
+     */
+    Rows over(Rows input, Workers workers, Runnable check);
+  }
+
+  /** The read's source is taken over. */
+  Pipeline(Context context, PlanNode.Read read) {
+    this.context = context;
+    this.read = read;
+    this.columns = read.columns();
+    this.concurrent = columns.stream().noneMatch(column -> RewrittenStates.differ(column.type()));
+  }
+
+  /**
+   * Adds an operator.
+   *
+   * @param anyOrder whether it may see batches in any order, and twice
+   */
+  void add(Operator operator, List<OutputColumn> giving, boolean anyOrder) {
+    operators.add(operator);
+    columns = giving;
+    concurrent &= anyOrder;
+  }
+
+  /** Takes over a table that an operator probes. */
+  void own(JoinTable table) {
+    tables.add(table);
+  }
+
+  @Override
+  public List<OutputColumn> visible() {
+    return columns;
+  }
+
+  @Override
+  public Map<String, DataType> types() {
+    Map<String, DataType> types = new LinkedHashMap<>();
+    columns.forEach(column -> types.putIfAbsent(column.name(), column.type()));
+    return types;
+  }
+
+  @Override
+  public List<List<String>> qualifiers() {
+    return List.of();
+  }
+
+  /** All its columns; it takes no condition. */
+  @Override
+  public Rows open(List<String> wanted, Optional<Expression> filter) throws IOException {
+    Check.argument(filter.isEmpty(), "a condition on a pipeline");
+    Rows rows = read.source().open(read.names(), read.condition());
+    opened = true;
+    return new HoldingRows(
+        over(rows, context.engine().workers(), context.read()::refuseIfCancelled), this::release);
+  }
+
+  private Rows over(Rows input, Workers workers, Runnable check) {
+    Rows rows = input;
+    for (Operator operator : operators) {
+      rows = operator.over(rows, workers, check);
+    }
+    return rows;
+  }
+
+  @Override
+  public <S extends BatchSink> Optional<Runs<S>> openRuns(
+      List<String> wanted, Optional<Expression> filter, boolean counting, Supplier<S> sinks)
+      throws IOException {
+    Check.argument(filter.isEmpty(), "a condition on a pipeline");
+    Optional<Runs<S>> runs =
+        concurrent
+            ? read.source().openRuns(read.names(), read.condition(), false, sinks)
+            : Optional.empty();
+    opened = runs.isPresent();
+    return runs.map(some -> some.through(new Stage()));
+  }
+
+  /** All its rows, for who wants them at once. */
+  Feed feed() throws IOException {
+    Optional<Runs<Feed.Collected>> runs =
+        openRuns(
+            List.of(),
+            Optional.empty(),
+            false,
+            () -> new Feed.Collected(columns, context.allocator()));
+    return runs.isPresent()
+        ? Feed.of(runs.get(), context.read())
+        : Feed.of(open(List.of(), Optional.empty()), context.read());
+  }
+
+  private final class Stage implements Runs.Stage {
+    private final List<OutputColumn> scanned = read.columns();
+
+    @Override
+    public void prepare() throws IOException {
+      for (JoinTable table : tables) {
+        table.build();
+      }
+    }
+
+    @Override
+    public void add(VectorSchemaRoot batch, BatchSink to, BooleanSupplier stopped)
+        throws IOException {
+      Runnable check =
+          () -> {
+            context.read().cancellation().check();
+            if (stopped.getAsBoolean()) {
+              throw new EngineException(ErrorCode.QUERY_WAS_CANCELLED, "the scan was stopped");
+            }
+          };
+      try (Rows rows = over(new LentRows(scanned, batch), Workers.NONE, check)) {
+        while (!to.full() && rows.next()) {
+          to.add(rows.batch());
+        }
+      }
+    }
+
+    @Override
+    public void close() throws IOException {
+      release();
+    }
+  }
+
+  private void release() throws IOException {
+    Closing.all(tables);
+  }
+
+  @Override
+  public void close() throws IOException {
+    if (!opened) {
+      opened = true;
+      Closing.all(this::release, read.source());
+    }
+  }
+}

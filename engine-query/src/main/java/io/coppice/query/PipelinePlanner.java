@@ -1,0 +1,247 @@
+package io.coppice.query;
+
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.TypedExpression;
+import io.coppice.query.exec.ArrayJoinRows;
+import io.coppice.query.exec.FilterRows;
+import io.coppice.query.exec.GroupResources;
+import io.coppice.query.exec.GroupingSetRows;
+import io.coppice.query.exec.JoinRows;
+import io.coppice.query.exec.JoinSpec;
+import io.coppice.query.exec.JoinTable;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.ProjectRows;
+import io.coppice.query.exec.Rows;
+import io.coppice.query.plan.Expressions;
+import io.coppice.query.plan.JoinCondition;
+import io.coppice.query.plan.PlanNode;
+import io.coppice.query.settings.Settings;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.ToIntFunction;
+import java.util.stream.IntStream;
+import org.apache.arrow.memory.BufferAllocator;
+
+/** Builds the {@link Pipeline} of a plan with joins, ARRAY JOIN or grouping sets. */
+final class PipelinePlanner {
+  private final Context context;
+  private final BufferAllocator allocator;
+  private final Inputs inputs;
+
+  /** Opens the nodes that are no part of a pipeline. */
+  interface Inputs {
+    Rows open(PlanNode node) throws IOException;
+  }
+
+  PipelinePlanner(Context context, Inputs inputs) {
+    this.context = context;
+    this.allocator = context.allocator();
+    this.inputs = inputs;
+  }
+
+  /** Whether a node can only be run in a pipeline. */
+  static boolean needs(PlanNode node) {
+    return node instanceof PlanNode.Join
+        || node instanceof PlanNode.Compute
+        || node instanceof PlanNode.ArrayJoin
+        || node instanceof PlanNode.GroupingSets;
+  }
+
+  /** Whether a node can be added to the pipeline of its input. */
+  private static boolean streams(PlanNode node) {
+    return needs(node)
+        || node instanceof PlanNode.Filter
+        || node instanceof PlanNode.Project
+        || node instanceof PlanNode.Subquery;
+  }
+
+  /** Whether a node is the end of a pipeline that some node needs. */
+  static boolean ends(PlanNode node) {
+    return needs(node) || streams(node) && ends(((PlanNode.Unary) node).input());
+  }
+
+  /** The pipeline that gives a node's rows; the caller closes it. */
+  Pipeline of(PlanNode node) throws IOException {
+    if (node instanceof PlanNode.Read read && read.order().isEmpty()) {
+      return new Pipeline(context, read);
+    }
+    if (!streams(node)) {
+      return new Pipeline(
+          context,
+          PlanNode.Read.of(new RowsSource(context, inputs.open(node), Optional.empty()), ""));
+    }
+    Pipeline pipeline =
+        of(node instanceof PlanNode.Join join ? join.left() : ((PlanNode.Unary) node).input());
+    try {
+      if (node instanceof PlanNode.Join join) {
+        join(join, pipeline);
+      } else {
+        add((PlanNode.Unary) node, pipeline);
+      }
+      return pipeline;
+    } catch (IOException | RuntimeException | Error e) {
+      pipeline.close();
+      throw e;
+    }
+  }
+
+  private void add(PlanNode.Unary node, Pipeline to) {
+    List<OutputColumn> columns = node.columns();
+    if (node instanceof PlanNode.Filter filter) {
+      TypedExpression condition =
+          Conditions.compile(context, filter.condition(), node.input().types());
+      to.add(
+          (rows, workers, check) -> new FilterRows(rows, condition, allocator),
+          columns,
+          Expressions.deterministic(filter.condition()));
+    } else if (node instanceof PlanNode.Project project) {
+      project(
+          columns,
+          project.items().stream().map(PlanNode.Project.Item::compiled).toList(),
+          project.expressions(),
+          to);
+    } else if (node instanceof PlanNode.Compute compute) {
+      project(columns, compiled(node.input(), compute.expressions()), compute.expressions(), to);
+    } else if (node instanceof PlanNode.ArrayJoin arrays) {
+      List<TypedExpression> compiled = compiled(node.input(), arrays.expressions());
+      int batchRows = context.blockRows();
+      to.add(
+          (rows, workers, check) ->
+              new ArrayJoinRows(
+                  rows, columns, compiled, arrays.left(), batchRows, check, allocator),
+          columns,
+          deterministic(arrays.expressions()));
+    } else if (node instanceof PlanNode.GroupingSets sets) {
+      groupingSets(sets, to);
+    }
+  }
+
+  private static boolean deterministic(List<Expression> expressions) {
+    return expressions.stream().allMatch(Expressions::deterministic);
+  }
+
+  private List<TypedExpression> compiled(PlanNode input, List<Expression> expressions) {
+    return expressions.stream().map(context.compiler(input.types())::compile).toList();
+  }
+
+  private void project(
+      List<OutputColumn> columns,
+      List<TypedExpression> compiled,
+      List<Expression> written,
+      Pipeline to) {
+    to.add(
+        (rows, workers, check) -> new ProjectRows(rows, columns, compiled, allocator),
+        columns,
+        deterministic(written));
+  }
+
+  private void groupingSets(PlanNode.GroupingSets node, Pipeline to) {
+    ExpressionCompiler compiler = context.compiler(node.input().types());
+    List<TypedExpression> keys = new ArrayList<>();
+    for (Expression key : node.expressions()) {
+      boolean widened =
+          node.made().get(keys.size()).type().nullable() && !compiler.typeOf(key).nullable();
+      keys.add(compiler.compile(widened ? FunctionCall.of("toNullable", key) : key));
+    }
+    Map<Integer, List<Integer>> sets = new LinkedHashMap<>();
+    node.sets().forEach(set -> sets.put(sets.size() + 1, set));
+    List<OutputColumn> columns = node.columns();
+    to.add(
+        (rows, workers, check) -> new GroupingSetRows(rows, columns, keys, sets, check, allocator),
+        columns,
+        deterministic(node.expressions()));
+  }
+
+  private void join(PlanNode.Join node, Pipeline to) throws IOException {
+    JoinCondition condition = JoinCondition.of(node, context::compiler);
+    Map<String, DataType> types = new LinkedHashMap<>(node.left().types());
+    types.putAll(node.right().types());
+    ExpressionCompiler compiler = context.compiler(types);
+    Optional<TypedExpression> rest =
+        condition.rest().map(one -> Conditions.compile(context, one, types));
+
+    // The table holds the columns that are still needed, then the keys that are none of them.
+    Map<String, DataType> given = node.types();
+    Map<Expression, OutputColumn> stored = new LinkedHashMap<>();
+    node.right()
+        .types()
+        .forEach(
+            (name, type) -> {
+              if (given.containsKey(name)
+                  || node.filled().containsValue(name)
+                  || rest.filter(one -> one.columns().contains(name)).isPresent()) {
+                stored.put(
+                    Identifier.of(name), new OutputColumn(name, given.getOrDefault(name, type)));
+              }
+            });
+    ToIntFunction<Expression> place =
+        key -> {
+          String name = Expressions.free("key " + stored.size(), types::containsKey);
+          stored.putIfAbsent(key, new OutputColumn(name, compiler.typeOf(key)));
+          return List.copyOf(stored.keySet()).indexOf(key);
+        };
+    List<JoinSpec.Key> keys =
+        condition.keys().stream()
+            .map(
+                key ->
+                    new JoinSpec.Key(
+                        compiler.compile(key.left()),
+                        place.applyAsInt(key.right()),
+                        !key.function().equals("equals")))
+            .toList();
+    Optional<JoinSpec.Closest> closest =
+        condition
+            .closest()
+            .map(
+                by ->
+                    new JoinSpec.Closest(
+                        compiler.compile(by.left()),
+                        place.applyAsInt(by.right()),
+                        by.function().startsWith("greater"),
+                        !by.function().endsWith("OrEquals")));
+    JoinSpec spec =
+        new JoinSpec(
+            node.kind(),
+            node.strictness(),
+            keys,
+            closest,
+            rest,
+            node.filled(),
+            List.copyOf(stored.values()),
+            node.columns());
+
+    JoinTable table = table(spec, node.right(), List.copyOf(stored.keySet()));
+    to.own(table);
+    int batchRows = context.blockRows();
+    to.add(
+        (rows, workers, check) -> new JoinRows(rows, table, batchRows, workers, check, allocator),
+        node.columns(),
+        !spec.marksRight() && deterministic(node.conditions()));
+  }
+
+  private JoinTable table(JoinSpec spec, PlanNode side, List<Expression> stored)
+      throws IOException {
+    List<TypedExpression> compiled = compiled(side, stored);
+    List<OutputColumn> columns =
+        IntStream.range(0, stored.size())
+            .mapToObj(i -> new OutputColumn(spec.stored().get(i).name(), compiled.get(i).type()))
+            .toList();
+    JoinTable.Limits limits =
+        new JoinTable.Limits(
+            Settings.number(context.settings(), "max_rows_in_join"),
+            Settings.number(context.settings(), "max_bytes_in_join"));
+    GroupResources resources = context.groupResources();
+    try (Pipeline pipeline = of(side)) {
+      project(columns, compiled, stored, pipeline);
+      return new JoinTable(spec, pipeline.feed(), limits, resources);
+    }
+  }
+}

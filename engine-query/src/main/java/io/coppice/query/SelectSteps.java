@@ -1,0 +1,139 @@
+package io.coppice.query;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Select;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.plan.PlanNode;
+import io.coppice.query.settings.Settings;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Plans a SELECT from WHERE to QUALIFY. Each step rewrites the clauses over its own columns. A call
+ * of {@code arrayJoin} is made just before the first step that needs it. Used once.
+ */
+final class SelectSteps {
+  private final Context context;
+  private final Select select;
+  private ArrayExpansions steps;
+  private SelectClauses clauses;
+
+  SelectSteps(Context context, Select select, PlanNode rows, SelectClauses clauses) {
+    this.context = context;
+    this.select = select;
+    this.steps = new ArrayExpansions(context, rows);
+    this.clauses = clauses;
+  }
+
+  /** The clauses over the columns of the last step. */
+  SelectClauses clauses() {
+    return clauses;
+  }
+
+  void where(Optional<Expression> condition) {
+    filter(condition, PlanNode.Filter.Clause.WHERE);
+  }
+
+  private void filter(Optional<Expression> condition, PlanNode.Filter.Clause clause) {
+    Optional<Expression> lifted = condition.map(steps::lift);
+    steps.then(input -> SelectAnalyzer.filter(input, lifted, clause));
+  }
+
+  /** Adds the aggregation, with its subtotals and totals. */
+  void group(List<Expression> written) {
+    List<Expression> lifted = written.stream().map(steps::lift).toList();
+    clauses =
+        clauses
+            .map(
+                one ->
+                    steps.liftWithin(
+                        one,
+                        part ->
+                            part instanceof FunctionCall call && AggregatePlan.aggregates(call)))
+            .map(steps::known);
+    PlanNode input = steps.plan();
+    List<Expression> keys;
+    Optional<Expression> counted = Optional.empty();
+    if (select.subtotals().isPresent()) {
+      refuseTotals(
+          select.subtotals().get().kind() == Select.Subtotals.Kind.GROUPING_SETS, "GROUPING SETS");
+      refuseTotals(clauses.having().isPresent(), "both subtotals and HAVING");
+      SubtotalsAnalyzer sets =
+          new SubtotalsAnalyzer(context, input, lifted, select.subtotals().get());
+      input = sets.plan();
+      keys = sets.keys();
+      clauses = clauses.map(sets::rewrite);
+      counted = Optional.of(sets.inFirstSet());
+    } else {
+      AggregateRewrites cheaper = new AggregateRewrites(context.compiler(input.types()));
+      List<Expression> independent = cheaper.independent(lifted);
+      // In the row of totals each key has its default value, whatever it is computed from.
+      keys =
+          select.withTotals()
+              ? lifted.stream()
+                  .filter(key -> independent.contains(key) || !(key instanceof Literal))
+                  .distinct()
+                  .toList()
+              : independent;
+      clauses = clauses.map(one -> cheaper.sums(SubtotalsAnalyzer.withoutSets(one, lifted)));
+      // No rule replaces an aggregation over this node, whose states the totals need.
+      input = select.withTotals() ? PlanNode.Compute.of(input) : input;
+    }
+    AggregatePlan groups = new AggregatePlan(context, input.types(), keys);
+    Set<FunctionCall> calls = new LinkedHashSet<>();
+    clauses.all().forEach(expression -> SelectAnalyzer.collectAggregates(expression, calls));
+    clauses = clauses.map(groups::rewrite);
+    List<OutputColumn> columns = new ArrayList<>();
+    groups.types().forEach((name, type) -> columns.add(new OutputColumn(name, type)));
+    PlanNode plan =
+        new PlanNode.Aggregate(
+            input, keys, List.copyOf(calls), List.copyOf(columns), PlanNode.Aggregate.Method.ROWS);
+    if (select.withTotals()) {
+      refuseTotals(
+          clauses.all().stream().anyMatch(ArrayExpansions::in), "arrayJoin over the groups");
+      clauses.having().ifPresent(having -> WindowAnalyzer.refuse(having, "HAVING"));
+      plan =
+          new PlanNode.Totals(
+              plan,
+              counted.map(groups::rewrite).or(() -> clauses.having().filter(one -> afterHaving())));
+    }
+    steps = new ArrayExpansions(context, plan);
+  }
+
+  /**
+   * Whether the totals leave out the groups that fail HAVING. Other modes differ in overflows only.
+   */
+  private boolean afterHaving() {
+    Literal mode = context.settings().get("totals_mode");
+    return mode == null || !Settings.text(mode).equals("before_having");
+  }
+
+  private void refuseTotals(boolean asked, String with) {
+    if (asked && select.withTotals()) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED, "WITH TOTALS is not supported with %s", with);
+    }
+  }
+
+  /** Adds HAVING, the windows and QUALIFY; returns the plan. */
+  PlanNode finish() {
+    clauses.having().ifPresent(having -> WindowAnalyzer.refuse(having, "HAVING"));
+    filter(clauses.having(), PlanNode.Filter.Clause.HAVING);
+    if (clauses.all().stream().anyMatch(WindowAnalyzer::in)) {
+      clauses = clauses.map(one -> steps.liftWithin(one, Expression.Over.class::isInstance));
+      WindowAnalyzer windows = new WindowAnalyzer(context, steps.plan(), clauses.all());
+      steps.then(input -> windows.plan());
+      clauses = clauses.map(windows::rewrite);
+    }
+    filter(clauses.qualify(), PlanNode.Filter.Clause.QUALIFY);
+    clauses = clauses.map(steps::lift);
+    return steps.plan();
+  }
+}

@@ -1,0 +1,286 @@
+package io.coppice.query;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.expression.Expression.Over;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.expression.Window;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.ConstantText;
+import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.TypedExpression;
+import io.coppice.query.exec.GroupRows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.ProjectRows;
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.SortKey;
+import io.coppice.query.exec.SortRows;
+import io.coppice.query.exec.WindowCall;
+import io.coppice.query.exec.WindowRows;
+import io.coppice.query.plan.JoinCondition;
+import java.math.BigInteger;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** The window functions over one partitioning and order, checked and typed. */
+final class WindowPlan {
+  private static final WindowCall.Frame WHOLE =
+      new WindowCall.Frame(true, WindowCall.Frame.FIRST, WindowCall.Frame.LAST);
+  private static final WindowCall.Frame UP_TO_PEERS =
+      new WindowCall.Frame(false, WindowCall.Frame.FIRST, 0);
+
+  /** By their names in lower case. */
+  private static final Map<String, WindowCall.Kind> KINDS =
+      Map.ofEntries(
+          Map.entry("row_number", WindowCall.Kind.ROW_NUMBER),
+          Map.entry("rank", WindowCall.Kind.RANK),
+          Map.entry("dense_rank", WindowCall.Kind.DENSE_RANK),
+          Map.entry("denserank", WindowCall.Kind.DENSE_RANK),
+          Map.entry("percent_rank", WindowCall.Kind.PERCENT_RANK),
+          Map.entry("percentrank", WindowCall.Kind.PERCENT_RANK),
+          Map.entry("cume_dist", WindowCall.Kind.CUME_DIST),
+          Map.entry("ntile", WindowCall.Kind.NTILE),
+          Map.entry("lag", WindowCall.Kind.LAG),
+          Map.entry("laginframe", WindowCall.Kind.LAG),
+          Map.entry("lead", WindowCall.Kind.LEAD),
+          Map.entry("leadinframe", WindowCall.Kind.LEAD),
+          Map.entry("nth_value", WindowCall.Kind.NTH_VALUE));
+
+  private final Context context;
+  private final Map<String, DataType> types;
+  private final ExpressionCompiler compiler;
+
+  /** What is computed before the sort: the kept columns, then keys and arguments. */
+  private final List<TypedExpression> inputs = new ArrayList<>();
+
+  private final List<SortKey> partition = new ArrayList<>();
+  private final List<SortKey> order = new ArrayList<>();
+  private final List<WindowCall> calls = new ArrayList<>();
+
+  /**
+   * @param types of the input's columns
+   * @param kept those that go on
+   */
+  WindowPlan(
+      Context context, Map<String, DataType> types, List<OutputColumn> kept, List<Over> overs) {
+    this.context = context;
+    this.types = types;
+    this.compiler = context.compiler(types);
+    kept.forEach(column -> inputs.add(compiler.compile(Identifier.of(column.name()))));
+    Window window = overs.get(0).window();
+    window.partitionBy().forEach(key -> partition.add(new SortKey(key(key), false, false)));
+    for (Window.Order by : window.orderBy()) {
+      order.add(new SortKey(key(by.expression()), by.descending(), by.nullsFirst().orElse(false)));
+    }
+    overs.forEach(over -> calls.add(call(over)));
+  }
+
+  /** Whether a function can only be used with OVER. */
+  static boolean needsWindow(String function) {
+    return KINDS.containsKey(function.toLowerCase(Locale.ROOT));
+  }
+
+  /** The type of a function's values. */
+  DataType type(int call) {
+    return calls.get(call).type();
+  }
+
+  private int input(Expression expression) {
+    TypedExpression compiled = compiler.compile(expression);
+    for (int i = 0; i < inputs.size(); i++) {
+      if (inputs.get(i).text().equals(compiled.text())) {
+        return i;
+      }
+    }
+    inputs.add(compiled);
+    return inputs.size() - 1;
+  }
+
+  private int key(Expression expression) {
+    if (compiler.typeOf(expression).storage() instanceof DataType.AggregateType) {
+      throw EngineException.of(
+          ErrorCode.ILLEGAL_COLUMN,
+          "a window can't be ordered by the states %s",
+          expression.text());
+    }
+    return input(expression);
+  }
+
+  private WindowCall call(Over over) {
+    FunctionCall function = over.function();
+    List<Expression> arguments = function.arguments();
+    Optional<WindowCall.Frame> frame = over.window().frame().map(this::frame);
+    WindowCall.Kind kind = KINDS.get(function.name().toLowerCase(Locale.ROOT));
+    if (kind == null) {
+      AggregatePlan one = new AggregatePlan(context, types, List.of());
+      GroupRows.Aggregate aggregate = one.resolved(function);
+      List<Integer> places =
+          aggregate.arguments().isEmpty()
+              ? List.of()
+              : arguments.stream().map(this::input).toList();
+      return new WindowCall(
+          WindowCall.Kind.AGGREGATE,
+          Optional.of(aggregate.function()),
+          places,
+          frame.orElse(UP_TO_PEERS),
+          aggregate.function().type());
+    }
+    return switch (kind) {
+      case LAG, LEAD, NTH_VALUE -> picking(kind, function, frame);
+      default -> ranking(kind, function, frame);
+    };
+  }
+
+  private WindowCall ranking(
+      WindowCall.Kind kind, FunctionCall function, Optional<WindowCall.Frame> frame) {
+    boolean tiles = kind == WindowCall.Kind.NTILE;
+    boolean share = kind == WindowCall.Kind.PERCENT_RANK || kind == WindowCall.Kind.CUME_DIST;
+    requireCount(function, tiles ? 1 : 0, tiles ? 1 : 0);
+    boolean whole =
+        frame.map(f -> f.start() == WHOLE.start() && f.end() == WHOLE.end()).orElse(true);
+    require(whole || !(tiles || share), function, "its frame must be the whole partition");
+    require(!tiles || !order.isEmpty(), function, "it needs ORDER BY");
+    require(
+        !tiles || compiler.compile(function.arguments().get(0)).constantValue().isPresent(),
+        function,
+        "its argument must be a constant");
+    List<Integer> places = function.arguments().stream().map(one -> number(function, one)).toList();
+    return new WindowCall(
+        kind, Optional.empty(), places, WHOLE, share ? PlainType.FLOAT64 : PlainType.UINT64);
+  }
+
+  private WindowCall picking(
+      WindowCall.Kind kind, FunctionCall function, Optional<WindowCall.Frame> frame) {
+    boolean nth = kind == WindowCall.Kind.NTH_VALUE;
+    boolean inFrame = nth || function.name().length() > "lead".length();
+    requireCount(function, nth ? 2 : 1, nth ? 2 : 3);
+    require(
+        inFrame || frame.isEmpty(), function, "it takes no frame; lagInFrame and leadInFrame do");
+    List<Expression> arguments = function.arguments();
+    DataType given = compiler.typeOf(arguments.get(0));
+    DataType type = given instanceof DataType.LowCardinalityType low ? low.inner() : given;
+    List<Integer> places = new ArrayList<>(List.of(input(arguments.get(0))));
+    places.add(
+        number(function, arguments.size() > 1 ? arguments.get(1) : Literal.IntegerLiteral.of(1)));
+    if (arguments.size() > 2) {
+      Optional<DataType> common =
+          JoinCondition.common(type, compiler.typeOf(arguments.get(2)), context::compiler);
+      require(
+          common.equals(Optional.of(type)),
+          function,
+          "its default must fit the type " + type.text());
+      places.add(
+          input(FunctionCall.of("CAST", arguments.get(2), new Literal.StringLiteral(type.text()))));
+    }
+    return new WindowCall(
+        kind, Optional.empty(), places, inFrame ? frame.orElse(UP_TO_PEERS) : WHOLE, type);
+  }
+
+  private int number(FunctionCall function, Expression argument) {
+    boolean integer =
+        compiler.typeOf(argument) instanceof PlainType plain
+            && plain.integer()
+            && plain.widthBytes() <= 8;
+    require(integer, function, argument.text() + " must be an integer");
+    return input(FunctionCall.of("toInt64", argument));
+  }
+
+  private static void require(boolean holds, FunctionCall function, String what) {
+    if (!holds) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS, "window function %s: %s", function.name(), what);
+    }
+  }
+
+  private static void requireCount(FunctionCall function, int least, int most) {
+    int count = function.arguments().size();
+    require(function.parameters().isEmpty(), function, "it takes no parameters");
+    if (count < least || count > most) {
+      throw EngineException.of(
+          ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH,
+          "window function %s has %d arguments, expected %d to %d",
+          function.name(),
+          count,
+          least,
+          most);
+    }
+  }
+
+  private WindowCall.Frame frame(Window.Frame written) {
+    long start = offset(written.start());
+    long end = offset(written.end());
+    if (start > end || start == WindowCall.Frame.LAST || end == WindowCall.Frame.FIRST) {
+      throw new EngineException(
+          ErrorCode.BAD_ARGUMENTS, "a window's frame must start before it ends");
+    }
+    if (!written.rows()
+        && (written.start().offset().isPresent() || written.end().offset().isPresent())) {
+      if (order.size() != 1) {
+        throw new EngineException(
+            ErrorCode.BAD_ARGUMENTS, "RANGE with an offset needs exactly one key in ORDER BY");
+      }
+      DataType key = inputs.get(order.get(0).column()).type().bare();
+      boolean measured =
+          key instanceof DataType.DateTimeType
+              || key instanceof PlainType plain && plain.integer() && plain.widthBytes() <= 8
+              || List.of(PlainType.DATE, PlainType.DATE32, PlainType.FLOAT32, PlainType.FLOAT64)
+                  .contains(key);
+      if (!measured) {
+        throw EngineException.of(
+            ErrorCode.NOT_IMPLEMENTED, "RANGE with an offset is not supported over %s", key.text());
+      }
+    }
+    return new WindowCall.Frame(written.rows(), start, end);
+  }
+
+  private long offset(Window.Bound bound) {
+    boolean before = bound.side() == Window.Side.PRECEDING;
+    if (bound.offset().isEmpty()) {
+      return bound.side() == Window.Side.CURRENT
+          ? 0
+          : before ? WindowCall.Frame.FIRST : WindowCall.Frame.LAST;
+    }
+    TypedExpression offset = compiler.compile(bound.offset().get());
+    BigInteger value =
+        ConstantText.of(offset, context.surroundings().zone().getId())
+            .filter(
+                constant -> constant.type().bare() instanceof PlainType plain && plain.integer())
+            .flatMap(ConstantText::whole)
+            .filter(number -> number.signum() >= 0 && number.bitLength() < Integer.SIZE)
+            .orElseThrow(
+                () ->
+                    EngineException.of(
+                        ErrorCode.BAD_ARGUMENTS,
+                        "the offset %s of a frame is no constant integer from 0 to 2^31 - 1",
+                        offset.text()));
+    return before ? -value.longValue() : value.longValue();
+  }
+
+  /**
+   * The rows with the functions' values.
+   *
+   * @param columns those that are kept, then one for each function
+   */
+  Rows open(Rows from, List<OutputColumn> columns) {
+    List<OutputColumn> computed =
+        IntStream.range(0, inputs.size())
+            .mapToObj(i -> new OutputColumn("input " + i, inputs.get(i).type()))
+            .toList();
+    Rows rows = new ProjectRows(from, computed, inputs, context.allocator());
+    List<SortKey> keys = Stream.concat(partition.stream(), order.stream()).toList();
+    if (!keys.isEmpty()) {
+      rows = new SortRows(rows, keys, Long.MAX_VALUE, context.sortResources());
+    }
+    return new WindowRows(
+        rows, columns, partition, order, calls, context.blockRows(), context.groupResources());
+  }
+}

@@ -1,0 +1,147 @@
+package io.coppice.query.exec;
+
+import io.coppice.base.bytes.Heap;
+import io.coppice.parts.aggregate.AggregateFunctions;
+import io.coppice.parts.aggregate.Aggregator;
+import io.coppice.parts.aggregate.Reserved;
+import io.coppice.parts.column.Gather;
+import java.util.List;
+import java.util.function.IntUnaryOperator;
+import java.util.stream.IntStream;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.FieldVector;
+
+/**
+ * An aggregate function over the frame of each row. No function can take a row back, so
+ * neighbouring frames are worked off together, each as a group. The rows that all of them share are
+ * aggregated once and merged into each group. That shared state grows on while frames start at the
+ * same row. Every state gets its rows in their order.
+ */
+final class FrameAggregation {
+  private static final int MOST_FRAMES = 1024;
+
+  /** The most rows that frames which are worked off together add one by one. */
+  private static final int MOST_OWN_ROWS = 4096;
+
+  private static final int PIECE_ROWS = 1 << 16;
+
+  /** What the copies of the shared state may take. */
+  private static final long COPIES_BYTES = 16 << 20;
+
+  private final AggregateFunctions.Resolved function;
+  private final List<FieldVector> arguments;
+  private final Runnable check;
+  private final BufferAllocator allocator;
+  private final int[] frameStarts = new int[MOST_FRAMES];
+  private final int[] frameEnds = new int[MOST_FRAMES];
+  private final int[] listed = new int[MOST_OWN_ROWS];
+  private final int[] groups = new int[MOST_OWN_ROWS];
+  private Aggregator shared;
+  private int sharedStart;
+  private int sharedEnd;
+
+  FrameAggregation(
+      AggregateFunctions.Resolved function,
+      List<FieldVector> arguments,
+      Runnable check,
+      BufferAllocator allocator) {
+    this.function = function;
+    this.arguments = arguments;
+    this.check = check;
+    this.allocator = allocator;
+  }
+
+  /** Fills a vector with the result for the rows [starts[i], ends[i]) of each row i. */
+  void compute(int[] starts, int[] ends, FieldVector to) {
+    int[] frameOfRow = Heap.ints(starts.length);
+    try (Reserved reserved = new Reserved(allocator, "a window function")) {
+      for (int first = 0, end; first < starts.length; first = end) {
+        check.run();
+        int count = 0;
+        long sizes = 0;
+        long most =
+            shared == null
+                ? MOST_FRAMES
+                : Math.min(MOST_FRAMES, 1 + COPIES_BYTES / (1 + shared.heapBytes()));
+        for (end = first; end < starts.length; end++) {
+          int stop = Math.max(starts[end], ends[end]);
+          if (count == 0 || starts[end] != frameStarts[count - 1] || stop != frameEnds[count - 1]) {
+            sizes += stop - starts[end];
+            long common = count == 0 ? sizes : Math.max(0, frameEnds[0] - starts[end]);
+            if (count == most || sizes - (count + 1) * common > MOST_OWN_ROWS) {
+              break;
+            }
+            frameStarts[count] = starts[end];
+            frameEnds[count++] = stop;
+          }
+          frameOfRow[end] = count - 1;
+        }
+        try (FieldVector results = results(count, reserved)) {
+          Gather.append(results, frameOfRow, first, end - first, to, first);
+        }
+      }
+    } finally {
+      if (shared != null) {
+        shared.close();
+      }
+    }
+  }
+
+  private FieldVector results(int count, Reserved reserved) {
+    int from = frameStarts[count - 1];
+    int to = frameEnds[0];
+    try (Aggregator states = function.create(allocator)) {
+      if (from >= to) {
+        add(states, count, frame -> frameStarts[frame], frame -> frameEnds[frame]);
+      } else {
+        add(states, count, frame -> frameStarts[frame], frame -> from);
+        share(from, to, reserved);
+        reserved.growTo(shared.heapBytes() * (1L + count));
+        for (int frame = 0; frame < count; frame++) {
+          states.merge(shared, new int[] {frame}, count);
+        }
+        add(states, count, frame -> to, frame -> frameEnds[frame]);
+      }
+      reserved.growTo(states.heapBytes());
+      return states.finish("result", count, allocator);
+    }
+  }
+
+  private void add(Aggregator states, int count, IntUnaryOperator start, IntUnaryOperator end) {
+    int size = 0;
+    for (int frame = 0; frame < count; frame++) {
+      for (int row = start.applyAsInt(frame), stop = end.applyAsInt(frame); row < stop; row++) {
+        listed[size] = row;
+        groups[size++] = frame;
+      }
+    }
+    if (size > 0) {
+      try (Block taken = Block.take(arguments, listed, 0, size, allocator)) {
+        states.add(taken.vectors(), groups, size, count);
+      }
+    }
+  }
+
+  /** Makes {@link #shared} the state of the rows [from, to). */
+  private void share(int from, int to, Reserved reserved) {
+    if (shared == null || sharedStart != from) {
+      if (shared != null) {
+        shared.close();
+      }
+      shared = function.create(allocator);
+      sharedStart = from;
+      sharedEnd = from;
+    }
+    while (sharedEnd < to) {
+      check.run();
+      int[] rows =
+          IntStream.range(sharedEnd, sharedEnd + Math.min(to - sharedEnd, PIECE_ROWS)).toArray();
+      try (Block taken = Block.take(arguments, rows, 0, rows.length, allocator)) {
+        // Not Aggregator.oneGroup, for which floats may be summed in another order.
+        shared.add(taken.vectors(), new int[rows.length], rows.length, 1);
+      }
+      reserved.growTo(shared.heapBytes());
+      sharedEnd += rows.length;
+    }
+  }
+}

@@ -1,0 +1,239 @@
+package io.coppice.query.exec;
+
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.hash.IntHash;
+import io.coppice.parts.aggregate.KeyHashes;
+import io.coppice.parts.write.Workers;
+import java.io.IOException;
+import java.util.Arrays;
+
+/**
+ * Finds the rows of a join's build side by their keys. Rows with equal keys form a chain, in the
+ * order of the rows. Immutable once it is built.
+ *
+ * <p>Keys that lie close together are looked up in a bitmap, where the number of bits before a key
+ * is the number of its chain. Other keys are in open hash tables, one for each thread that builds.
+ * A bitmap of their hashes turns most absent keys away before a table is read.
+ */
+final class JoinIndex {
+  /** The end of a chain. */
+  static final int NONE = -1;
+
+  /** The bitmap of keys may have so many bits for each row, or {@link #FEW_BITS} in all. */
+  private static final long BITS_OF_ROW = 128;
+
+  private static final long FEW_BITS = 1 << 23;
+  private static final int MOST_TABLES = 16;
+  private static final int PIECE_ROWS = 16 * JoinKeys.BLOCK;
+
+  private final JoinKeys keys;
+  private final int[] next;
+  private final long[] words;
+  private final Workers workers;
+  private final Cancellation cancellation;
+
+  /** Over the keys from {@link #least} on if there are {@link #ranks}, else over hashes. */
+  private long[] bits;
+
+  private long least;
+  private int[] ranks;
+  private int[] heads;
+
+  /** A slot has the first row of a chain plus one, or 0. */
+  private int[][] tables;
+
+  /** Keeps input from being made to collide. No result depends on it. */
+  private final long seed = IntHash.murmurFinalizer(System.identityHashCode(this));
+
+  /** What an index takes on the heap at most. */
+  static long heapBytes(int rows) {
+    return 44L * rows;
+  }
+
+  JoinIndex(JoinKeys keys, int rows, Workers workers, Cancellation cancellation)
+      throws IOException {
+    this.keys = keys;
+    this.workers = workers.forValues(rows);
+    this.cancellation = cancellation;
+    this.next = Heap.ints(rows);
+    this.words = Heap.longs(rows);
+    this.workers.each(
+        pieces(rows),
+        piece -> {
+          cancellation.check();
+          KeyHashes hashes = new KeyHashes();
+          int end = Math.min(rows, (piece + 1) * PIECE_ROWS);
+          for (int row = piece * PIECE_ROWS; row < end; row += JoinKeys.BLOCK) {
+            keys.words(row, Math.min(JoinKeys.BLOCK, end - row), hashes, words, row);
+          }
+        });
+    if (!keys.exact() || !buildBitmap()) {
+      buildTables();
+    }
+  }
+
+  private static int pieces(int rows) {
+    return (rows + PIECE_ROWS - 1) / PIECE_ROWS;
+  }
+
+  /** False if the keys lie too far apart. */
+  private boolean buildBitmap() {
+    boolean gaps = keys.anyAbsent();
+    long low = Long.MAX_VALUE;
+    long high = Long.MIN_VALUE;
+    for (int row = 0; row < words.length; row++) {
+      if (!gaps || !keys.absent(row)) {
+        low = Math.min(low, words[row]);
+        high = Math.max(high, words[row]);
+      }
+    }
+    long range = low > high ? 0 : high - low;
+    if (range < 0 || range > Math.max(FEW_BITS, BITS_OF_ROW * words.length)) {
+      return false;
+    }
+    least = low;
+    bits = Heap.longs((int) (range >>> 6) + 1);
+    for (int row = 0; row < words.length; row++) {
+      if (!gaps || !keys.absent(row)) {
+        long bit = words[row] - low;
+        bits[(int) (bit >>> 6)] |= 1L << bit;
+      }
+    }
+    ranks = Heap.ints(bits.length);
+    int count = 0;
+    for (int i = 0; i < bits.length; i++) {
+      ranks[i] = count;
+      count += Long.bitCount(bits[i]);
+    }
+    heads = Heap.ints(count);
+    Arrays.fill(heads, NONE);
+    for (int row = words.length - 1; row >= 0; row--) {
+      if (!gaps || !keys.absent(row)) {
+        int chain = rank(words[row] - low);
+        next[row] = heads[chain];
+        heads[chain] = row;
+      }
+    }
+    return true;
+  }
+
+  private int rank(long bit) {
+    int at = (int) (bit >>> 6);
+    return ranks[at] + Long.bitCount(bits[at] & (1L << bit) - 1);
+  }
+
+  private long hash(long word) {
+    return IntHash.murmurFinalizer(word ^ seed);
+  }
+
+  /** Its highest bits choose the table, so that each table has its own words of the bitmap. */
+  private int bitmapWord(long hash) {
+    return (int) ((hash >>> 32) * bits.length >>> 32);
+  }
+
+  private int table(long hash) {
+    return (int) ((hash >>> 32) * tables.length >>> 32);
+  }
+
+  private static long bitmapBits(long hash) {
+    return 1L << (hash >>> 26) | 1L << (hash >>> 32);
+  }
+
+  private void buildTables() throws IOException {
+    tables = new int[Integer.highestOneBit(Math.min(MOST_TABLES, workers.threads()))][];
+    bits = Heap.longs(Math.max(MOST_TABLES, Integer.highestOneBit(words.length / 4 | 1)));
+    workers.each(tables.length, this::buildTable);
+  }
+
+  private void buildTable(int number) {
+    boolean gaps = keys.anyAbsent();
+    int count = 0;
+    for (long word : words) {
+      count += table(hash(word)) == number ? 1 : 0;
+    }
+    int[] slots = Heap.ints(Integer.highestOneBit(count + count / 2 | 1) * 2);
+    tables[number] = slots;
+    for (int row = words.length - 1; row >= 0; row--) {
+      long hash = hash(words[row]);
+      if (table(hash) == number && !(gaps && keys.absent(row))) {
+        bits[bitmapWord(hash)] |= bitmapBits(hash);
+        int slot = slot(slots, hash, words[row], keys, row);
+        next[row] = slots[slot] - 1;
+        slots[slot] = row + 1;
+      }
+      if (row % PIECE_ROWS == 0) {
+        cancellation.check();
+      }
+    }
+  }
+
+  /** The slot of a row's keys, or the empty one where they would be. */
+  private int slot(int[] slots, long hash, long word, JoinKeys of, int row) {
+    int mask = slots.length - 1;
+    int slot = (int) hash & mask;
+    for (int head = slots[slot] - 1; head != NONE; head = slots[slot] - 1) {
+      if (words[head] == word && (keys.exact() || of.equal(row, keys, head))) {
+        break;
+      }
+      slot = slot + 1 & mask;
+    }
+    return slot;
+  }
+
+  /** The row behind another in its chain, or {@link #NONE}. */
+  int next(int row) {
+    return next[row];
+  }
+
+  /** Puts the first partner of each of some rows into {@code first}, or {@link #NONE}. */
+  void find(JoinKeys probe, int rows, int[] first, Workers threads) throws IOException {
+    threads
+        .forValues(rows)
+        .each(
+            pieces(rows),
+            piece ->
+                find(probe, piece * PIECE_ROWS, Math.min(rows, (piece + 1) * PIECE_ROWS), first));
+  }
+
+  private void find(JoinKeys probe, int from, int to, int[] first) {
+    KeyHashes hashes = probe.exact() ? null : new KeyHashes();
+    long[] block = new long[JoinKeys.BLOCK];
+    for (int row = from; row < to; row += JoinKeys.BLOCK) {
+      int size = Math.min(JoinKeys.BLOCK, to - row);
+      probe.words(row, size, hashes, block, 0);
+      if (ranks != null) {
+        findInBitmap(block, size, first, row);
+      } else {
+        findInTables(probe, block, size, first, row);
+      }
+    }
+    if (probe.anyAbsent()) {
+      for (int row = from; row < to; row++) {
+        first[row] = probe.absent(row) ? NONE : first[row];
+      }
+    }
+  }
+
+  private void findInBitmap(long[] block, int size, int[] first, int at) {
+    long[] map = bits;
+    for (int i = 0; i < size; i++) {
+      long bit = block[i] - least;
+      boolean there = bit >>> 6 < map.length && (map[(int) (bit >>> 6)] >>> bit & 1) != 0;
+      first[at + i] = there ? heads[rank(bit)] : NONE;
+    }
+  }
+
+  private void findInTables(JoinKeys probe, long[] block, int size, int[] first, int at) {
+    for (int i = 0; i < size; i++) {
+      long hash = hash(block[i]);
+      long wanted = bitmapBits(hash);
+      if ((bits[bitmapWord(hash)] & wanted) == wanted) {
+        int[] slots = tables[table(hash)];
+        first[at + i] = slots[slot(slots, hash, block[i], probe, at + i)] - 1;
+      } else {
+        first[at + i] = NONE;
+      }
+    }
+  }
+}

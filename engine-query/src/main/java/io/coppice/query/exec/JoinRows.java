@@ -1,0 +1,345 @@
+package io.coppice.query.exec;
+
+import io.coppice.base.bytes.Heap;
+import io.coppice.language.statement.Join;
+import io.coppice.parts.column.Defaults;
+import io.coppice.parts.column.Gather;
+import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.write.Workers;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.Field;
+import org.apache.arrow.vector.types.pojo.Schema;
+
+/**
+ * The rows of a chain, joined with a {@link JoinTable}. They keep their order, and the partners of
+ * one row keep theirs. Right rows without a partner come last. However many partners a row has, a
+ * batch is of bounded size.
+ */
+public final class JoinRows implements Rows {
+  private static final long BATCH_BYTES = 16 << 20;
+
+  private final Rows from;
+  private final JoinTable table;
+  private final JoinSpec spec;
+  private final Workers workers;
+  private final Runnable check;
+  private final BufferAllocator allocator;
+  private final int batchRows;
+  private final Schema schema;
+  private final Map<String, Integer> stored = new HashMap<>();
+  private final List<FieldVector> made = Collections.synchronizedList(new ArrayList<>());
+  private final boolean leftOnce;
+  private final boolean rightOnce;
+
+  /** The present left batch; null before the first, and behind the last. */
+  private VectorSchemaRoot left;
+
+  private int leftRows;
+
+  /** For each left row, the next right row to try. */
+  private int[] candidates = new int[0];
+
+  /** The left rows before this have no more candidates. */
+  private int row;
+
+  /** The left rows before this were given already, if they have no partner. */
+  private int passed;
+
+  private final BitSet matchedLeft = new BitSet();
+  private final BitSet matchedRight = new BitSet();
+  private int[] lefts = new int[0];
+  private int[] rights = new int[0];
+  private int mostPairs;
+  private boolean ended;
+  private int unmatchedRight;
+  private VectorSchemaRoot batch;
+
+  /**
+   * @param table stays with its owner
+   * @param check throws once no more rows are wanted
+   */
+  public JoinRows(
+      Rows from,
+      JoinTable table,
+      int batchRows,
+      Workers workers,
+      Runnable check,
+      BufferAllocator allocator) {
+    this.from = from;
+    this.table = table;
+    this.spec = table.spec();
+    this.batchRows = batchRows;
+    this.workers = workers;
+    this.check = check;
+    this.allocator = allocator;
+    this.schema = Batches.schema(spec.columns());
+    this.leftOnce = spec.once(Join.Kind.LEFT);
+    this.rightOnce = spec.once(Join.Kind.RIGHT);
+    for (int i = 0; i < spec.stored().size(); i++) {
+      stored.put(spec.stored().get(i).name(), i);
+    }
+  }
+
+  @Override
+  public List<OutputColumn> columns() {
+    return spec.columns();
+  }
+
+  @Override
+  public boolean next() throws IOException {
+    release();
+    table.build();
+    ended |= table.rows() == 0 && !spec.keepsUnmatched(Join.Kind.LEFT);
+    while (!ended) {
+      check.run();
+      if (row == leftRows) {
+        nextLeft();
+        continue;
+      }
+      int count = matches(holding(pairs()));
+      count = spec.keepsUnmatched(Join.Kind.LEFT) ? withUnmatched(count) : count;
+      if (count > 0) {
+        give(count);
+        return true;
+      }
+    }
+    return spec.keepsUnmatched(Join.Kind.RIGHT) && nextUnmatchedRight();
+  }
+
+  private void nextLeft() throws IOException {
+    ended = !from.next();
+    left = ended ? null : from.batch();
+    leftRows = ended ? 0 : left.getRowCount();
+    row = 0;
+    passed = 0;
+    matchedLeft.clear();
+    if (leftRows == 0) {
+      return;
+    }
+    long pairBytes = table.rowBytes() + new Block(left.getFieldVectors(), leftRows).rowBytes();
+    mostPairs = (int) Math.max(1, Math.min(Math.max(batchRows, leftRows), BATCH_BYTES / pairBytes));
+    if (candidates.length < leftRows) {
+      candidates = Heap.ints(leftRows);
+    }
+    try (Evaluation values = new Evaluation(left, allocator)) {
+      List<FieldVector> keys = spec.keys().stream().map(key -> values.of(key.left())).toList();
+      List<FieldVector> closest = spec.closest().stream().map(by -> values.of(by.left())).toList();
+      table.find(new JoinKeys(keys, spec.nullSafe(), closest), leftRows, candidates, workers);
+      if (!closest.isEmpty()) {
+        OutputColumn column = new OutputColumn("", spec.closest().get().left().type());
+        RowKeys ordered = new RowKeys(List.of(column), List.of(table.closestOrder(0)), closest);
+        for (int i = 0; i < leftRows; i++) {
+          candidates[i] =
+              candidates[i] < 0 ? JoinIndex.NONE : table.closest(candidates[i], ordered, i);
+        }
+      }
+    }
+  }
+
+  /** Lists the next pairs with equal keys; returns how many. */
+  private int pairs() {
+    boolean decided = spec.condition().isEmpty();
+    boolean firstOnly = leftOnce && decided || spec.closest().isPresent();
+    int[] heads = candidates;
+    int count = 0;
+    int at = row;
+    for (; at < leftRows; at++) {
+      int right = heads[at];
+      if (right < 0) {
+        continue;
+      }
+      // Without a further condition, the first left row of a key takes the whole chain.
+      if (leftOnce && matchedLeft.get(at) || rightOnce && decided && matchedRight.get(right)) {
+        continue;
+      }
+      for (;
+          right >= 0 && count < mostPairs;
+          right = firstOnly ? JoinIndex.NONE : table.next(right)) {
+        if (count == lefts.length) {
+          grow(count + 1);
+        }
+        lefts[count] = at;
+        rights[count++] = right;
+      }
+      if (right >= 0) {
+        heads[at] = right;
+        break;
+      }
+    }
+    row = at;
+    return count;
+  }
+
+  private void grow(int pairs) {
+    if (lefts.length < pairs) {
+      int size = Math.max(pairs, Math.max(1024, 4 * lefts.length));
+      lefts = Heap.copyOf(lefts, size);
+      rights = Heap.copyOf(rights, size);
+    }
+  }
+
+  /** Keeps the pairs for which the condition holds. */
+  private int holding(int count) throws IOException {
+    if (count == 0 || spec.condition().isEmpty()) {
+      return count;
+    }
+    TypedExpression condition = spec.condition().get();
+    List<Field> fields = new ArrayList<>();
+    for (String name : condition.columns()) {
+      Field field = source(name).getField();
+      fields.add(new Field(name, field.getFieldType(), field.getChildren()));
+    }
+    BitSet holds = condition.filter(gathered(new Schema(fields), count));
+    release();
+    int kept = 0;
+    for (int i = holds.nextSetBit(0); i >= 0; i = holds.nextSetBit(i + 1)) {
+      lefts[kept] = lefts[i];
+      rights[kept++] = rights[i];
+    }
+    return kept;
+  }
+
+  /** Notes which rows have a partner, and keeps the pairs that the strictness allows. */
+  private int matches(int count) {
+    boolean marksLeft = leftOnce || spec.keepsUnmatched(Join.Kind.LEFT);
+    boolean marksRight = spec.marksRight();
+    if (!marksLeft && !marksRight) {
+      return count;
+    }
+    int kept = 0;
+    for (int i = 0; i < count; i++) {
+      int at = lefts[i];
+      int right = rights[i];
+      if (leftOnce && matchedLeft.get(at)) {
+        continue;
+      }
+      matchedLeft.set(at);
+      if (rightOnce && matchedRight.get(right)) {
+        continue;
+      }
+      if (marksRight) {
+        matchedRight.set(right);
+      }
+      lefts[kept] = at;
+      rights[kept++] = right;
+    }
+    return spec.strictness() == Join.Strictness.ANTI ? 0 : kept;
+  }
+
+  /** Puts the left rows that turned out to have no partner between the pairs. */
+  private int withUnmatched(int count) {
+    int total = count;
+    for (int at = matchedLeft.nextClearBit(passed);
+        at < row;
+        at = matchedLeft.nextClearBit(at + 1)) {
+      total++;
+    }
+    grow(total);
+    int pair = count - 1;
+    int alone = row;
+    for (int to = total - 1; to > pair; to--) {
+      alone = matchedLeft.previousClearBit(alone - 1);
+      for (; pair >= 0 && lefts[pair] > alone; pair--, to--) {
+        lefts[to] = lefts[pair];
+        rights[to] = rights[pair];
+      }
+      lefts[to] = alone;
+      rights[to] = table.rows();
+    }
+    passed = row;
+    return total;
+  }
+
+  private boolean nextUnmatchedRight() throws IOException {
+    check.run();
+    int most = (int) Math.max(1, Math.min(batchRows, BATCH_BYTES / table.rowBytes()));
+    int count = 0;
+    unmatchedRight = matchedRight.nextClearBit(unmatchedRight);
+    while (unmatchedRight < table.rows() && count < most) {
+      grow(count + 1);
+      rights[count++] = unmatchedRight;
+      unmatchedRight = matchedRight.nextClearBit(unmatchedRight + 1);
+    }
+    left = null;
+    if (count > 0) {
+      give(count);
+    }
+    return count > 0;
+  }
+
+  private void give(int count) throws IOException {
+    batch = gathered(schema, count);
+  }
+
+  private FieldVector source(String name) {
+    Integer place = stored.get(name);
+    return place != null ? table.vector(place) : left.getVector(name);
+  }
+
+  /** Some columns of the listed pairs. */
+  private VectorSchemaRoot gathered(Schema wanted, int count) throws IOException {
+    boolean whole = left != null && count == leftRows && eachOnce();
+    FieldVector[] vectors = new FieldVector[wanted.getFields().size()];
+    workers
+        .forValues((long) count * vectors.length)
+        .each(
+            vectors.length, i -> vectors[i] = gathered(wanted.getFields().get(i), i, count, whole));
+    return Batches.of(wanted, List.of(vectors), count);
+  }
+
+  private boolean eachOnce() {
+    for (int i = 0; i < leftRows; i++) {
+      if (lefts[i] != i) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private FieldVector gathered(Field field, int place, int count, boolean whole) {
+    String name =
+        left != null
+            ? field.getName()
+            : spec.filled().getOrDefault(field.getName(), field.getName());
+    boolean right = stored.containsKey(name);
+    FieldVector source = right || left != null ? source(name) : null;
+    if (whole && !right && source.getField().isNullable() == field.isNullable()) {
+      return source;
+    }
+    FieldVector vector = field.createVector(allocator);
+    made.add(vector);
+    if (source == null) {
+      Defaults.of(spec.columns().get(place).type()).appendMissing(vector, 0, count);
+    } else {
+      Gather.append(source, right ? rights : lefts, 0, count, vector, 0);
+    }
+    Vectors.finish(vector, count);
+    return vector;
+  }
+
+  private void release() {
+    Vectors.close(made);
+    made.clear();
+  }
+
+  @Override
+  public VectorSchemaRoot batch() {
+    return batch;
+  }
+
+  @Override
+  public void close() throws IOException {
+    release();
+    from.close();
+  }
+}

@@ -1,0 +1,181 @@
+package io.coppice.query.exec;
+
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.parts.aggregate.Reserved;
+import io.coppice.parts.write.Workers;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.FieldVector;
+
+/**
+ * The right side of a hash join, in memory. The statement's thread builds it, and then any thread
+ * may probe it. Behind its rows stands one of default values, the partner of rows that have none.
+ */
+public final class JoinTable implements AutoCloseable {
+  /** The hash tables of more rows would not fit in arrays. */
+  private static final int MOST_ROWS = 1 << 29;
+
+  private final JoinSpec spec;
+  private final Feed feed;
+  private final Limits limits;
+  private final Workers workers;
+  private final ReadProgress read;
+  private final BufferAllocator allocator;
+  private final Reserved reserved;
+  private Block block;
+  private JoinIndex index;
+
+  /** For ASOF, the keys of the inequality, and for each chain's first row where the chain ends. */
+  private RowKeys ordered;
+
+  private int[] ends;
+
+  /** The values of {@code max_rows_in_join} and {@code max_bytes_in_join}; 0 for no limit. */
+  public record Limits(long rows, long bytes) {}
+
+  /**
+   * @param feed the stored columns; taken over
+   */
+  public JoinTable(JoinSpec spec, Feed feed, Limits limits, GroupResources resources) {
+    this.spec = spec;
+    this.feed = feed;
+    this.limits = limits;
+    this.workers = resources.workers();
+    this.read = resources.read();
+    this.allocator = resources.allocator();
+    this.reserved = new Reserved(allocator, "JOIN");
+  }
+
+  public JoinSpec spec() {
+    return spec;
+  }
+
+  /**
+   * Reads the right side, unless that has been done.
+   *
+   * @throws EngineException MEMORY_LIMIT_EXCEEDED, SET_SIZE_LIMIT_EXCEEDED
+   */
+  public void build() throws IOException {
+    if (block != null) {
+      return;
+    }
+    try (RowBuffer all = new RowBuffer(spec.stored(), allocator)) {
+      feed.drain(
+          some -> {
+            check((long) all.rows() + some.rows(), all.sizeBytes() + some.sizeBytes());
+            reserved.growTo(JoinIndex.heapBytes(all.rows() + some.rows()));
+            all.append(some, 0, some.rows());
+          });
+      feed.close();
+      if (spec.closest().isPresent()) {
+        sort(all);
+      }
+      all.appendDefault();
+      block = all.take();
+    }
+    if (!spec.keys().isEmpty()) {
+      List<FieldVector> keys = spec.keys().stream().map(key -> vector(key.right())).toList();
+      List<FieldVector> others = spec.closest().stream().map(by -> vector(by.right())).toList();
+      index =
+          new JoinIndex(
+              new JoinKeys(keys, spec.nullSafe(), others), rows(), workers, read.cancellation());
+    }
+    if (spec.closest().isPresent()) {
+      ordered =
+          new RowKeys(
+              spec.stored(), List.of(closestOrder(spec.closest().get().right())), block.vectors());
+      ends = Heap.ints(rows());
+      for (int row = rows() - 1; row >= 0; row--) {
+        ends[row] = row + 1 < rows() && next(row) == row + 1 ? ends[row + 1] : row + 1;
+      }
+    }
+  }
+
+  private void check(long rows, long bytes) {
+    if (limits.rows() > 0 && rows > limits.rows() || limits.bytes() > 0 && bytes > limits.bytes()) {
+      throw new EngineException(
+          ErrorCode.SET_SIZE_LIMIT_EXCEEDED,
+          "JOIN: the side that is held in memory exceeds max_rows_in_join or max_bytes_in_join");
+    }
+    if (rows > MOST_ROWS) {
+      throw EngineException.of(
+          ErrorCode.MEMORY_LIMIT_EXCEEDED,
+          "JOIN: the side that is held in memory has more than %d rows; filter it",
+          MOST_ROWS);
+    }
+  }
+
+  /** The order in which the closest partner is the first that fulfils the inequality. */
+  SortKey closestOrder(int column) {
+    return new SortKey(column, spec.closest().orElseThrow().below(), false);
+  }
+
+  /** Makes each chain a range of rows, in the order of the inequality. */
+  private void sort(RowBuffer all) {
+    List<SortKey> order = new ArrayList<>();
+    spec.keys().forEach(key -> order.add(new SortKey(key.right(), false, false)));
+    order.add(closestOrder(spec.closest().orElseThrow().right()));
+    try (Block rows = all.take()) {
+      int[] sorted =
+          RowSorter.permutation(new RowKeys(spec.stored(), order, rows.vectors()), rows.rows());
+      all.append(rows, sorted, rows.rows());
+    }
+  }
+
+  /** How many rows there are, which is the number of the row of default values. */
+  int rows() {
+    return block.rows() - 1;
+  }
+
+  long rowBytes() {
+    return block.rowBytes();
+  }
+
+  FieldVector vector(int column) {
+    return block.vectors().get(column);
+  }
+
+  /** Puts the first partner of each row into {@code first}, or {@link JoinIndex#NONE}. */
+  void find(JoinKeys probe, int rows, int[] first, Workers threads) throws IOException {
+    if (index == null) {
+      Arrays.fill(first, 0, rows, rows() == 0 ? JoinIndex.NONE : 0);
+    } else {
+      index.find(probe, rows, first, threads);
+    }
+  }
+
+  /** The next row with the same keys, or {@link JoinIndex#NONE}. */
+  int next(int row) {
+    return index != null ? index.next(row) : row + 1 < rows() ? row + 1 : JoinIndex.NONE;
+  }
+
+  /** The row of a chain that is closest to a left row, or {@link JoinIndex#NONE}. */
+  int closest(int head, RowKeys left, int row) {
+    int least = spec.closest().orElseThrow().strict() ? 1 : 0;
+    int low = head;
+    int high = ends[head];
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      if (ordered.compare(0, middle, left, row) >= least) {
+        high = middle;
+      } else {
+        low = middle + 1;
+      }
+    }
+    return low == ends[head] ? JoinIndex.NONE : low;
+  }
+
+  @Override
+  public void close() throws IOException {
+    if (block != null) {
+      block.close();
+    }
+    reserved.close();
+    feed.close();
+  }
+}

@@ -1,0 +1,77 @@
+package io.coppice.query.plan;
+
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import java.util.stream.DoubleStream;
+
+/**
+ * Guesses how many rows a node gives, from the sizes of tables and the forms of conditions. NaN
+ * stands for unknown. Stateless.
+ */
+final class Estimates {
+  /** So many rows are held at no cost worth another order of the result. */
+  static final double FEW_ROWS = 10_000;
+
+  private static final double ROWS_OF_GROUP = 10;
+
+  private Estimates() {}
+
+  static double rows(PlanNode node) {
+    return rows(node, true);
+  }
+
+  /** The same as if there were no filters. */
+  static double unfiltered(PlanNode node) {
+    return rows(node, false);
+  }
+
+  private static double rows(PlanNode node, boolean filtering) {
+    if (node instanceof PlanNode.Read read) {
+      return read.source().estimatedRows().stream().asDoubleStream().findFirst().orElse(Double.NaN);
+    }
+    if (node instanceof PlanNode.Union union) {
+      return union.inputs().stream().mapToDouble(input -> rows(input, filtering)).sum();
+    }
+    if (node instanceof PlanNode.Join join) {
+      double left = rows(join.left(), filtering);
+      double right = rows(join.right(), filtering);
+      if (join.conditions().isEmpty()) {
+        return left * right;
+      }
+      return switch (join.kind()) {
+        case RIGHT -> right;
+        case FULL -> left + right;
+        default -> left;
+      };
+    }
+    if (!(node instanceof PlanNode.Unary unary)) {
+      return Double.NaN;
+    }
+    double input = rows(unary.input(), filtering);
+    if (node instanceof PlanNode.Aggregate groups) {
+      return groups.keys().isEmpty() ? 1 : input / ROWS_OF_GROUP;
+    }
+    if (node instanceof PlanNode.Limit limit && limit.limit() < Long.MAX_VALUE) {
+      return input < limit.limit() ? input : (double) limit.limit();
+    }
+    return filtering && node instanceof PlanNode.Filter filter
+        ? input * share(filter.condition())
+        : input;
+  }
+
+  /** The share of rows that fulfil a condition. */
+  private static double share(Expression condition) {
+    if (!(condition instanceof FunctionCall call)) {
+      return 0.5;
+    }
+    DoubleStream shares = call.arguments().stream().mapToDouble(Estimates::share);
+    return switch (call.name()) {
+      case "and" -> shares.reduce(1, (a, b) -> a * b);
+      case "or" -> Math.min(1, shares.sum());
+      case "not" -> Math.max(0.1, 1 - shares.sum());
+      case "equals", "like", "ilike", "in", "globalIn", "startsWith" -> 0.1;
+      case "notEquals", "notLike", "notILike", "notIn", "globalNotIn" -> 0.9;
+      default -> 0.4;
+    };
+  }
+}

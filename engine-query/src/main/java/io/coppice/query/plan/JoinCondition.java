@@ -1,0 +1,175 @@
+package io.coppice.query.plan;
+
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Join;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.ExpressionCompiler;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+
+/**
+ * The conditions of a join, as a hash join uses them.
+ *
+ * @param closest the inequality of ASOF
+ * @param rest what is tested on each pair of rows with equal keys
+ */
+public record JoinCondition(
+    List<Comparison> keys, Optional<Comparison> closest, Optional<Expression> rest) {
+  /** Each comparison, and the one that holds when its sides change places. */
+  private static final Map<String, String> MIRRORED =
+      Map.of(
+          "equals", "equals",
+          "isNotDistinctFrom", "isNotDistinctFrom",
+          "less", "greater",
+          "greater", "less",
+          "lessOrEquals", "greaterOrEquals",
+          "greaterOrEquals", "lessOrEquals");
+
+  /** An expression of the left side and one of the right side, converted to one type. */
+  public record Comparison(String function, Expression left, Expression right) {
+    /** As a condition. */
+    public Expression expression() {
+      return FunctionCall.of(function, left, right);
+    }
+  }
+
+  /**
+   * Those of a join.
+   *
+   * @throws EngineException INVALID_JOIN_ON_EXPRESSION or NOT_IMPLEMENTED for those of a wrong ASOF
+   */
+  public static JoinCondition of(
+      PlanNode.Join join, Function<Map<String, DataType>, ExpressionCompiler> compilers) {
+    Map<String, DataType> left = join.left().types();
+    Map<String, DataType> all = new LinkedHashMap<>(left);
+    all.putAll(join.right().types());
+    boolean asof = join.strictness() == Join.Strictness.ASOF;
+    List<Comparison> keys = new ArrayList<>();
+    List<Comparison> closest = new ArrayList<>();
+    List<Expression> rest = new ArrayList<>();
+    for (Expression condition : join.conditions()) {
+      Optional<Comparison> sides = sides(condition, left, all);
+      boolean equality =
+          sides.filter(one -> MIRRORED.get(one.function()).equals(one.function())).isPresent();
+      sides
+          .filter(one -> equality || asof)
+          .flatMap(one -> converted(one, compilers.apply(all), compilers))
+          .ifPresentOrElse(equality ? keys::add : closest::add, () -> rest.add(condition));
+    }
+    if (asof) {
+      boolean ofLeft = left.keySet().containsAll(Needed.columns(rest, all));
+      if (closest.size() != 1 || !ofLeft) {
+        throw new EngineException(
+            ErrorCode.INVALID_JOIN_ON_EXPRESSION,
+            "ASOF JOIN: its sides must be compared by equalities and exactly one of <, <=, > and >=");
+      }
+      if (keys.isEmpty()) {
+        throw new EngineException(
+            ErrorCode.NOT_IMPLEMENTED, "ASOF JOIN without an equality is not supported");
+      }
+    }
+    return new JoinCondition(keys, closest.stream().findFirst(), Expressions.chain("and", rest));
+  }
+
+  private static Optional<Comparison> sides(
+      Expression condition, Map<String, DataType> left, Map<String, DataType> all) {
+    if (!(condition instanceof FunctionCall call
+        && MIRRORED.containsKey(call.name())
+        && call.arguments().size() == 2)) {
+      return Optional.empty();
+    }
+    for (int at = 0; at < 2; at++) {
+      Expression first = call.arguments().get(at);
+      Expression second = call.arguments().get(1 - at);
+      Set<String> ofFirst = Needed.columns(List.of(first), all);
+      Set<String> ofSecond = Needed.columns(List.of(second), all);
+      if (!ofFirst.isEmpty()
+          && !ofSecond.isEmpty()
+          && left.keySet().containsAll(ofFirst)
+          && Collections.disjoint(left.keySet(), ofSecond)) {
+        return Optional.of(
+            new Comparison(at == 0 ? call.name() : MIRRORED.get(call.name()), first, second));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Empty if the sides have no common type. */
+  private static Optional<Comparison> converted(
+      Comparison sides,
+      ExpressionCompiler compiler,
+      Function<Map<String, DataType>, ExpressionCompiler> compilers) {
+    DataType left = compiler.typeOf(sides.left());
+    DataType right = compiler.typeOf(sides.right());
+    return common(left.bare(), right.bare(), compilers)
+        .or(
+            () ->
+                narrowInteger(left) && narrowInteger(right)
+                    ? Optional.of(PlainType.INT128)
+                    : Optional.empty())
+        .map(
+            type ->
+                new Comparison(
+                    sides.function(),
+                    cast(sides.left(), left, type),
+                    cast(sides.right(), right, type)));
+  }
+
+  private static boolean narrowInteger(DataType type) {
+    return type.bare() instanceof PlainType plain && plain.integer() && plain.widthBytes() <= 8;
+  }
+
+  private static Expression cast(Expression value, DataType from, DataType to) {
+    DataType type = from.nullable() ? nullable(to) : to;
+    return from.bare().equals(to)
+        ? value
+        : FunctionCall.of("CAST", value, new Literal.StringLiteral(type.text()));
+  }
+
+  /** The smallest type that holds the values of two others, if there is one. */
+  public static Optional<DataType> common(
+      DataType a, DataType b, Function<Map<String, DataType>, ExpressionCompiler> compilers) {
+    if (a.equals(b)) {
+      return Optional.of(a);
+    }
+    try {
+      return Optional.of(
+          compilers
+              .apply(Map.of("c", PlainType.UINT8, "a", a, "b", b))
+              .typeOf(
+                  FunctionCall.of(
+                      "if", Identifier.of("c"), Identifier.of("a"), Identifier.of("b"))));
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
+      return Optional.empty();
+    }
+  }
+
+  /** A type that holds NULL too, or the same type where there is none. */
+  public static DataType nullable(DataType type) {
+    if (type instanceof DataType.LowCardinalityType low) {
+      return new DataType.LowCardinalityType(nullable(low.inner()));
+    }
+    DataType stored = type.storage();
+    boolean cannot =
+        type.nullable()
+            || stored instanceof DataType.ArrayType
+            || stored instanceof DataType.TupleType
+            || stored instanceof DataType.MapType
+            || stored instanceof DataType.AggregateType;
+    return cannot ? type : new DataType.NullableType(type.bare());
+  }
+}

@@ -1,0 +1,238 @@
+package io.coppice.query.plan;
+
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.statement.Join;
+import io.coppice.language.type.DataType;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/**
+ * Orders a tree of inner and cross joins. Of all pairs of inputs that an equality connects, it
+ * joins the pair with the smallest estimated result, until one input is left. A key is taken to
+ * have as many values as the smallest table with that key has rows.
+ *
+ * <p>Where a size is unknown, or all tables but the first are small, the written order stays as far
+ * as it needs no cross join. Used once.
+ */
+final class JoinOrder {
+  /** The search takes time in the cube of the number of tables. */
+  private static final int MOST_ORDERED = 24;
+
+  private static final Set<String> TESTS =
+      Set.of("equals", "in", "less", "lessOrEquals", "greater", "greaterOrEquals");
+
+  private final Map<String, DataType> types;
+  private final List<PlanNode> leaves = new ArrayList<>();
+  private final List<Expression> conditions = new ArrayList<>();
+
+  /** Sets of columns of one type that the conditions make equal. */
+  private final List<Set<String>> equal = new ArrayList<>();
+
+  /** The unfiltered rows of the table of each column. */
+  private final Map<String, Double> tableRows = new HashMap<>();
+
+  /**
+   * Some tables, joined.
+   *
+   * @param largest the unfiltered rows of the largest of them
+   */
+  private record Input(PlanNode node, Set<String> columns, double rows, double largest) {}
+
+  private JoinOrder(Map<String, DataType> types) {
+    this.types = types;
+  }
+
+  static boolean reorders(PlanNode node) {
+    return node instanceof PlanNode.Join join
+        && join.kind() == Join.Kind.INNER
+        && join.strictness() == Join.Strictness.ALL;
+  }
+
+  /** The rows of a tree that fulfil further conditions. Its columns may come in another order. */
+  static PlanNode of(PlanNode tree, List<Expression> where) {
+    JoinOrder order = new JoinOrder(tree.types());
+    order.flatten(tree);
+    order.conditions.addAll(where);
+    return order.ordered();
+  }
+
+  private void flatten(PlanNode node) {
+    if (reorders(node) && node instanceof PlanNode.Join join) {
+      flatten(join.left());
+      flatten(join.right());
+      join.conditions().forEach(one -> conditions.addAll(JoinRewrite.conjuncts(one)));
+    } else {
+      leaves.add(node);
+    }
+  }
+
+  private Set<String> columns(Expression expression) {
+    return Needed.columns(List.of(expression), types);
+  }
+
+  private PlanNode ordered() {
+    List<Expression> last =
+        conditions.stream().filter(one -> !Expressions.deterministic(one)).toList();
+    conditions.removeAll(last);
+    conditions.forEach(this::noteEquality);
+    List.copyOf(conditions).forEach(this::addForEqualColumns);
+    List<Input> inputs = new ArrayList<>();
+    leaves.forEach(leaf -> inputs.add(input(leaf)));
+    boolean free =
+        inputs.size() <= MOST_ORDERED
+            && inputs.stream().noneMatch(one -> Double.isNaN(one.rows()))
+            && inputs.stream().skip(1).anyMatch(one -> one.largest() > Estimates.FEW_ROWS);
+    while (inputs.size() > 1) {
+      joinBest(inputs, free);
+    }
+    return JoinRewrite.filtered(inputs.get(0).node(), last);
+  }
+
+  private void noteEquality(Expression condition) {
+    if (condition instanceof FunctionCall call
+        && call.name().equals("equals")
+        && call.arguments().size() == 2
+        && call.arguments().get(0) instanceof Identifier a
+        && call.arguments().get(1) instanceof Identifier b
+        && types.containsKey(a.name())
+        && types.containsKey(b.name())
+        && types.get(a.name()).bare().equals(types.get(b.name()).bare())) {
+      Set<String> united = new TreeSet<>(List.of(a.name(), b.name()));
+      equal.removeIf(
+          set -> {
+            boolean touches = set.contains(a.name()) || set.contains(b.name());
+            if (touches) {
+              united.addAll(set);
+            }
+            return touches;
+          });
+      equal.add(united);
+    }
+  }
+
+  /** A column's comparison with constants holds for the columns that equal it. */
+  private void addForEqualColumns(Expression condition) {
+    if (condition instanceof FunctionCall call
+        && TESTS.contains(call.name())
+        && call.arguments().size() == 2
+        && call.arguments().get(0) instanceof Identifier column
+        && columns(call.arguments().get(1)).isEmpty()) {
+      equal.stream()
+          .filter(set -> set.contains(column.name()))
+          .flatMap(Set::stream)
+          .filter(other -> !other.equals(column.name()))
+          .map(other -> FunctionCall.of(call.name(), Identifier.of(other), call.arguments().get(1)))
+          .filter(implied -> !conditions.contains(implied))
+          .forEach(conditions::add);
+    }
+  }
+
+  /** A leaf with its own conditions, and with what an OR over several tables implies for it. */
+  private Input input(PlanNode leaf) {
+    Set<String> columns = leaf.types().keySet();
+    List<Expression> own = new ArrayList<>(take(columns));
+    for (Expression condition : conditions) {
+      List<List<Expression>> branches =
+          Expressions.operands("or", condition).stream()
+              .map(one -> Expressions.operands("and", one))
+              .toList();
+      JoinRewrite.anyOf(branches, one -> columns.containsAll(columns(one))).ifPresent(own::add);
+    }
+    PlanNode node = JoinRewrite.pushed(leaf, own);
+    double all = Math.max(1, Estimates.unfiltered(node));
+    columns.forEach(column -> tableRows.put(column, all));
+    return new Input(node, columns, Math.max(1, Estimates.rows(node)), all);
+  }
+
+  /** Removes the conditions that need no other columns than these, and returns them. */
+  private List<Expression> take(Set<String> columns) {
+    Predicate<Expression> within = one -> columns.containsAll(columns(one));
+    List<Expression> taken = conditions.stream().filter(within).toList();
+    conditions.removeIf(within);
+    return taken;
+  }
+
+  private void joinBest(List<Input> inputs, boolean free) {
+    int first = 0;
+    int second = 1;
+    double least = Double.POSITIVE_INFINITY;
+    for (int a = 0; a < (free ? inputs.size() : 1); a++) {
+      for (int b = a + 1; b < inputs.size(); b++) {
+        double keys = keyCount(inputs.get(a), inputs.get(b));
+        double rows = free ? inputs.get(a).rows() * inputs.get(b).rows() / Math.max(1, keys) : 1;
+        double cost = keys == 0 ? rows * Float.MAX_VALUE : rows;
+        if (cost < least) {
+          least = cost;
+          first = a;
+          second = b;
+        }
+      }
+    }
+    Input b = inputs.remove(second);
+    Input a = inputs.get(first);
+    inputs.set(first, free && b.rows() > a.rows() ? joined(b, a) : joined(a, b));
+  }
+
+  /** How many values the keys between two inputs have; 0 if there are no keys. */
+  private double keyCount(Input a, Input b) {
+    double smaller = Math.min(a.largest(), b.largest());
+    double count = 0;
+    for (Set<String> set : equal) {
+      if (!Collections.disjoint(set, a.columns()) && !Collections.disjoint(set, b.columns())) {
+        count = Math.max(1, count) * set.stream().mapToDouble(tableRows::get).min().orElseThrow();
+      }
+    }
+    if (count == 0) {
+      return conditions.stream().anyMatch(one -> connects(one, a, b) || connects(one, b, a))
+          ? smaller
+          : 0;
+    }
+    return Math.min(count, smaller);
+  }
+
+  private boolean connects(Expression condition, Input a, Input b) {
+    return condition instanceof FunctionCall call
+        && call.name().equals("equals")
+        && call.arguments().size() == 2
+        && of(a, call.arguments().get(0))
+        && of(b, call.arguments().get(1));
+  }
+
+  private boolean of(Input input, Expression side) {
+    Set<String> columns = columns(side);
+    return !columns.isEmpty() && input.columns().containsAll(columns);
+  }
+
+  private Input joined(Input left, Input right) {
+    double rows = Math.max(1, left.rows() * right.rows() / Math.max(1, keyCount(left, right)));
+    Set<String> columns = new HashSet<>(left.columns());
+    columns.addAll(right.columns());
+    List<Expression> on = new ArrayList<>(take(columns));
+    for (Set<String> set : equal) {
+      Optional<String> a = set.stream().filter(left.columns()::contains).findFirst();
+      Optional<String> b = set.stream().filter(right.columns()::contains).findFirst();
+      boolean written =
+          on.stream()
+              .filter(one -> connects(one, left, right) || connects(one, right, left))
+              .anyMatch(one -> set.containsAll(columns(one)));
+      if (a.isPresent() && b.isPresent() && !written) {
+        on.add(FunctionCall.of("equals", Identifier.of(a.get()), Identifier.of(b.get())));
+      }
+    }
+    return new Input(
+        PlanNode.Join.inner(left.node(), right.node(), on),
+        columns,
+        rows,
+        Math.max(left.largest(), right.largest()));
+  }
+}

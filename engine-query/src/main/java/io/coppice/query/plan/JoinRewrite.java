@@ -1,0 +1,188 @@
+package io.coppice.query.plan;
+
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.statement.Join.Kind;
+import io.coppice.language.statement.Join.Strictness;
+import io.coppice.language.type.DataType;
+import io.coppice.query.exec.OutputColumn;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Moves conditions below joins and ARRAY JOIN as far as the result stays the same, and makes the
+ * smaller side of a join the one that is held in memory. It works from the root down.
+ */
+final class JoinRewrite {
+  private JoinRewrite() {}
+
+  /** A plan with all its joins rewritten. */
+  static PlanNode of(PlanNode node) {
+    return joins(node) ? pushed(node, List.of()) : node.withInputs(JoinRewrite::of);
+  }
+
+  private static boolean joins(PlanNode node) {
+    return node instanceof PlanNode.Join
+        || node instanceof PlanNode.ArrayJoin
+        || node instanceof PlanNode.Compute
+        || node instanceof PlanNode.Filter filter
+            && filter.clause() == PlanNode.Filter.Clause.WHERE
+            && joins(filter.input());
+  }
+
+  /** The rows of a node that fulfil conditions. */
+  static PlanNode pushed(PlanNode node, List<Expression> conditions) {
+    if (!joins(node)) {
+      return filtered(of(node), conditions);
+    }
+    if (node instanceof PlanNode.Filter filter) {
+      return pushed(filter.input(), both(conjuncts(filter.condition()), conditions));
+    }
+    List<Expression> movable = new ArrayList<>();
+    List<Expression> above = new ArrayList<>();
+    conditions.forEach(one -> (Expressions.deterministic(one) ? movable : above).add(one));
+    PlanNode result;
+    if (node instanceof PlanNode.Compute compute) {
+      result = belowCompute(compute, movable);
+    } else if (node instanceof PlanNode.ArrayJoin arrays) {
+      List<Expression> below = take(movable, node.types(), names(arrays.kept()));
+      result = arrays.withInputs(input -> pushed(input, below));
+    } else if (JoinOrder.reorders(node)) {
+      return filtered(JoinOrder.of(node, movable), above);
+    } else {
+      result = belowJoin((PlanNode.Join) node, movable);
+    }
+    return filtered(result, both(movable, above));
+  }
+
+  static PlanNode filtered(PlanNode node, List<Expression> conditions) {
+    return Expressions.chain("and", conditions)
+        .<PlanNode>map(all -> new PlanNode.Filter(node, all, PlanNode.Filter.Clause.WHERE))
+        .orElse(node);
+  }
+
+  private static List<Expression> both(List<Expression> first, List<Expression> second) {
+    return Stream.concat(first.stream(), second.stream()).toList();
+  }
+
+  private static Set<String> names(List<OutputColumn> columns) {
+    return columns.stream().map(OutputColumn::name).collect(Collectors.toSet());
+  }
+
+  /** The conjuncts of a condition. What all branches of an OR have in common is one too. */
+  static List<Expression> conjuncts(Expression condition) {
+    List<Expression> all = new ArrayList<>();
+    for (Expression conjunct : Expressions.operands("and", condition)) {
+      List<List<Expression>> branches =
+          Expressions.operands("or", conjunct).stream()
+              .map(one -> Expressions.operands("and", one))
+              .toList();
+      List<Expression> common =
+          branches.get(0).stream()
+              .filter(
+                  one ->
+                      Expressions.deterministic(one)
+                          && branches.stream().allMatch(b -> b.contains(one)))
+              .toList();
+      if (branches.size() == 1 || common.isEmpty()) {
+        all.add(conjunct);
+        continue;
+      }
+      all.addAll(common);
+      anyOf(branches, one -> !common.contains(one)).ifPresent(all::add);
+    }
+    return all;
+  }
+
+  /** The OR of the chosen conjuncts of each branch; empty if a branch has none. */
+  static Optional<Expression> anyOf(List<List<Expression>> branches, Predicate<Expression> chosen) {
+    List<Expression> parts =
+        branches.stream()
+            .flatMap(
+                branch ->
+                    Expressions.chain("and", branch.stream().filter(chosen).toList()).stream())
+            .toList();
+    return parts.size() < branches.size() ? Optional.empty() : Expressions.chain("or", parts);
+  }
+
+  /** Removes the conditions that need no other columns than these, and returns them. */
+  private static List<Expression> take(
+      List<Expression> conditions, Map<String, DataType> all, Set<String> columns) {
+    Predicate<Expression> within =
+        one ->
+            Expressions.deterministic(one)
+                && columns.containsAll(Needed.columns(List.of(one), all));
+    List<Expression> taken = conditions.stream().filter(within).toList();
+    conditions.removeIf(within);
+    return taken;
+  }
+
+  /** Takes the conditions on columns that are only renamed. */
+  private static PlanNode belowCompute(PlanNode.Compute compute, List<Expression> conditions) {
+    Map<String, Identifier> renamed = new HashMap<>();
+    for (int i = 0; i < compute.columns().size(); i++) {
+      if (compute.expressions().get(i) instanceof Identifier column) {
+        renamed.put(compute.columns().get(i).name(), column);
+      }
+    }
+    List<Expression> below =
+        take(conditions, compute.types(), renamed.keySet()).stream()
+            .map(one -> Expressions.renamed(one, renamed))
+            .toList();
+    return compute.withInputs(input -> pushed(input, below));
+  }
+
+  /** Takes the conditions of WHERE on a side that never gets default values. */
+  private static PlanNode belowJoin(PlanNode.Join join, List<Expression> where) {
+    Set<String> left = names(join.left().columns());
+    Set<String> right = names(join.right().columns());
+    Map<String, DataType> all = join.types();
+    Kind kind = join.kind();
+    boolean inner = kind == Kind.INNER;
+    boolean semi = join.strictness() == Strictness.SEMI;
+    List<Expression> on = new ArrayList<>();
+    join.conditions().forEach(one -> on.addAll(conjuncts(one)));
+    List<Expression> ofLeft = new ArrayList<>();
+    List<Expression> ofRight = new ArrayList<>();
+    if (inner || semi || kind == Kind.RIGHT) {
+      ofLeft.addAll(take(on, all, left));
+    }
+    if (inner || semi || kind == Kind.LEFT) {
+      ofRight.addAll(take(on, all, right));
+    }
+    if (inner || kind == Kind.LEFT) {
+      ofLeft.addAll(take(where, all, left));
+    }
+    if (inner && join.strictness() != Strictness.ASOF || kind == Kind.RIGHT) {
+      ofRight.addAll(take(where, all, right));
+    }
+    PlanNode first = pushed(join.left(), ofLeft);
+    PlanNode second = pushed(join.right(), ofRight);
+    // Probing is parallel in a left join only, so a right join must save more.
+    double ratio = kind == Kind.LEFT ? 3 : 1;
+    double held = Estimates.rows(second);
+    boolean swaps =
+        (kind == Kind.LEFT || kind == Kind.RIGHT)
+            && join.strictness() != Strictness.ASOF
+            && held > Estimates.FEW_ROWS
+            && held > ratio * Estimates.rows(first);
+    return swaps
+        ? new PlanNode.Join(
+            second,
+            first,
+            kind == Kind.LEFT ? Kind.RIGHT : Kind.LEFT,
+            join.strictness(),
+            on,
+            Map.of(),
+            join.columns())
+        : new PlanNode.Join(
+            first, second, kind, join.strictness(), on, join.filled(), join.columns());
+  }
+}

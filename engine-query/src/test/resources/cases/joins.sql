@@ -1,0 +1,129 @@
+-- case join_names: what names mean over joined tables, and what results call them
+CREATE TABLE a (k UInt8, x String) ENGINE = MergeTree ORDER BY k;
+CREATE TABLE b (k Int16, y String) ENGINE = MergeTree ORDER BY k;
+INSERT INTO a VALUES (1, 'p'), (2, 'q');
+INSERT INTO b VALUES (2, 'r'), (3, 's');
+SELECT * FROM a JOIN b ON a.k = b.k FORMAT TSVWithNames;
+SELECT *, a.k, b.k FROM a FULL JOIN b USING k ORDER BY 1 FORMAT TSVWithNamesAndTypes;
+SELECT b.* EXCEPT k, a.k + 1 AS next FROM a JOIN b ON next = b.k ORDER BY next;
+SELECT k, y FROM a LEFT JOIN b USING k ORDER BY k SETTINGS join_use_nulls = 1;
+SELECT k FROM a, b, a AS c;
+SELECT * FROM a JOIN b USING x;
+SELECT * FROM a AS t JOIN b AS t USING k;
+SELECT * FROM a ANY FULL JOIN b USING k;
+SELECT * FROM a ASOF JOIN b ON a.k = b.k;
+SELECT * FROM a JOIN b ON count() = 1;
+-- expect:
+-- k	x	b.k	y
+-- 2	q	2	r
+-- k	x	y	k	b.k
+-- Int16	String	String	Int16	Int16
+-- 1	p		1	0
+-- 2	q	r	2	2
+-- 3		s	0	3
+-- r	2
+-- s	3
+-- 1	\N
+-- 2	r
+-- error 207
+-- error 47
+-- error 179
+-- error 48
+-- error 403
+-- error 184
+
+-- case join_final: FINAL and PREWHERE belong to their own table
+CREATE TABLE r (k UInt8, v UInt8) ENGINE = ReplacingMergeTree ORDER BY k;
+SYSTEM STOP MERGES r;
+INSERT INTO r VALUES (1, 1);
+INSERT INTO r VALUES (1, 2);
+SELECT a.v, b.v FROM r AS a JOIN r AS b FINAL USING k ORDER BY 1;
+SELECT a.v, b.v FROM r AS a FINAL JOIN r AS b USING k ORDER BY 2;
+SELECT a.v, b.v FROM r AS a JOIN r AS b FINAL USING k PREWHERE a.v = 1;
+SELECT count() FROM r AS a JOIN r AS b FINAL USING k WHERE b.v = 1;
+-- expect:
+-- 1	2
+-- 2	2
+-- 2	1
+-- 2	2
+-- 1	2
+-- 0
+
+-- case join_keys: NULL matches only with <=>, and ASOF takes the closest row
+WITH t AS (SELECT arrayJoin([1, NULL]) AS k) SELECT count() FROM t AS a JOIN t AS b ON a.k = b.k;
+WITH t AS (SELECT arrayJoin([1, NULL]) AS k) SELECT count() FROM t AS a JOIN t AS b ON a.k <=> b.k;
+SELECT a.at, b.at FROM (SELECT 1 AS k, arrayJoin([1, 5, 9]) AS at) AS a
+ASOF LEFT JOIN (SELECT 1 AS k, arrayJoin([8, 2, 5]) AS at) AS b USING (k, at) ORDER BY 1;
+-- expect:
+-- 1
+-- 2
+-- 1	0
+-- 5	5
+-- 9	8
+
+-- case array_join: Nested columns, maps and empty arrays
+CREATE TABLE t (id UInt8, n Nested(u UInt8, v String), m Map(String, UInt8)) ENGINE = MergeTree ORDER BY id;
+INSERT INTO t VALUES (1, [7, 8], ['a', 'b'], {'x':5}), (2, [], [], {});
+SELECT id, n.u, n.v FROM t ARRAY JOIN n;
+SELECT id, e.v, n.v FROM t LEFT ARRAY JOIN n AS e;
+SELECT e.keys, e.2 FROM t ARRAY JOIN m AS e;
+SELECT id FROM t ARRAY JOIN n.u AS u, [1] AS w;
+SELECT id FROM t ARRAY JOIN id;
+SELECT arrayJoin(n.u), count() FROM t;
+-- expect:
+-- 1	7	a
+-- 1	8	b
+-- 1	a	['a','b']
+-- 1	b	['a','b']
+-- 2		[]
+-- x	5
+-- error 190
+-- error 53
+-- error 215
+
+-- case subtotals: grouping tells the sets apart, and an empty set has a row even of no rows
+SELECT number % 2 AS k, sum(number), grouping(k) AS g FROM numbers(4) GROUP BY ROLLUP(k) ORDER BY g, k;
+SELECT number AS k, count() FROM numbers(0) GROUP BY GROUPING SETS ((k), ());
+SELECT number % 2 AS k, sum(number) AS s FROM numbers(4) GROUP BY k WITH CUBE ORDER BY s SETTINGS group_by_use_nulls = 1;
+SELECT grouping(number + 1) FROM numbers(4) GROUP BY number WITH ROLLUP;
+SELECT number FROM numbers(4) WITH TOTALS;
+-- expect:
+-- 0	2	0
+-- 1	4	0
+-- 0	6	1
+-- 0	0
+-- 0	2
+-- 1	4
+-- \N	6
+-- error 36
+-- error 48
+
+-- case window_faults: windows that have no meaning
+SELECT number FROM numbers(3) WHERE rank() OVER () = 1;
+SELECT rank() FROM numbers(3);
+SELECT sum(number) OVER w FROM numbers(3);
+SELECT sum(number) OVER (ORDER BY number ROWS BETWEEN 1 FOLLOWING AND 1 PRECEDING) FROM numbers(3);
+SELECT sum(number) OVER (ORDER BY toString(number) RANGE 1 PRECEDING) FROM numbers(3);
+SELECT lag(number, -1) OVER (ORDER BY number) FROM numbers(3);
+SELECT abs(number) OVER () FROM numbers(3);
+-- expect:
+-- error 184
+-- error 36
+-- error 36
+-- error 36
+-- error 48
+-- error 36
+-- error 63
+
+-- case window_range: RANGE measures days and seconds, and NULL has no distance
+SELECT count() OVER (ORDER BY toDate('2024-01-01') + number * number RANGE 3 PRECEDING),
+count() OVER (ORDER BY toDateTime('2024-01-01 00:00:00') + number * number RANGE 3 PRECEDING) FROM numbers(4);
+SELECT k, count() OVER (ORDER BY k RANGE BETWEEN 1 FOLLOWING AND 6 FOLLOWING) FROM (SELECT arrayJoin([2, NULL, 7]) AS k);
+-- expect:
+-- 1	1
+-- 2	2
+-- 2	2
+-- 1	1
+-- 2	1
+-- 7	0
+-- \N	1
