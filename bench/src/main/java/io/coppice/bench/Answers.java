@@ -38,10 +38,8 @@ final class Answers {
     return answer.millis();
   }
 
-  /** Whether both engines give the same rows; prints them if not. */
-  static boolean equal(
-      String sql, Session session, BufferAllocator allocator, ChdbPeer peer, PrintStream out)
-      throws IOException {
+  /** The rows of a statement as TSV. */
+  static String text(String sql, Session session, BufferAllocator allocator) throws IOException {
     ByteArrayOutputStream text = new ByteArrayOutputStream();
     try (QueryResult result = session.execute(sql);
         BatchWriter writer =
@@ -50,7 +48,14 @@ final class Answers {
         writer.write(result.batch());
       }
     }
-    String here = whole(text.toString(StandardCharsets.UTF_8));
+    return text.toString(StandardCharsets.UTF_8);
+  }
+
+  /** Whether both engines give the same rows; prints them if not. */
+  static boolean equal(
+      String sql, Session session, BufferAllocator allocator, ChdbPeer peer, PrintStream out)
+      throws IOException {
+    String here = whole(text(sql, session, allocator));
     String there = whole(new String(peer.query(sql, "TSV"), StandardCharsets.UTF_8));
     if (!here.equals(there)) {
       out.printf("  the rows are not equal:%n  ours   %s%n  theirs %s%n", few(here), few(there));
