@@ -104,6 +104,11 @@ class StatesPeerTest {
           "quantileExact(0.3)(a)",
           "quantilesExact(0.1, 0.9)(a)",
           "quantileTDigest(a)",
+          "quantilesTDigestWeighted(0.1, 0.9)(a, number % 5)",
+          "quantilesDD(0.01, 0.1, 0.5, 0.99)(a)",
+          "quantileDD(0.05, 0.3)(a)",
+          "uniqUpTo(4)(a)",
+          "uniqUpTo(a, b)",
           "quantilesTDigest(0.1, 0.9)(a)");
 
   @TempDir Path directory;

@@ -87,6 +87,11 @@ final class FunctionLayouts {
     }
     DataType first = arguments.get(0);
     boolean several = arguments.size() > 1;
+    if (function.endsWith("Map") && first instanceof MapType map && !several) {
+      String ofValues = function.substring(0, function.length() - "Map".length());
+      return of(AggregateType.created(ofValues, type.parameters(), List.of(map.value())))
+          .map(state -> counted(row(value(map.key()), state)));
+    }
     return Optional.ofNullable(
         switch (function) {
           case "sum" -> fixed(sumBytes(first));
@@ -98,8 +103,10 @@ final class FunctionLayouts {
           case "uniq" -> row(fixed(1), counted(fixed(4)));
           case "uniqExact" ->
               counted(fixed(several || !exactValues(first) ? 16 : first.widthBytes()));
-          case "uniqCombined" -> combined(precision(type), several ? 32 : combinedBits(first));
-          case "uniqCombined64" -> combined(precision(type), 64);
+          case "uniqCombined" ->
+              combined(
+                  parameter(type, UNIQ_COMBINED_PRECISION), several ? 32 : combinedBits(first));
+          case "uniqCombined64" -> combined(parameter(type, UNIQ_COMBINED_PRECISION), 64);
           case "uniqHLL12" -> estimate(several ? 8 : hllBytes(first));
           case "groupArray", "groupUniqArray" ->
               counted(plainElements(first) ? fixed(first.widthBytes()) : counted(fixed(1)));
@@ -109,7 +116,21 @@ final class FunctionLayouts {
               first instanceof ArrayType array ? group(array.element()) : null;
           case "groupBitmap" -> bitmap(first.widthBytes());
           case "quantile", "quantiles" -> reservoir(first.widthBytes());
-          case "quantileTDigest", "quantilesTDigest" -> counted(fixed(8));
+          case "quantileTDigest",
+              "quantilesTDigest",
+              "quantileTDigestWeighted",
+              "quantilesTDigestWeighted" ->
+              counted(fixed(8));
+          case "quantileBFloat16",
+              "quantilesBFloat16",
+              "quantileBFloat16Weighted",
+              "quantilesBFloat16Weighted" ->
+              counted(fixed(10));
+          case "quantileDD", "quantilesDD" ->
+              type.parameters().isEmpty()
+                  ? null
+                  : bins(Double.parseDouble(type.parameters().get(0)));
+          case "uniqUpTo" -> few(parameter(type, 5), StateLayout.fewValueBytes(arguments));
           case "quantileExact", "quantilesExact" -> counted(fixed(first.widthBytes()));
           case "varPop", "varSamp", "stddevPop", "stddevSamp" ->
               fixed(first == PlainType.FLOAT32 ? 12 : 24);
@@ -181,10 +202,54 @@ final class FunctionLayouts {
     return string ? 64 : 32;
   }
 
-  private static int precision(AggregateType type) {
-    return type.parameters().isEmpty()
-        ? UNIQ_COMBINED_PRECISION
-        : Integer.parseInt(type.parameters().get(0));
+  private static int parameter(AggregateType type, int otherwise) {
+    return type.parameters().isEmpty() ? otherwise : Integer.parseInt(type.parameters().get(0));
+  }
+
+  /** A count in one byte, and the values unless they are too many. */
+  private static StateLayout few(int most, int valueBytes) {
+    return new StateLayout() {
+      @Override
+      public void pass(StateBytes bytes) throws IOException {
+        int count = bytes.passByte();
+        bytes.pass(count > most ? 0 : (long) count * valueBytes);
+      }
+
+      @Override
+      public byte[] empty() {
+        return new byte[1];
+      }
+    };
+  }
+
+  /** A DDSketch: its mapping, the dense or sparse bins of both signs, and the number of zeros. */
+  private static StateLayout bins(double accuracy) {
+    int denseFlag = 12;
+    StateLayout sparseBin = row(StateLayout.NUMBER, fixed(8));
+    return new StateLayout() {
+      @Override
+      public void pass(StateBytes bytes) throws IOException {
+        bytes.pass(17);
+        for (int sign = 0; sign < 2; sign++) {
+          bytes.pass(1);
+          boolean dense = bytes.passByte() == denseFlag;
+          long count = bytes.passVarUInt();
+          elements(bytes, dense ? 2 : 0, StateLayout.NUMBER);
+          elements(bytes, count, dense ? fixed(8) : sparseBin);
+        }
+        bytes.pass(9);
+      }
+
+      @Override
+      public byte[] empty() {
+        ByteWriter out = new ByteWriter().u8(2);
+        out.u64(Double.doubleToRawLongBits((1 + accuracy) / (1 - accuracy))).u64(0);
+        for (int sign : new int[] {1, 3}) {
+          out.u8(sign).u8(denseFlag).varUInt(0).varUInt(2L * Integer.MAX_VALUE).varUInt(2);
+        }
+        return out.u8(4).u64(0).toByteArray();
+      }
+    };
   }
 
   /** A kind, then few or more hashes, or the ranks of an estimate. */
@@ -265,9 +330,6 @@ final class FunctionLayouts {
   private static StateLayout map(boolean wide, List<DataType> arguments) {
     DataType first = arguments.get(0);
     List<DataType> columns = new ArrayList<>();
-    if (first instanceof MapType map) {
-      return counted(row(value(map.key()), mapped(map.value(), true)));
-    }
     List<DataType> arrays =
         first instanceof TupleType tuple
             ? tuple.elements().stream().map(DataType.Element::type).toList()

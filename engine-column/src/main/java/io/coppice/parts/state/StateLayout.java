@@ -69,6 +69,14 @@ public abstract class StateLayout {
     return FunctionLayouts.hllBytes(type.storage());
   }
 
+  /** Bytes in which uniqUpTo keeps the arguments of one row, or their hash. */
+  public static int fewValueBytes(List<DataType> arguments) {
+    DataType first = arguments.get(0).storage();
+    return arguments.size() == 1 && FunctionLayouts.exactValues(first)
+        ? Math.min(8, first.widthBytes())
+        : 8;
+  }
+
   /** The state of no rows: what a column has where nothing was inserted. */
   public abstract byte[] empty();
 

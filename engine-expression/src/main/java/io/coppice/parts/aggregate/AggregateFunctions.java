@@ -233,6 +233,9 @@ public final class AggregateFunctions {
     if (arrays && MAPS.contains(name)) {
       return BaseFunctions.resolve(name, parameters, types, states);
     }
+    if (!arrays && types.size() == 1 && ends(name, "Map")) {
+      return byMapKey(name, parameters, (DataType.MapType) types.get(0), states);
+    }
     Optional<String> known = FunctionCatalog.aggregate(name);
     if (known.isPresent()) {
       return BaseFunctions.resolve(known.get(), parameters, types, states);
@@ -269,6 +272,20 @@ public final class AggregateFunctions {
             ErrorCode.NOT_IMPLEMENTED, "aggregate function %s is not supported yet", name)
         : EngineException.of(
             ErrorCode.UNKNOWN_AGGREGATE_FUNCTION, "unknown aggregate function %s", name);
+  }
+
+  private static Resolved byMapKey(
+      String name, List<? extends Number> parameters, DataType.MapType map, boolean states) {
+    DataType key = Kinds.bare(map.key());
+    if (!MapKeys.takes(key)) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED, "%s: keys of type %s are not supported", name, key.text());
+    }
+    Resolved of = resolve(without(name, "Map"), parameters, List.of(map.value()), states);
+    return new Resolved(
+        of.name() + "Map",
+        new DataType.MapType(key, of.type()),
+        allocator -> new ByMapKey(key, of.create(allocator)));
   }
 
   private static Resolved conditional(

@@ -15,17 +15,7 @@ import java.util.Set;
 /** The aggregate functions themselves, without combinators. Stateless. */
 final class BaseFunctions {
   private static final Set<String> PARAMETRIC =
-      Set.of(
-          "groupArray",
-          "groupUniqArray",
-          "quantile",
-          "quantiles",
-          "quantileExact",
-          "quantilesExact",
-          "quantileTDigest",
-          "quantilesTDigest",
-          "uniqCombined",
-          "uniqCombined64");
+      Set.of("groupArray", "groupUniqArray", "uniqUpTo", "uniqCombined", "uniqCombined64");
 
   private BaseFunctions() {}
 
@@ -37,6 +27,9 @@ final class BaseFunctions {
    */
   static Resolved resolve(
       String name, List<? extends Number> parameters, List<DataType> types, boolean states) {
+    if (QuantileFunctions.has(name)) {
+      return QuantileFunctions.resolve(name, parameters, types, states);
+    }
     if (!parameters.isEmpty() && !PARAMETRIC.contains(name)) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED, "%s: parameters of this function are not supported yet", name);
@@ -132,13 +125,7 @@ final class BaseFunctions {
         yield new Resolved(name, number, allocator -> new Bitmaps(number));
       }
       case "uniqCombined", "uniqCombined64", "uniqHLL12" -> counted(name, parameters, types);
-      case "quantile",
-          "quantiles",
-          "quantileExact",
-          "quantilesExact",
-          "quantileTDigest",
-          "quantilesTDigest" ->
-          quantiles(name, parameters, one(name, types), states);
+      case "uniqUpTo" -> few(name, parameters, types);
       case "varPop", "varSamp", "stddevPop", "stddevSamp", "covarPop", "covarSamp", "corr" ->
           moments(name, types);
       default ->
@@ -203,42 +190,21 @@ final class BaseFunctions {
         name, PlainType.UINT64, allocator -> HashCounts.combined(arguments, precision, hashBits));
   }
 
-  private static Resolved quantiles(
-      String name, List<? extends Number> parameters, DataType type, boolean states) {
-    boolean several = name.startsWith("quantiles");
-    boolean exact = name.endsWith("Exact");
-    boolean digest = name.endsWith("TDigest");
-    if (!OrderedValues.takes(type)
-        || digest && (type instanceof DecimalType || type instanceof DataType.DateTime64Type)) {
-      boolean wider = wide(type) && !digest;
-      throw wider
-          ? EngineException.of(
-              ErrorCode.NOT_IMPLEMENTED, "%s of %s is not supported yet", name, type.text())
-          : illegal(name, type);
+  private static Resolved few(
+      String name, List<? extends Number> parameters, List<DataType> types) {
+    if (types.isEmpty()) {
+      throw wrongCount(name, types, "one or more");
     }
-    List<Double> wanted =
-        parameters.isEmpty() ? List.of(0.5) : parameters.stream().map(Number::doubleValue).toList();
-    if (wanted.size() > 1 && !several) {
+    long most = parameters.isEmpty() ? 5 : parameters.get(0).longValue();
+    if (parameters.size() > 1 || most < 0 || most > 100) {
       throw EngineException.of(
-          ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH,
-          "aggregate function %s has %d levels, expected one",
+          ErrorCode.ARGUMENT_OUT_OF_BOUND,
+          "%s: parameters %s, expected 0 to 100",
           name,
-          wanted.size());
+          parameters);
     }
-    if (wanted.stream().anyMatch(level -> !(level >= 0 && level <= 1))) {
-      throw EngineException.of(
-          ErrorCode.PARAMETER_OUT_OF_BOUND, "%s: levels %s, expected 0 to 1", name, wanted);
-    }
-    if (digest) {
-      QuantileLevels levels =
-          new QuantileLevels(type, Digests.result(type), wanted, false, several);
-      return new Resolved(name, levels.type(), allocator -> new Digests(levels));
-    }
-    QuantileLevels levels = QuantileLevels.of(type, wanted, exact, several);
-    return new Resolved(
-        name,
-        levels.type(),
-        allocator -> states && !exact ? new Reservoirs(levels) : new Quantiles(levels));
+    List<DataType> arguments = List.copyOf(types);
+    return new Resolved(name, PlainType.UINT64, allocator -> new FewValues(arguments, (int) most));
   }
 
   private static Resolved moments(String name, List<DataType> types) {
@@ -322,7 +288,7 @@ final class BaseFunctions {
         : type;
   }
 
-  private static boolean wide(DataType type) {
+  static boolean wide(DataType type) {
     return type instanceof DecimalType
         || (type instanceof PlainType plain && plain.integer() && plain.widthBytes() > 8);
   }
@@ -343,7 +309,7 @@ final class BaseFunctions {
         expected);
   }
 
-  private static EngineException illegal(String name, DataType type) {
+  static EngineException illegal(String name, DataType type) {
     return EngineException.of(
         ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
         "aggregate function %s of %s does not exist; convert the argument to a number",

@@ -17,7 +17,7 @@ import java.util.Arrays;
  *   each         Float32 mean, Float32 number of values
  * </pre>
  */
-final class Digest {
+final class Digest implements Sketch {
   private static final double EPSILON = 0.01;
   private static final int MOST = 2048;
   private static final int MOST_LOOSE = 2048;
@@ -28,7 +28,14 @@ final class Digest {
   private int loose;
   private double total;
 
-  void add(float mean, float weight) {
+  @Override
+  public void add(double value, long weight) {
+    if (weight != 0) {
+      addCentroid((float) value, (float) DoubleSums.unsigned(weight));
+    }
+  }
+
+  private void addCentroid(float mean, float weight) {
     if (size == means.length) {
       means = Heap.copyOf(means, 2 * size);
       weights = Heap.copyOf(weights, 2 * size);
@@ -41,9 +48,11 @@ final class Digest {
     }
   }
 
-  void merge(Digest other) {
+  @Override
+  public void merge(Sketch sketch) {
+    Digest other = (Digest) sketch;
     for (int i = 0; i < other.size; i++) {
-      add(other.means[i], other.weights[i]);
+      addCentroid(other.means[i], other.weights[i]);
     }
   }
 
@@ -136,8 +145,8 @@ final class Digest {
     loose = 0;
   }
 
-  /** The value below which a part of all lies; NaN of nothing. */
-  float quantile(double level) {
+  @Override
+  public double quantile(double level) {
     if (size == 0) {
       return Float.NaN;
     }
@@ -169,11 +178,12 @@ final class Digest {
     if (low == high) { // infinities
       return low;
     }
-    double share = (x - left) / (right - left);
+    double share = ((float) x - (float) left) / ((float) right - (float) left);
     return (float) ((1 - share) * low + share * high);
   }
 
-  void save(ByteWriter to) {
+  @Override
+  public void save(ByteWriter to) {
     if (size > 0) {
       melt();
     }
@@ -183,8 +193,8 @@ final class Digest {
     }
   }
 
-  static Digest read(ByteReader from) {
-    Digest digest = new Digest();
+  @Override
+  public void read(ByteReader from) {
     int count = from.count("centroids of a t-digest", from.remaining() / 8);
     for (int i = 0; i < count; i++) {
       float mean = Float.intBitsToFloat(from.u32());
@@ -193,13 +203,13 @@ final class Digest {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA, "a t-digest with %s values of %s", weight, mean);
       }
-      digest.add(mean, weight);
+      addCentroid(mean, weight);
     }
-    digest.loose = 0;
-    return digest;
+    loose = 0;
   }
 
-  long heapBytes() {
+  @Override
+  public long heapBytes() {
     return 64 + 8L * means.length;
   }
 }

@@ -9,16 +9,14 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.TupleType;
-import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import org.apache.arrow.vector.BaseVariableWidthVector;
+import java.util.function.IntFunction;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.complex.ListVector;
 
@@ -40,28 +38,18 @@ final class KeyedFolds extends Aggregator {
   private static final int ENTRY_BYTES = 96;
 
   private final Fold fold;
-  private final DataType key;
+  private final MapKeys keys;
   private final List<DataType> values;
   private final boolean tuple;
-  private final Comparator<Object> order;
   private final List<TreeMap<Object, long[]>> maps = new ArrayList<>();
   private long entryBytes;
 
   private KeyedFolds(Fold fold, List<DataType> elements, boolean tuple) {
     super(type(fold, elements));
     this.fold = fold;
-    this.key = elements.get(0);
+    this.keys = new MapKeys(elements.get(0));
     this.values = elements.subList(1, elements.size());
     this.tuple = tuple;
-    this.order =
-        (a, b) -> {
-          if (a instanceof byte[] x) {
-            return Arrays.compareUnsigned(x, (byte[]) b);
-          }
-          return key == PlainType.UINT64
-              ? Long.compareUnsigned((Long) a, (Long) b)
-              : Long.compare((Long) a, (Long) b);
-        };
   }
 
   /** The states for arguments; empty if there is a type among them that is not supported. */
@@ -81,7 +69,7 @@ final class KeyedFolds extends Aggregator {
     }
     boolean served =
         elements.size() > 1
-            && (elements.get(0) == PlainType.STRING || Kinds.whole(elements.get(0)))
+            && MapKeys.takes(elements.get(0))
             && elements.stream().skip(1).allMatch(t -> Kinds.integer(t) || Kinds.floating(t));
     return served ? Optional.of(new KeyedFolds(fold, elements, tuple)) : Optional.empty();
   }
@@ -101,7 +89,7 @@ final class KeyedFolds extends Aggregator {
   void grow(int groups) {
     while (maps.size() < groups) {
       Heap.taking(MAP_BYTES);
-      maps.add(new TreeMap<>(order));
+      maps.add(new TreeMap<>(keys));
     }
   }
 
@@ -110,8 +98,7 @@ final class KeyedFolds extends Aggregator {
     List<FieldVector> arrays = tuple ? arguments.get(0).getChildrenFromFields() : arguments;
     FieldVector first = arrays.get(0);
     int end = rows == 0 ? 0 : Memory.getInt(Vectors.offsets(first) + rows * 4L);
-    FieldVector keys = ((ListVector) first).getDataVector();
-    long[] wholes = key == PlainType.STRING ? null : longs(keys, key, end);
+    IntFunction<Object> keyAt = keys.of(((ListVector) first).getDataVector(), end);
     long[][] folded = new long[values.size()][];
     for (int i = 0; i < values.size(); i++) {
       ListVector list = (ListVector) arrays.get(i + 1);
@@ -141,7 +128,7 @@ final class KeyedFolds extends Aggregator {
         for (int v = 0; v < next.length; v++) {
           next[v] = folded[v][starts[v] + i];
         }
-        put(groups[row], wholes == null ? string(keys, begin + i) : wholes[begin + i], next);
+        put(groups[row], keyAt.apply(begin + i), next);
       }
     }
   }
@@ -158,18 +145,10 @@ final class KeyedFolds extends Aggregator {
     return longs;
   }
 
-  private static Object string(FieldVector vector, int row) {
-    long offsets = Vectors.offsets(vector) + row * 4L;
-    int begin = Memory.getInt(offsets);
-    byte[] bytes = Heap.bytes(Memory.getInt(offsets + 4) - begin);
-    Memory.copy(Vectors.data(vector) + begin, bytes, 0, bytes.length);
-    return bytes;
-  }
-
   private void put(int group, Object at, long[] next) {
     long[] now = maps.get(group).putIfAbsent(at, next);
     if (now == null) {
-      int sizeBytes = ENTRY_BYTES + 8 * next.length + (at instanceof byte[] text ? text.length : 0);
+      int sizeBytes = ENTRY_BYTES + 8 * next.length + MapKeys.heapBytes(at);
       entryBytes += sizeBytes;
       Heap.taking(sizeBytes);
       return;
@@ -214,11 +193,7 @@ final class KeyedFolds extends Aggregator {
     maps.get(group)
         .forEach(
             (at, folds) -> {
-              if (at instanceof byte[] bytes) {
-                to.varUInt(bytes.length).bytes(bytes);
-              } else {
-                Numbers.write((Long) at, key.widthBytes(), to);
-              }
+              keys.save(at, to);
               for (long value : folds) {
                 to.u64(value);
               }
@@ -229,10 +204,7 @@ final class KeyedFolds extends Aggregator {
   void load(int group, ByteReader from) {
     int count = from.count("keys of a state", from.remaining());
     for (int i = 0; i < count; i++) {
-      Object at =
-          key == PlainType.STRING
-              ? from.bytes(from.count("bytes of a key", from.remaining()))
-              : (Object) Numbers.read(from, key.widthBytes(), Kinds.signed(key));
+      Object at = keys.load(from);
       long[] next = new long[values.size()];
       for (int v = 0; v < next.length; v++) {
         next[v] = from.u64();
@@ -273,34 +245,17 @@ final class KeyedFolds extends Aggregator {
       }
       FieldVector elements = ((ListVector) lists.get(i)).getDataVector();
       int value = i - 1;
-      if (i == 0 && key == PlainType.STRING) {
-        writeStrings(all, elements);
-      } else if (i > 0 && Kinds.floating(values.get(value))) {
+      if (i == 0) {
+        keys.write(all.stream().map(Map.Entry::getKey).toList(), elements);
+      } else if (Kinds.floating(values.get(value))) {
         double[] doubles =
             all.stream().mapToDouble(e -> Double.longBitsToDouble(e.getValue()[value])).toArray();
         Numbers.write(doubles, all.size(), elements);
       } else {
-        long[] longs =
-            all.stream()
-                .mapToLong(e -> value < 0 ? (Long) e.getKey() : e.getValue()[value])
-                .toArray();
+        long[] longs = all.stream().mapToLong(e -> e.getValue()[value]).toArray();
         Numbers.write(longs, all.size(), elements);
       }
     }
     Vectors.finish(to, groups);
-  }
-
-  private static void writeStrings(List<Map.Entry<Object, long[]>> all, FieldVector to) {
-    Numbers.begin(to, all.size());
-    int end = 0;
-    Memory.putInt(Vectors.offsets(to), 0);
-    for (int i = 0; i < all.size(); i++) {
-      byte[] bytes = (byte[]) all.get(i).getKey();
-      Vectors.reserveBytes((BaseVariableWidthVector) to, end + (long) bytes.length, "keys");
-      Memory.copy(bytes, 0, Vectors.data(to) + end, bytes.length);
-      end += bytes.length;
-      Memory.putInt(Vectors.offsets(to) + (i + 1) * 4L, end);
-    }
-    Vectors.finish(to, all.size());
   }
 }

@@ -1,0 +1,152 @@
+package io.coppice.parts.aggregate;
+
+import io.coppice.base.bytes.ByteReader;
+import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.bytes.Memory;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.MapType;
+import io.coppice.parts.column.Gather;
+import io.coppice.parts.column.Vectors;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.function.IntFunction;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.complex.ListVector;
+
+/**
+ * The combinator Map: a function of the values under each key of maps. Each key of a group is one
+ * group of that function. A state is the number of keys, then each key with the function's state.
+ */
+final class ByMapKey extends Aggregator {
+  private static final int MAP_BYTES = 64;
+  private static final int ENTRY_BYTES = 96;
+
+  private final Aggregator function;
+  private final MapKeys keys;
+  private final List<TreeMap<Object, Integer>> maps = new ArrayList<>();
+  private int entries;
+  private long entryBytes;
+
+  ByMapKey(DataType key, Aggregator function) {
+    super(new MapType(key, function.type()));
+    this.function = function;
+    this.keys = new MapKeys(key);
+  }
+
+  @Override
+  void grow(int groups) {
+    while (maps.size() < groups) {
+      Heap.taking(MAP_BYTES);
+      maps.add(new TreeMap<>(keys));
+    }
+  }
+
+  private int entry(int group, Object key) {
+    return maps.get(group)
+        .computeIfAbsent(
+            key,
+            added -> {
+              Heap.taking(ENTRY_BYTES);
+              entryBytes += ENTRY_BYTES + MapKeys.heapBytes(added);
+              return entries++;
+            });
+  }
+
+  @Override
+  void take(List<FieldVector> arguments, int[] groups, int rows) {
+    ListVector map = (ListVector) arguments.get(0);
+    List<FieldVector> pair = map.getDataVector().getChildrenFromFields();
+    int count = rows == 0 ? 0 : Memory.getInt(Vectors.offsets(map) + rows * 4L);
+    IntFunction<Object> keyAt = keys.of(pair.get(0), count);
+    int[] inner = Heap.ints(count);
+    Arrays.fill(inner, -1);
+    for (int row = 0; row < rows; row++) {
+      long offsets = Vectors.offsets(map) + row * 4L;
+      for (int i = Memory.getInt(offsets);
+          groups[row] >= 0 && i < Memory.getInt(offsets + 4);
+          i++) {
+        inner[i] = entry(groups[row], keyAt.apply(i));
+      }
+    }
+    if (count > 0) {
+      function.add(List.of(pair.get(1)), inner, count, entries);
+    }
+  }
+
+  @Override
+  void absorb(Aggregator other, int[] groups) {
+    ByMapKey theirs = (ByMapKey) other;
+    int[] inner = Heap.ints(theirs.entries);
+    Arrays.fill(inner, -1);
+    for (int i = 0; i < groups.length; i++) {
+      int group = groups[i];
+      if (group >= 0) {
+        theirs.maps.get(i).forEach((key, entry) -> inner[entry] = entry(group, key));
+      }
+    }
+    function.merge(theirs.function, inner, entries);
+  }
+
+  @Override
+  void arrange(int groups) {
+    function.grow(entries);
+    function.arrange(entries);
+  }
+
+  @Override
+  void save(int group, ByteWriter to) {
+    to.varUInt(maps.get(group).size());
+    maps.get(group)
+        .forEach(
+            (key, entry) -> {
+              keys.save(key, to);
+              function.save(entry, to);
+            });
+  }
+
+  @Override
+  void load(int group, ByteReader from) {
+    for (int left = from.count("keys of a state", from.remaining()); left > 0; left--) {
+      int entry = entry(group, keys.load(from));
+      function.grow(entries);
+      function.load(entry, from);
+    }
+  }
+
+  @Override
+  public long heapBytes() {
+    return (long) MAP_BYTES * maps.size() + entryBytes + function.heapBytes();
+  }
+
+  @Override
+  void write(FieldVector to, int groups) {
+    Numbers.begin(to, groups);
+    List<Object> all = new ArrayList<>();
+    int[] order = Heap.ints(entries);
+    Memory.putInt(Vectors.offsets(to), 0);
+    for (int group = 0; group < groups; group++) {
+      maps.get(group)
+          .forEach(
+              (key, entry) -> {
+                order[all.size()] = entry;
+                all.add(key);
+              });
+      Memory.putInt(Vectors.offsets(to) + (group + 1) * 4L, all.size());
+    }
+    FieldVector pairs = ((ListVector) to).getDataVector();
+    Numbers.begin(pairs, all.size());
+    keys.write(all, pairs.getChildrenFromFields().get(0));
+    try (FieldVector results = function.finish("values", entries, to.getAllocator())) {
+      Gather.append(results, order, 0, all.size(), pairs.getChildrenFromFields().get(1), 0);
+    }
+    Vectors.finish(to, groups);
+  }
+
+  @Override
+  public void close() {
+    function.close();
+  }
+}

@@ -1,0 +1,106 @@
+package io.coppice.parts.aggregate;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.DecimalType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.aggregate.AggregateFunctions.Resolved;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/** The functions {@code quantile…} and {@code quantiles…}. Stateless. */
+final class QuantileFunctions {
+  /** What may follow {@code quantile} or {@code quantiles} in a name. */
+  private static final Set<String> METHODS =
+      Set.of("", "Exact", "TDigest", "TDigestWeighted", "BFloat16", "BFloat16Weighted", "DD");
+
+  private QuantileFunctions() {}
+
+  static boolean has(String name) {
+    return name.startsWith("quantile") && METHODS.contains(method(name));
+  }
+
+  private static String method(String name) {
+    return name.replaceFirst("^quantiles?", "");
+  }
+
+  static Resolved resolve(
+      String name, List<? extends Number> parameters, List<DataType> types, boolean states) {
+    String method = method(name);
+    boolean weighted = method.endsWith("Weighted");
+    if (types.size() != (weighted ? 2 : 1)) {
+      throw BaseFunctions.wrongCount(name, types, weighted ? "two" : "one");
+    }
+    DataType type = types.get(0);
+    boolean exact = method.equals("Exact");
+    boolean sketched = !exact && !method.isEmpty();
+    if (!OrderedValues.takes(type)
+        || (sketched && (type instanceof DecimalType || type instanceof DataType.DateTime64Type))) {
+      throw BaseFunctions.wide(type) && !sketched
+          ? EngineException.of(
+              ErrorCode.NOT_IMPLEMENTED, "%s of %s is not supported yet", name, type.text())
+          : BaseFunctions.illegal(name, type);
+    }
+    Optional<DataType> weight = weighted ? Optional.of(types.get(1)) : Optional.empty();
+    if (weight.filter(w -> !Kinds.integer(w) || Kinds.signed(w)).isPresent()) {
+      throw BaseFunctions.illegal(name, weight.get());
+    }
+    List<Double> numbers = parameters.stream().map(Number::doubleValue).toList();
+    boolean several = name.startsWith("quantiles");
+    if (!sketched) {
+      QuantileLevels levels = QuantileLevels.of(type, levels(name, numbers), exact, several);
+      return new Resolved(
+          name,
+          levels.type(),
+          allocator -> states && !exact ? new Reservoirs(levels) : new Quantiles(levels));
+    }
+    boolean digest = method.startsWith("TDigest");
+    Supplier<Sketch> empty = digest ? Digest::new : RoundedCounts::new;
+    if (method.equals("DD")) {
+      double accuracy = accuracy(name, numbers);
+      empty = () -> new LogarithmicBins(accuracy);
+      numbers = numbers.subList(1, numbers.size());
+    }
+    boolean number = Kinds.integer(type) || Kinds.floating(type);
+    DataType result = !number ? type : digest ? PlainType.FLOAT32 : PlainType.FLOAT64;
+    QuantileLevels levels = new QuantileLevels(type, result, levels(name, numbers), false, several);
+    Supplier<Sketch> sketches = empty;
+    return new Resolved(name, levels.type(), allocator -> new Sketches(levels, weight, sketches));
+  }
+
+  private static double accuracy(String name, List<Double> parameters) {
+    if (parameters.isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH,
+          "%s needs the relative accuracy as its first parameter",
+          name);
+    }
+    if (!(parameters.get(0) > 1e-6 && parameters.get(0) < 1)) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "%s: accuracy %s, expected more than 0.000001 and less than 1",
+          name,
+          parameters.get(0));
+    }
+    return parameters.get(0);
+  }
+
+  private static List<Double> levels(String name, List<Double> given) {
+    List<Double> wanted = given.isEmpty() ? List.of(0.5) : given;
+    if (wanted.size() > 1 && !name.startsWith("quantiles")) {
+      throw EngineException.of(
+          ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH,
+          "aggregate function %s has %d levels, expected one",
+          name,
+          wanted.size());
+    }
+    if (wanted.stream().anyMatch(level -> !(level >= 0 && level <= 1))) {
+      throw EngineException.of(
+          ErrorCode.PARAMETER_OUT_OF_BOUND, "%s: levels %s, expected 0 to 1", name, wanted);
+    }
+    return wanted;
+  }
+}
