@@ -146,6 +146,28 @@ final class Conversions {
           tuples((Values.Tuples) lists.elements, Families.pair(a), Families.pair(b), call);
       return new Values.Lists(lists.offsets, pairs, values.constant(), values.nulls());
     }
+    if (from instanceof MapType map && to instanceof ArrayType array && isPair(array.element())) {
+      return inner(values, new ArrayType(unnamed(map)), to, call);
+    }
+    if (from instanceof ArrayType array && to instanceof MapType map && isPair(array.element())) {
+      return inner(values, from, new ArrayType(unnamed(map)), call);
+    }
+    if (to instanceof MapType && isPair(from)) {
+      List<Function.Argument> arrays =
+          ((TupleType) from)
+              .elements().stream()
+                  .map(e -> new Function.Argument(e.type(), Optional.empty()))
+                  .toList();
+      Function.Resolved map =
+          FunctionRegistry.instance().resolve("mapFromArrays", arrays, call.defaultZone());
+      Values[] both = ((Values.Tuples) values).elements.toArray(Values[]::new);
+      return convert(map.kernel().run(both, values.size()), map.type(), to, call, values.size());
+    }
+    if (from instanceof ArrayType array
+        && to instanceof MapType
+        && Types.isNothing(array.element())) {
+      return constantLike(Defaults.of(to).full(values.size()), values);
+    }
     if (from == PlainType.IPV4 && to == PlainType.IPV6) {
       Values.StringsBuilder out = new Values.StringsBuilder(values.size());
       for (long value : ((Values.Longs) values).values) {
@@ -181,6 +203,18 @@ final class Conversions {
           to.text());
     }
     return numbers(values, from, to);
+  }
+
+  private static boolean isPair(DataType type) {
+    return type instanceof TupleType tuple && tuple.elements().size() == 2;
+  }
+
+  /** A map's entry as a tuple that is converted by position. */
+  private static TupleType unnamed(MapType map) {
+    return new TupleType(
+        List.of(
+            new DataType.Element(Optional.empty(), map.key()),
+            new DataType.Element(Optional.empty(), map.value())));
   }
 
   /** Unsigned integers that hold an address of 32 bits. */

@@ -29,6 +29,7 @@ final class DeclaredTypes {
           "isNotNull",
           "toTypeName",
           "has",
+          "ignore",
           "indexOf",
           "countEqual");
   private static final Set<String> AS_ARGUMENT =

@@ -89,6 +89,7 @@ public final class ExpressionCompiler {
   public static Set<String> functions() {
     Set<String> names = new TreeSet<>(FunctionRegistry.instance().names());
     names.addAll(SurroundingFunctions.NAMES);
+    names.addAll(LambdaRewrites.OF_MAPS);
     return names;
   }
 
@@ -238,6 +239,10 @@ public final class ExpressionCompiler {
           ErrorCode.BAD_ARGUMENTS,
           "%s gives another result each time; a key must not use it",
           call.text());
+    }
+    Optional<Expression> rewritten = LambdaRewrites.of(name, call.arguments());
+    if (rewritten.isPresent()) {
+      return compile(rewritten.get());
     }
     if (LambdaFunctions.takesLambda(name)
         && !call.arguments().isEmpty()

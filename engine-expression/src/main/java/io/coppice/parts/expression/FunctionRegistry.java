@@ -38,6 +38,9 @@ final class FunctionRegistry {
           "generateUUIDv7",
           "randomString",
           "hostName",
+          "sleep",
+          "sleepEachRow",
+          "throwIf",
           "rowNumberInAllBlocks",
           "rowNumberInBlock",
           "blockNumber",
@@ -67,6 +70,17 @@ final class FunctionRegistry {
     TextFunctions.register(this);
     PatternFunctions.register(this);
     StateFunctions.register(this);
+    JsonFunctions.register(this);
+    SimpleJsonFunctions.register(this);
+    UrlFunctions.register(this);
+    AddressFunctions.register(this);
+    SearchFunctions.register(this);
+    ArrayShapes.register(this);
+    EpochFunctions.register(this);
+    CalendarText.register(this);
+    DigestFunctions.register(this);
+    EffectFunctions.register(this);
+    Formulas.register(this);
   }
 
   static FunctionRegistry instance() {

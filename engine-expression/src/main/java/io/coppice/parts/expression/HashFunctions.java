@@ -22,6 +22,7 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.Resolved;
 import java.math.BigInteger;
+import java.util.List;
 
 /** Hashes of any values; of several arguments, and of tuples, the hashes are combined. */
 final class HashFunctions {
@@ -127,7 +128,7 @@ final class HashFunctions {
         (args, rows) -> {
           int count = Families.rows(args, rows);
           long[] out = new long[count];
-          Accumulator accumulator = new Accumulator(hash, combine, intHash);
+          Accumulator accumulator = new Accumulator(hash, combine, intHash, result);
           for (int i = 0; i < count; i++) {
             accumulator.start();
             for (int k = 0; k < args.length; k++) {
@@ -140,24 +141,16 @@ final class HashFunctions {
         });
   }
 
-  /** Arrays of anything but plain values, maps, and tuples that hold such. */
+  /** Arrays, maps and tuples that hold a Nullable. */
   private static boolean unproven(DataType type) {
     DataType inner = Types.notNull(Types.bare(type));
-    if (inner instanceof TupleType tuple) {
-      return tuple.elements().stream()
-          .anyMatch(e -> e.type() instanceof DataType.NullableType || unproven(e.type()));
-    }
-    if (inner instanceof DataType.MapType) {
-      return true;
-    }
-    if (inner instanceof ArrayType array) {
-      DataType element = Types.bare(array.element());
-      return element instanceof ArrayType
-          || element instanceof TupleType
-          || element instanceof DataType.MapType
-          || element instanceof DataType.NullableType;
-    }
-    return false;
+    List<DataType> held =
+        inner instanceof TupleType tuple
+            ? tuple.elements().stream().map(DataType.Element::type).toList()
+            : inner instanceof ArrayType array
+                ? List.of(array.element())
+                : inner instanceof DataType.MapType map ? List.of(map.value()) : List.of();
+    return held.stream().anyMatch(one -> Types.bare(one).nullable() || unproven(one));
   }
 
   /** Walks through tuples and arrays, hashing what they hold. */
@@ -165,10 +158,12 @@ final class HashFunctions {
     private final Hash64 hash;
     private final Combine combine;
     private final boolean intHash;
+    private final boolean narrow;
     private boolean first;
     private long value;
 
-    Accumulator(Hash64 hash, Combine combine, boolean intHash) {
+    Accumulator(Hash64 hash, Combine combine, boolean intHash, PlainType result) {
+      this.narrow = result == PlainType.UINT32;
       this.hash = hash;
       this.combine = combine;
       this.intHash = intHash;
@@ -188,13 +183,21 @@ final class HashFunctions {
         }
         return;
       }
+      if (inner instanceof DataType.MapType map) {
+        add(values, row, new ArrayType(Families.pair(map)));
+        return;
+      }
       if (inner instanceof ArrayType array) {
         Values.Lists lists = (Values.Lists) values;
         int from = lists.offsets[lists.at(row)];
         int to = lists.offsets[lists.at(row) + 1];
-        one(IntHash.intHash64(to - from));
+        one(narrow ? IntHash.intHash32(to - from) & 0xffffffffL : IntHash.intHash64(to - from));
         for (int i = from; i < to; i++) {
+          // An element that is an array or a tuple is hashed by itself first.
+          long before = value;
+          start();
           add(lists.elements, i, array.element());
+          value = combine.of(before, value);
         }
         return;
       }

@@ -129,7 +129,7 @@ final class StringFunctions {
     return new Values.Longs(out, values.constant(), null);
   }
 
-  private static long points(byte[] bytes, int from, int to) {
+  static long points(byte[] bytes, int from, int to) {
     long count = 0;
     for (int i = from; i < to; i++) {
       count += (bytes[i] & 0xC0) != 0x80 ? 1 : 0;

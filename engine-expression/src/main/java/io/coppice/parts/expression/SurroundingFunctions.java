@@ -11,8 +11,13 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.Resolved;
 import io.coppice.parts.function.FunctionCatalog;
+import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.Map;
@@ -21,8 +26,8 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /**
- * Functions of the time and of chance. The moment is that of compiling, one for all rows, a
- * constant to what is around it; numbers are drawn anew for each row. None is for keys.
+ * Functions of the time, of chance and of the host. The moment is that of compiling, one for all
+ * rows, a constant to what is around it; numbers are drawn anew for each row. None is for keys.
  */
 final class SurroundingFunctions {
   static final Set<String> NAMES =
@@ -37,7 +42,10 @@ final class SurroundingFunctions {
           "randConstant",
           "rand32",
           "generateUUIDv4",
-          "generateUUIDv7");
+          "generateUUIDv7",
+          "hostName",
+          "sleep",
+          "sleepEachRow");
 
   /** Those that give one value when they are resolved. */
   private static final Set<String> ONCE =
@@ -132,8 +140,26 @@ final class SurroundingFunctions {
             () -> millis << 16 | 0x7000L | random.nextLong() & 0xFFFL,
             () -> random.nextLong() & ~(3L << 62) | 1L << 63);
       }
+      case "hostName" -> {
+        Families.count(call, 0, 0);
+        Values name = Values.Strings.constant(hostName().getBytes(StandardCharsets.UTF_8));
+        yield new Resolved(PlainType.STRING, (args, rows) -> name);
+      }
+      case "sleep", "sleepEachRow" -> EffectFunctions.sleep(call, surroundings.time());
       default -> throw new AssertionError(call.name());
     };
+  }
+
+  /** The JDK also resolves the name, which may be slow or fail. So Linux is asked directly. */
+  private static String hostName() {
+    Path kernel = Path.of("/proc/sys/kernel/hostname");
+    try {
+      return Files.isReadable(kernel)
+          ? Files.readString(kernel).strip()
+          : InetAddress.getLocalHost().getHostName();
+    } catch (IOException e) {
+      throw new EngineException(ErrorCode.NETWORK_ERROR, "the host's name is not known: " + e, e);
+    }
   }
 
   private static Resolved now64(Call call, long millis) {

@@ -125,7 +125,7 @@ final class TimeFunctions {
   }
 
   /** The zone of a call: its last argument if that is a constant string, else the type's. */
-  private static Calendar calendar(Call call, int zoneAt) {
+  static Calendar calendar(Call call, int zoneAt) {
     String zone =
         call.count() > zoneAt
             ? ConversionFunctions.zone(Families.constantText(call, zoneAt))

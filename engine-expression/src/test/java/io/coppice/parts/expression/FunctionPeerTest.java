@@ -654,6 +654,7 @@ class FunctionPeerTest {
       all.add("indexOf(" + a + ", f64)");
     }
     moreFunctions(all);
+    all.addAll(DocumentExpressions.all());
     all.add("map()");
     all.add("length(map())");
     all.add("CAST([u8], 'Array(Variant(UInt8, String))')");

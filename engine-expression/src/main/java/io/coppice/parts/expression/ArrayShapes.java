@@ -1,0 +1,147 @@
+package io.coppice.parts.expression;
+
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.ArrayType;
+import io.coppice.language.type.DataType.Element;
+import io.coppice.language.type.DataType.MapType;
+import io.coppice.language.type.DataType.TupleType;
+import io.coppice.parts.expression.Function.Argument;
+import io.coppice.parts.expression.Function.Call;
+import io.coppice.parts.expression.Function.Resolved;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+
+/** Arrays sliced, flattened and zipped, and maps joined. Stateless. */
+final class ArrayShapes {
+  private ArrayShapes() {}
+
+  static void register(FunctionRegistry registry) {
+    registry.add("arraySlice", ArrayShapes::slice);
+    registry.add("arrayFlatten", ArrayShapes::flatten);
+    registry.add("arrayZip", ArrayShapes::zip);
+    registry.add("mapConcat", call -> concat(registry, call));
+  }
+
+  private static ArrayType array(Call call, int index) {
+    if (!(call.type(index) instanceof ArrayType array)) {
+      throw Families.illegal(call, index);
+    }
+    return array;
+  }
+
+  /** Arrays of the elements from {@code starts[i]} on; the offsets give their sizes. */
+  private static Values.Lists ranges(Values elements, int[] starts, int[] offsets, Values[] args) {
+    int[] picked = Heap.ints(offsets[starts.length]);
+    for (int i = 0; i < starts.length; i++) {
+      for (int j = offsets[i]; j < offsets[i + 1]; j++) {
+        picked[j] = starts[i] + j - offsets[i];
+      }
+    }
+    return new Values.Lists(
+        offsets, elements.pick(picked, picked.length), Families.allConstant(args), null);
+  }
+
+  private static Resolved slice(Call call) {
+    Families.count(call, 2, 3);
+    for (int i = 1; i < call.count(); i++) {
+      StringFunctions.integer(call, i);
+    }
+    return new Resolved(
+        array(call, 0),
+        (args, rows) -> {
+          Values.Lists lists = (Values.Lists) args[0];
+          int[] starts = new int[Families.rows(args, rows)];
+          int[] offsets = new int[starts.length + 1];
+          for (int i = 0; i < starts.length; i++) {
+            int first = lists.offsets[lists.at(i)];
+            long size = lists.offsets[lists.at(i) + 1] - first;
+            long offset = bounded(RowWise.number(args[1], i));
+            long from = offset > 0 ? offset - 1 : size + offset;
+            long length = args.length == 3 ? bounded(RowWise.number(args[2], i)) : size - from;
+            long to = Math.min(size, length < 0 ? size + length : from + length);
+            from = Math.min(size, Math.max(0, from));
+            starts[i] = first + (int) from;
+            offsets[i + 1] = ValueSizes.elementCount(offsets[i] + Math.max(0, to - from));
+          }
+          return ranges(lists.elements, starts, offsets, args);
+        });
+  }
+
+  /** A position or a length, within a range in which sums do not overflow. */
+  private static long bounded(long value) {
+    return Math.max(-(1L << 61), Math.min(1L << 61, value));
+  }
+
+  private static Resolved flatten(Call call) {
+    Families.count(call, 1, 1);
+    DataType element = array(call, 0).element();
+    int depth = 0;
+    for (; Types.bare(element) instanceof ArrayType inner; depth++) {
+      element = inner.element();
+    }
+    int levels = depth;
+    return new Resolved(
+        new ArrayType(element),
+        (args, rows) -> {
+          Values.Lists lists = (Values.Lists) args[0];
+          int[] offsets = lists.offsets.clone();
+          Values elements = lists.elements;
+          for (int level = 0; level < levels; level++) {
+            Values.Lists inner = (Values.Lists) elements.full(offsets[offsets.length - 1]);
+            Arrays.setAll(offsets, i -> inner.offsets[offsets[i]]);
+            elements = inner.elements;
+          }
+          return new Values.Lists(offsets, elements, lists.constant(), null);
+        });
+  }
+
+  private static Resolved zip(Call call) {
+    Families.count(call, 1, Integer.MAX_VALUE);
+    List<Element> types = new ArrayList<>();
+    for (int i = 0; i < call.count(); i++) {
+      types.add(new Element(Optional.empty(), array(call, i).element()));
+    }
+    return new Resolved(
+        new ArrayType(new TupleType(types)),
+        (args, rows) -> {
+          int count = Families.rows(args, rows);
+          int[] all = new int[count];
+          Arrays.setAll(all, i -> i);
+          int[] offsets = null;
+          List<Values> columns = new ArrayList<>();
+          for (Values argument : args) {
+            Values.Lists packed = (Values.Lists) argument.pick(all, count);
+            if (offsets != null && !Arrays.equals(offsets, packed.offsets)) {
+              throw EngineException.of(
+                  ErrorCode.SIZES_OF_ARRAYS_DONT_MATCH,
+                  "function arrayZip: argument %d has another size than argument 1",
+                  columns.size() + 1);
+            }
+            offsets = packed.offsets;
+            columns.add(packed.elements);
+          }
+          Values tuples = new Values.Tuples(offsets[count], columns, false, null);
+          return new Values.Lists(offsets, tuples, Families.allConstant(args), null);
+        });
+  }
+
+  /** A map is held as an array of pairs, so the kernel is that of arrays. */
+  private static Resolved concat(FunctionRegistry registry, Call call) {
+    Families.count(call, 1, Integer.MAX_VALUE);
+    List<Argument> arrays = new ArrayList<>();
+    for (int i = 0; i < call.count(); i++) {
+      if (!(call.type(i) instanceof MapType map)) {
+        throw Families.illegal(call, i);
+      }
+      arrays.add(new Argument(new ArrayType(Families.pair(map)), Optional.empty()));
+    }
+    Resolved joined = registry.resolve("arrayConcat", arrays, call.defaultZone());
+    List<Element> pair = ((TupleType) ((ArrayType) joined.type()).element()).elements();
+    return new Resolved(new MapType(pair.get(0).type(), pair.get(1).type()), joined.kernel());
+  }
+}

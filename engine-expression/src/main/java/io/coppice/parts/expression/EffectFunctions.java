@@ -1,0 +1,89 @@
+package io.coppice.parts.expression;
+
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.time.TimeSource;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.Function.Call;
+import io.coppice.parts.expression.Function.Resolved;
+import java.time.Duration;
+
+/** Functions that return 0 and are called for their effect. Stateless. */
+final class EffectFunctions {
+  private static final double MOST_SECONDS = 3;
+  private static final long SLICE_NANOS = 50_000_000;
+
+  private EffectFunctions() {}
+
+  static void register(FunctionRegistry registry) {
+    registry.addWithNulls(
+        "ignore", call -> new Resolved(PlainType.UINT8, (args, rows) -> zeros(rows)));
+    registry.addSeeingDefaults("throwIf", EffectFunctions::throwIf);
+  }
+
+  private static Values zeros(int rows) {
+    return new Values.Longs(new long[rows]);
+  }
+
+  private static Resolved throwIf(Call call) {
+    Families.count(call, 1, 2);
+    if (!Types.integer(call.type(0)) && !Types.floating(call.type(0))) {
+      throw Families.illegal(call, 0);
+    }
+    String message =
+        call.count() == 2 ? Families.constantText(call, 1) : "the argument of throwIf is not zero";
+    return new Resolved(
+        PlainType.UINT8,
+        (args, rows) -> {
+          double[] values = Numbers.doubles(args[0], call.type(0)).values;
+          for (int i = 0; i < rows; i++) {
+            if (values[args[0].at(i)] != 0) {
+              throw new EngineException(ErrorCode.FUNCTION_THROW_IF_VALUE_IS_NON_ZERO, message);
+            }
+          }
+          return zeros(rows);
+        });
+  }
+
+  /** {@code sleep}, once a batch, and {@code sleepEachRow}. Cancelling ends both. */
+  static Resolved sleep(Call call, TimeSource time) {
+    Families.count(call, 1, 1);
+    if (!Types.number(call.type(0))
+        || (Types.integer(call.type(0)) && Types.signed(call.type(0)))) {
+      throw Families.illegal(call, 0);
+    }
+    Values argument =
+        call.arguments()
+            .get(0)
+            .constant()
+            .orElseThrow(
+                () ->
+                    EngineException.of(
+                        ErrorCode.ILLEGAL_COLUMN, "function %s takes a constant", call.name()));
+    double each = Numbers.doubles(argument, call.type(0)).values[0];
+    if (!(each >= 0) || Double.isInfinite(each)) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS, "function %s cannot sleep for %s seconds", call.name(), each);
+    }
+    boolean perRow = call.name().equals("sleepEachRow");
+    Cancellation statement = Cancellation.current();
+    return new Resolved(
+        PlainType.UINT8,
+        (args, rows) -> {
+          double seconds = each * (perRow ? rows : Math.min(rows, 1));
+          if (seconds > MOST_SECONDS) {
+            throw EngineException.of(
+                ErrorCode.TOO_SLOW,
+                "function %s: %s seconds for one block, at most 3 are allowed",
+                call.name(),
+                seconds);
+          }
+          for (long left = (long) (seconds * 1e9); left > 0; left -= SLICE_NANOS) {
+            statement.check();
+            time.pause(Duration.ofNanos(Math.min(left, SLICE_NANOS)));
+          }
+          return zeros(rows);
+        });
+  }
+}

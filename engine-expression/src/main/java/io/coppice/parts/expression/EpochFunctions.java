@@ -1,0 +1,68 @@
+package io.coppice.parts.expression;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.DateTime64Type;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.Function.Call;
+import io.coppice.parts.expression.Function.MonotonicityRule;
+import io.coppice.parts.expression.Function.Resolved;
+import java.util.List;
+import java.util.Optional;
+
+/** A DateTime64 as a number of seconds or their fractions since 1970, and back. Stateless. */
+final class EpochFunctions {
+  private EpochFunctions() {}
+
+  static void register(FunctionRegistry registry) {
+    List<String> units = List.of("Second", "Milli", "Micro", "Nano");
+    for (int i = 0; i < units.size(); i++) {
+      int scale = 3 * i;
+      registry.add("toUnixTimestamp64" + units.get(i), call -> toNumber(call, scale));
+      registry.add("fromUnixTimestamp64" + units.get(i), call -> fromNumber(call, scale));
+    }
+  }
+
+  private static Resolved toNumber(Call call, int scale) {
+    Families.count(call, 1, 1);
+    if (!(call.type(0) instanceof DateTime64Type type)) {
+      throw Families.illegal(call, 0);
+    }
+    long factor = Numbers.power10(Math.abs(scale - type.scale())).longValueExact();
+    Resolved number =
+        RowWise.longs(
+            PlainType.INT64,
+            (args, i) -> {
+              long ticks = RowWise.number(args[0], i);
+              if (scale <= type.scale()) {
+                return ticks / factor;
+              }
+              if (Math.multiplyHigh(ticks, factor) != (ticks * factor) >> 63) {
+                throw EngineException.of(
+                    ErrorCode.DECIMAL_OVERFLOW, "function %s: Int64 overflows", call.name());
+              }
+              return ticks * factor;
+            });
+    // A bound of a range may overflow where no stored value does.
+    return scale <= type.scale()
+        ? new Resolved(number.type(), number.kernel(), MonotonicityRule.INCREASING)
+        : number;
+  }
+
+  private static Resolved fromNumber(Call call, int scale) {
+    Families.count(call, 1, 2);
+    DataType type = call.type(0);
+    if (!Types.integer(type) || Types.big(type)) {
+      throw Families.illegal(call, 0);
+    }
+    Optional<String> zone =
+        call.count() == 2
+            ? Optional.of(ConversionFunctions.zone(Families.constantText(call, 1)))
+            : Optional.empty();
+    return new Resolved(
+        new DateTime64Type(scale, zone),
+        (args, rows) -> args[0],
+        type == PlainType.UINT64 ? MonotonicityRule.NONE : MonotonicityRule.INCREASING);
+  }
+}
