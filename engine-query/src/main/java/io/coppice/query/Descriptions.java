@@ -24,6 +24,7 @@ import io.coppice.query.exec.LimitRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.plan.Relation;
+import io.coppice.query.system.InformationSchema;
 import io.coppice.query.system.SystemTables;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -226,6 +227,8 @@ final class Descriptions {
   private Rows describe(DescribeTable describe, List<String> names) throws IOException {
     List<List<String>> rows = new ArrayList<>();
     if (describe.source() instanceof Select.Source.Table named
+        && (!InformationSchema.holds(named.name())
+            || context.engine().databases().contains(named.name().database().orElseThrow()))
         && !named.name().in(context.database()).database().get().equals(SystemTables.DATABASE)) {
       Storage table = context.engine().storage(named.name().in(context.database()));
       table.create().columns().forEach(column -> rows.add(described(column)));

@@ -25,6 +25,7 @@ import io.coppice.query.plan.Source;
 import io.coppice.query.shard.ShardFunctions;
 import io.coppice.query.shard.StagedSelect;
 import io.coppice.query.shard.Trees;
+import io.coppice.query.system.InformationSchema;
 import io.coppice.query.system.SystemTables;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -266,6 +267,12 @@ final class QueryPlanner {
       TableName full = name.in(context.database());
       if (full.database().orElseThrow().equals(SystemTables.DATABASE)) {
         return analysis.own(system(full.table(), named.alias()));
+      }
+      if (InformationSchema.holds(full)
+          && !context.engine().databases().contains(full.database().orElseThrow())) {
+        return new PlanNode.Subquery(
+            of(context).analyze(InformationSchema.query(full), analysis),
+            List.of(List.of(named.alias().orElse(name.table()))));
       }
       if (context.engine().storage(full) instanceof DistributedTable distributed) {
         return DistributedSource.of(distributed, named.alias());

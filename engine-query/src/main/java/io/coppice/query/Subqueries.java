@@ -161,6 +161,9 @@ final class Subqueries implements AutoCloseable {
     if (call.arguments().isEmpty() && SHARD_SCALARS.containsKey(call.name())) {
       return Optional.of(ofShard(call.name()));
     }
+    if (call.name().equals("getMacro") && left != Left.FOR_SHARDS) {
+      return Optional.of(macro(call));
+    }
     ZoneId zone = context.surroundings().zone();
     String value =
         switch (call.arguments().isEmpty() ? call.name() : "") {
@@ -171,6 +174,23 @@ final class Subqueries implements AutoCloseable {
           default -> null;
         };
     return Optional.ofNullable(value).map(Literal.StringLiteral::new);
+  }
+
+  private Expression macro(FunctionCall call) {
+    if (call.arguments().size() != 1
+        || !(call.arguments().get(0) instanceof Literal.StringLiteral name)) {
+      throw EngineException.of(
+          ErrorCode.ILLEGAL_COLUMN, "%s: expected the name of a macro in quotes", call.text());
+    }
+    return context
+        .engine()
+        .replication()
+        .map(replication -> replication.config().macros().get(name.value()))
+        .map(Literal.StringLiteral::new)
+        .orElseThrow(
+            () ->
+                EngineException.of(
+                    ErrorCode.NO_ELEMENTS_IN_CONFIG, "there is no macro %s", name.text()));
   }
 
   private Expression ofShard(String function) {

@@ -5,6 +5,8 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.statement.Query;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.text.NearNames;
 import io.coppice.language.type.DataType;
@@ -28,10 +30,12 @@ import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VarCharVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
-/** Functions behind FROM: {@code numbers}, {@code values}, {@code file}, {@code null}. */
+/** Functions behind FROM, such as {@code numbers} and {@code file}. */
 final class TableFunctions {
   private static final List<String> NAMES =
-      Stream.concat(Stream.of("numbers", "values", "file", "null"), ShardFunctions.NAMES.stream())
+      Stream.concat(
+              Stream.of("numbers", "values", "file", "null", "generateRandom"),
+              ShardFunctions.NAMES.stream())
           .toList();
 
   private final Context context;
@@ -49,6 +53,7 @@ final class TableFunctions {
     return switch (call.name().toLowerCase(java.util.Locale.ROOT)) {
       case "numbers" -> numbers(call);
       case "values" -> values(call);
+      case "generaterandom" -> random(call);
       case "file" -> InputFiles.of(context, call).open();
       case "null" -> FixedRows.empty(columns(text(call, 0, "structure")), context.allocator());
       default ->
@@ -58,6 +63,23 @@ final class TableFunctions {
               call.name(),
               NearNames.hint(call.name(), NAMES) + "; there are " + String.join(", ", NAMES));
     };
+  }
+
+  /** {@code generateRandom(structure[, seed[, longest string[, longest array]]])}. */
+  private Rows random(FunctionCall call) throws IOException {
+    List<OutputColumn> columns = columns(text(call, 0, "structure"));
+    long[] numbers = {context.surroundings().random().nextLong(), 10, 10};
+    if (call.arguments().size() > numbers.length + 1) {
+      throw EngineException.of(
+          ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH, "generateRandom takes 1 to 4 arguments");
+    }
+    for (int i = 1; i < call.arguments().size(); i++) {
+      if (!(call.arguments().get(i) instanceof Literal.NullLiteral)) {
+        numbers[i - 1] = Constants.unsigned(context, "generateRandom", call.arguments().get(i));
+      }
+    }
+    String select = new RandomTable(numbers[1], numbers[2]).query(columns, numbers[0]);
+    return QueryPlanner.of(context).plan(((Query) Parser.statement(select)).body());
   }
 
   private Rows numbers(FunctionCall call) {

@@ -37,7 +37,7 @@ final class SettingTables {
               .set("value", setting.text(new Literal.StringLiteral(value)))
               .set("default", setting.defaultValue())
               .set("changed", set.containsKey(setting.name()))
-              .set("readonly", locked)
+              .set("readonly", locked || setting.status() == RegisteredSetting.Status.REFUSED)
               .set("type", setting.type())
               .set("alias_for", setting.aliasFor())
               .set("is_obsolete", setting.obsolete())

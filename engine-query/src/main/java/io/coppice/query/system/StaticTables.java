@@ -120,7 +120,7 @@ final class StaticTables {
 
   private static List<SystemRow> tableFunctions() {
     List<SystemRow> rows = new ArrayList<>();
-    for (String name : List.of("file", "null", "numbers", "values")) {
+    for (String name : List.of("file", "generateRandom", "null", "numbers", "values")) {
       rows.add(new SystemRow().set("name", name).set("allow_readonly", !name.equals("file")));
     }
     return rows;

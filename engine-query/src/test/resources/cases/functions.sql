@@ -1,0 +1,78 @@
+-- case keys_of_timestamps_and_maps: a table whose key converts a time or hashes a Map takes rows
+CREATE TABLE samples (t DateTime64(9, 'UTC'), labels Map(LowCardinality(String), String), v Int8) ENGINE = MergeTree ORDER BY (cityHash64(labels), toUnixTimestamp64Nano(t));
+INSERT INTO samples VALUES ('2025-01-01 00:00:00.000000007', {'zone': 'a'}, 3), ('1969-12-31 23:59:59.5', {}, 4);
+SELECT toUnixTimestamp64Nano(t), CAST(labels, 'Array(Tuple(String, String))') FROM samples ORDER BY v;
+SELECT v FROM samples WHERE toUnixTimestamp64Nano(t) < 0;
+-- expect:
+-- 1735689600000000007	[('zone','a')]
+-- -500000000	[]
+-- 4
+
+-- case columns_from_json: MATERIALIZED columns read a document, and a broken one gives defaults
+CREATE TABLE events (body String, user String MATERIALIZED JSONExtractString(body, 'user', 'name'), props Map(String, String) MATERIALIZED CAST(JSONExtractKeysAndValues(body, 'props', 'String'), 'Map(String, String)'), site String MATERIALIZED domainWithoutWWW(JSONExtractString(body, 'url'))) ENGINE = MergeTree ORDER BY user;
+INSERT INTO events VALUES ('{"user":{"name":"Zoë"},"props":{"n":1,"s":"x"},"url":"https://www.example.org/a"}'), ('{"user":');
+SELECT user, props, site FROM events ORDER BY user;
+-- expect:
+-- 	{}	
+-- Zoë	{'n':'1','s':'x'}	example.org
+
+-- case aggregates_of_maps: the combinator Map aggregates key by key, also through stored states
+SELECT number % 2 AS g, sumMap(map('n', number, toString(number % 3), 1)), maxMap(map(number % 2, toString(number))), avgMap(map('n', number)) FROM numbers(5) GROUP BY g ORDER BY g;
+SELECT sumMap(map('n', number)) FROM numbers(0);
+SELECT sumMap(map(number % 2, 1)) FROM numbers(300000);
+CREATE TABLE totals (k Int8, low AggregateFunction(minMap, Map(String, Int32)), hits SimpleAggregateFunction(sumMap, Map(String, UInt64))) ENGINE = AggregatingMergeTree ORDER BY k;
+INSERT INTO totals SELECT 1, minMapState(map('a', toInt32(number + 5))), map('x', 2) FROM numbers(3);
+INSERT INTO totals SELECT 1, minMapState(map('a', toInt32(number + 4), 'b', toInt32(9))), map('x', 1, 'y', 1) FROM numbers(3);
+OPTIMIZE TABLE totals FINAL;
+SELECT finalizeAggregation(low), hits FROM totals;
+-- expect:
+-- 0	{'0':1,'1':1,'2':1,'n':6}	{0:'4'}	{'n':2}
+-- 1	{'0':1,'1':1,'n':4}	{1:'3'}	{'n':2}
+-- {}
+-- {0:150000,1:150000}
+-- {'a':4,'b':9}	{'x':3,'y':1}
+
+-- case stored_sketches: states of the approximate quantiles and of uniqUpTo survive a merge
+CREATE TABLE latency (k Int8, dd AggregateFunction(quantilesDD(0.01, 0.5, 0.9), UInt64), bf AggregateFunction(quantilesBFloat16(0.5, 0.9), Float32), td AggregateFunction(quantilesTDigestWeighted(0.5), Float32, UInt32), few AggregateFunction(uniqUpTo(3), String)) ENGINE = AggregatingMergeTree ORDER BY k;
+INSERT INTO latency SELECT 1, quantilesDDState(0.01, 0.5, 0.9)(number), quantilesBFloat16State(0.5, 0.9)(toFloat32(number)), quantilesTDigestWeightedState(0.5)(toFloat32(7), toUInt32(2)), uniqUpToState(3)(toString(number % 2)) FROM numbers(50);
+INSERT INTO latency SELECT 1, quantilesDDState(0.01, 0.5, 0.9)(number), quantilesBFloat16State(0.5, 0.9)(toFloat32(number)), quantilesTDigestWeightedState(0.5)(toFloat32(7), toUInt32(2)), uniqUpToState(3)(toString(number % 3)) FROM numbers(50, 50);
+INSERT INTO latency (k) VALUES (1);
+OPTIMIZE TABLE latency FINAL;
+SELECT arrayMap(x -> round(x), finalizeAggregation(dd)), finalizeAggregation(bf), finalizeAggregation(td), finalizeAggregation(few) FROM latency;
+-- expect:
+-- [49,89]	[49,89]	[7]	3
+
+-- case random_rows: generateRandom fills every kind of column, and a seed repeats its rows
+CREATE TABLE noise (i Int16, w UInt256, f Float32, d Decimal(9, 3), s String, fs FixedString(5), lc LowCardinality(Nullable(String)), e Enum8('a' = -1, 'b' = 7), day Date, t DateTime, t3 DateTime64(3), u UUID, ip IPv4, ip6 IPv6, b Bool, a Array(Array(Int8)), m Map(String, Float64), p Tuple(x Int8, y String)) ENGINE = MergeTree ORDER BY i;
+INSERT INTO noise SELECT * FROM generateRandom('i Int16, w UInt256, f Float32, d Decimal(9, 3), s String, fs FixedString(5), lc LowCardinality(Nullable(String)), e Enum8(''a'' = -1, ''b'' = 7), day Date, t DateTime, t3 DateTime64(3), u UUID, ip IPv4, ip6 IPv6, b Bool, a Array(Array(Int8)), m Map(String, Float64), p Tuple(x Int8, y String)', 1, 30, 2) LIMIT 1000;
+SELECT count(), uniqExact(u), uniqExact(d), uniqExact(e), max(length(s)), max(length(a)), countIf(lc IS NULL) > 0, min(i) < 0 FROM noise;
+SELECT (SELECT sum(x) FROM (SELECT x FROM generateRandom('x UInt32', 5) LIMIT 9)) = (SELECT sum(x) FROM (SELECT x FROM generateRandom('x UInt32', 5) LIMIT 9));
+SELECT * FROM generateRandom() LIMIT 1;
+-- expect:
+-- 1000	1000	1000	2	30	2	1	1
+-- 1
+-- error 42
+
+-- case standard_catalog: information_schema shows tables and columns in both spellings
+CREATE TABLE shelf (id UInt32, note Nullable(String) COMMENT 'free text') ENGINE = MergeTree ORDER BY id;
+SELECT table_name, table_type FROM information_schema.tables WHERE table_schema = currentDatabase();
+SELECT COLUMN_NAME, IS_NULLABLE, DATA_TYPE, column_comment FROM INFORMATION_SCHEMA.COLUMNS AS c WHERE c.TABLE_NAME = 'shelf' ORDER BY ordinal_position;
+SELECT column_name FROM information_schema.key_column_usage WHERE table_name = 'shelf';
+SELECT count() FROM (SELECT * FROM information_schema.schemata WHERE schema_name = currentDatabase());
+SELECT * FROM information_schema.views;
+SELECT * FROM information_schema.referential_constraints;
+SELECT * FROM information_schema.nothing;
+-- expect:
+-- shelf	BASE TABLE
+-- id	0	UInt32	
+-- note	1	Nullable(String)	free text
+-- id
+-- 1
+-- error 60
+
+-- case host_and_macros: the host has a name, and a macro that is not configured is an error
+SELECT hostName() != '', ignore(1, NULL), sleep(0);
+SELECT getMacro('shard');
+-- expect:
+-- 1	0	0
+-- error 139
