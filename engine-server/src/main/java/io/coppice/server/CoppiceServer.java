@@ -73,6 +73,7 @@ public final class CoppiceServer implements AutoCloseable {
     local =
         local
             .withDistribution(RemoteServers.of(config))
+            .withGraphiteRollups(GraphiteSection.read(config))
             .withMemoryBytes(
                 config.number("max_server_memory_usage", local.memoryBytes(), 1, Long.MAX_VALUE))
             .withDurability(
@@ -144,7 +145,22 @@ public final class CoppiceServer implements AutoCloseable {
         config.count("max_concurrent_queries", 200),
         config.number("max_request_size", 64L << 30, 1, Long.MAX_VALUE),
         Duration.ofSeconds(config.count("keep_alive_timeout", 30)),
-        Duration.ofSeconds(config.number("shutdown_wait_unfinished", 5, 0, Integer.MAX_VALUE / 2)));
+        Duration.ofSeconds(config.number("shutdown_wait_unfinished", 5, 0, Integer.MAX_VALUE / 2)),
+        corsHeaders(config));
+  }
+
+  private static Map<String, String> corsHeaders(ServerConfig config) {
+    String key = "http_options_response/header";
+    Map<String, String> headers = new TreeMap<>();
+    for (String item : config.below(key).isEmpty() ? List.<String>of() : config.items(key)) {
+      headers.put(
+          config
+              .text(item + "/name")
+              .filter(name -> name.matches("[\\w-]+"))
+              .orElseThrow(() -> config.wrong(item + "/name", "the name of a header")),
+          config.text(item + "/value").orElseThrow(() -> config.wrong(item + "/value", "a text")));
+    }
+    return headers;
   }
 
   private static List<Pattern> remoteHosts(ServerConfig config) {

@@ -52,6 +52,8 @@ public record ServerConfig(SortedMap<String, String> values) {
               "keeper_server/((coordination_settings|raft_configuration)/)?\\w+",
               "keeper_server/raft_configuration/server/([0-9]+/)?(id|hostname|port)",
               "compatibility",
+              GraphiteSection.KEYS,
+              "http_options_response/header/([0-9]+/)?(name|value)",
               "macros/[^/]+",
               "remote_servers/[^/]+/shard/([0-9]+/)?(weight|internal_replication|replica/([0-9]+/)?(host|port|user|password|default_database|secure|priority))",
               "distributed_ddl/(path|replicas_path|host_name|pool_size|max_tasks_in_queue|task_max_lifetime|cleanup_delay_period|profile)",

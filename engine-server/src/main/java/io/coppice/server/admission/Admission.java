@@ -51,6 +51,7 @@ public final class Admission {
           "buffer_size",
           "close_session",
           "stacktrace",
+          "client_protocol_version",
           "cancel_http_readonly_queries_on_client_close",
           "send_progress_in_http_headers",
           "http_headers_progress_interval_ms");

@@ -102,6 +102,11 @@ final class Asked {
     return Long.parseLong(text);
   }
 
+  /** The revision of the Native format that the client reads; 0 for that of files. */
+  long protocolVersion() {
+    return number("client_protocol_version", 0);
+  }
+
   Account user() {
     return user;
   }

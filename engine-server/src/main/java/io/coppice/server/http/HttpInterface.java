@@ -96,6 +96,14 @@ public final class HttpInterface implements AutoCloseable {
   private void answer(Request request, Response response, Callback callback) {
     boolean bare = request.getHttpURI().getQuery() == null && !request.getMethod().equals("POST");
     String path = Objects.toString(request.getHttpURI().getPath(), "");
+    if (request.getHeaders().contains(HttpHeader.ORIGIN)) {
+      settings.corsHeaders().forEach(response.getHeaders()::put);
+      if (request.getMethod().equals("OPTIONS")) { // a browser's preflight carries no login
+        response.setStatus(HttpStatus.NO_CONTENT_204);
+        callback.succeeded();
+        return;
+      }
+    }
     try {
       if (!METHODS.contains(request.getMethod())) {
         response.getHeaders().put("Allow", String.join(", ", METHODS));

@@ -212,12 +212,14 @@ final class QueryCall {
         OutputStream out =
             asked.flag("compress") ? Bodies.framed(encoded, engine.allocator()) : encoded;
         BatchWriter writer =
-            BatchWriter.open(
-                format,
-                out,
-                result.schema(),
-                new BatchWriter.Options(result.zone(), result.formats(), false),
-                engine.allocator())) {
+            format == DataFormat.NATIVE && asked.protocolVersion() > 0
+                ? new NativeBlocks(out, asked.protocolVersion(), engine.allocator())
+                : BatchWriter.open(
+                    format,
+                    out,
+                    result.schema(),
+                    new BatchWriter.Options(result.zone(), result.formats(), false),
+                    engine.allocator())) {
       while (result.next()) {
         resultRows.add(result.batch().getRowCount());
         writer.write(result.batch());

@@ -1,0 +1,47 @@
+package io.coppice.server.http;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.parts.stream.ChannelSink;
+import io.coppice.parts.text.BatchWriter;
+import io.coppice.protocol.BlockFormat;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.VectorSchemaRoot;
+
+/** The Native format of the revision that a client names in {@code client_protocol_version}. */
+final class NativeBlocks implements BatchWriter {
+  /** Clients before it do not know LowCardinality. */
+  private static final int OLDEST = 54405;
+
+  private final ChannelSink sink;
+  private final int revision;
+  private final BufferAllocator allocator;
+
+  NativeBlocks(OutputStream out, long revision, BufferAllocator allocator) {
+    if (revision < OLDEST) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "client_protocol_version = %d is not supported; expected 0, or %d and later",
+          revision,
+          OLDEST);
+    }
+    this.sink = new ChannelSink(Channels.newChannel(out));
+    this.revision = Math.toIntExact(revision);
+    this.allocator = allocator;
+  }
+
+  @Override
+  public void write(VectorSchemaRoot batch) throws IOException {
+    if (batch.getRowCount() > 0) {
+      BlockFormat.write(batch, sink, revision, allocator);
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    sink.close();
+  }
+}
