@@ -132,6 +132,7 @@ class SameRowsTest {
 
   /** The hours around the clock changes of 2024 in Berlin and on Lord Howe Island. */
   @Test
+  @Tag("slow")
   void timesInZonesAroundClockChanges() throws Exception {
     Random random = random();
     try (CalciteFixture db = new CalciteFixture(directory)) {

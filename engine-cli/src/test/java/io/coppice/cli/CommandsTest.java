@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -129,6 +130,7 @@ class CommandsTest {
   }
 
   @Test
+  @Tag("slow")
   void whatCatPrintsInAnyFormatIsBuiltToTheSamePartAgain() throws IOException {
     int trips = 0;
     for (String name :

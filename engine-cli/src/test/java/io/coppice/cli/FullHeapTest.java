@@ -118,6 +118,7 @@ class FullHeapTest {
   }
 
   @Tag("sweep")
+  @Tag("slow")
   @Test
   void statementsThatWouldOutgrowTheHeapFailWhilePingsAndSmallInsertsGoOn() throws Exception {
     start(Main.class, "-Xmx400m");

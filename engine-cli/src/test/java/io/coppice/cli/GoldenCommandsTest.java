@@ -33,6 +33,7 @@ import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Field;
 import org.apache.arrow.vector.types.pojo.Schema;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -187,6 +188,7 @@ class GoldenCommandsTest {
   }
 
   @Test
+  @Tag("slow")
   void catPrintsTheRowsThatTheEngineSaidThePartsHold() throws Exception {
     int goldens = 0;
     int parts = 0;

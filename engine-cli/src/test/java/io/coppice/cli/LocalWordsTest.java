@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -101,6 +102,7 @@ class LocalWordsTest {
   }
 
   @Test
+  @Tag("slow")
   void whateverIsReadIsWhatPicocliReads() {
     long seed = new Random().nextLong();
     Random random = new Random(seed);

@@ -13,6 +13,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,6 +22,7 @@ class ReplicaCommandsTest {
   @TempDir Path place;
 
   @Test
+  @Tag("slow")
   void aLoadReachesTheServerOnceAndALocalReplicaClonesIt() throws IOException {
     String create =
         "CREATE TABLE t (x Int8, v UInt8 DEFAULT 3, INDEX i v TYPE minmax) ENGINE = ReplicatedReplacingMergeTree('/t', '{replica}', v) PARTITION BY x % 2 ORDER BY x";
@@ -130,6 +132,7 @@ class ReplicaCommandsTest {
   }
 
   @Test
+  @Tag("slow")
   void theTemporaryDirectoryOfAKilledProcessIsDeletedAndThatOfALivingOneIsNot() throws Exception {
     Path temporary = Files.createDirectory(place.resolve("tmp"));
     Path stranger = Files.createDirectory(temporary.resolve("coppice-local-notes"));

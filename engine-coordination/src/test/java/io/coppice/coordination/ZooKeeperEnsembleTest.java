@@ -77,6 +77,7 @@ class ZooKeeperEnsembleTest extends CoordinatorContract {
   }
 
   @Test
+  @Tag("slow")
   void randomTransactionsDoTheSameHereAndInTheSimulation() {
     System.out.println("-Dcoppice.seed=" + SEED);
     SimKeeper keeper = new SimKeeper(TimeSource.system());
@@ -172,6 +173,7 @@ class ZooKeeperEnsembleTest extends CoordinatorContract {
   }
 
   @Test
+  @Tag("slow")
   void silenceIsUnknownNothingIsSentTwiceAndTheOldSessionIsClosedWhenItCanBe() throws Exception {
     for (SocketProxy.Mode mode :
         List.of(SocketProxy.Mode.CUT_AT_REPLY, SocketProxy.Mode.SWALLOW_REQUESTS)) {

@@ -39,6 +39,7 @@ import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -273,6 +274,7 @@ class BackupStatementsTest {
   }
 
   @Test
+  @Tag("slow")
   void aFlippedByteOrMissingFileAnywhereInAChainIsNamedBeforeATableExists() throws IOException {
     chain();
     String restore = "RESTORE DATABASE d AS e FROM Disk('sim', '3')";

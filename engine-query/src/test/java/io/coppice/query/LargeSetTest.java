@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -64,6 +65,7 @@ class LargeSetTest {
           (toInt32(n), 1)                     | n, 1                                | 100 | 200
           (nullIf(n, 3), 1)                   | nullIf(n, 6), 1                     | 98  | 202
           """)
+  @Tag("slow")
   void membersAreComparedByValueAcrossTypes(String left, String member, int in, int notIn)
       throws IOException {
     for (int members : new int[] {200, 6000}) {

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -307,6 +308,7 @@ class OrdinaryFilesTest {
       jsonl | {"a":{"x":1}}        | {"a":{"y":2}}           | a String
       jsonl | {"a":[0.5]}          | {"a":[9007199254740993]}| a Array(String)
       """)
+  @Tag("slow")
   void aLaterRowThatContradictsTheSampleIsAnError(
       String ending, String row, String later, String hint) throws IOException {
     String count =

@@ -193,6 +193,7 @@ class ParquetTest {
   }
 
   @Test
+  @Tag("slow")
   void moreThanMemoryHoldsIsReadAndWritten() throws IOException {
     Path file = directory.resolve("large.parquet");
     run(

@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -68,6 +69,7 @@ class ReplicasOnThreadsTest {
   }
 
   @Test
+  @Tag("slow")
   void eachOfManyInsertsThatAreSentTwiceCountsOnceWhileSessionsExpire() throws Exception {
     SimEnsemble first = keeper.connect();
     ExecutorService clients = Executors.newFixedThreadPool(8);

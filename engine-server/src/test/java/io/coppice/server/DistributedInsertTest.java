@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -151,6 +152,7 @@ class DistributedInsertTest {
   }
 
   @Test
+  @Tag("slow")
   void silentShardEndsAForegroundInsertAtItsTimeoutAndDoesNotHoldUpAStop() throws IOException {
     CoppiceServer shard = shard("");
     try (SocketProxy proxy = new SocketProxy(NativeSql.port(shard))) {

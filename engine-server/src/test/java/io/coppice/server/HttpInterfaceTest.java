@@ -368,6 +368,7 @@ class HttpInterfaceTest {
   }
 
   @Test
+  @Tag("slow")
   void aReplicaWithoutItsZooKeeperIsToldOf() throws IOException {
     try (EmbeddedZooKeeper zookeeper = EmbeddedZooKeeper.start(directory.resolve("zookeeper"))) {
       start(
@@ -662,6 +663,7 @@ class HttpInterfaceTest {
   }
 
   @Tag("sweep")
+  @Tag("slow")
   @Test
   void damagedRequestsForAPartAreAnsweredOrHungUpOnAndHoldNothing() throws IOException {
     System.out.println("seed: -Dcoppice.seed=" + SEED);

@@ -23,6 +23,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -165,6 +166,7 @@ class StopTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"MergeTree", REPLICATED})
+  @Tag("slow")
   void neitherTheStopNorTheNextStartWaitsUntilMergedPartsAreDeleted(String engine)
       throws IOException {
     stopWhileDeleting(engine, "OPTIMIZE TABLE t FINAL");
@@ -191,6 +193,7 @@ class StopTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"MergeTree", REPLICATED})
+  @Tag("slow")
   void aMergeOfManyPartsOpensNoMoreOfThem(String engine) throws IOException {
     Gate reading = new Gate("open .*data.bin");
     CoppiceServer server = withManyParts(engine, reading);

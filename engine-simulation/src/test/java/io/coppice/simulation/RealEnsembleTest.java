@@ -43,6 +43,7 @@ class RealEnsembleTest {
   }
 
   @Test
+  @Tag("slow")
   void retriedInsertsAreThereOnceThoughLeadersDieConnectionsBreakAndSessionsExpire(
       @TempDir Path directory) throws Exception {
     try (ThreeServers cluster = new ThreeServers(directory, "127.0.0.1")) {

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -109,6 +110,7 @@ class BackupPlanTest {
   }
 
   @Test
+  @Tag("slow")
   void aManifestIsWrittenAndReadInFourHundredBytesOfHeapPerFile() throws Exception {
     Process process =
         new ProcessBuilder(

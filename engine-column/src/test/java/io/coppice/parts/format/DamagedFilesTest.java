@@ -114,6 +114,7 @@ class DamagedFilesTest {
   }
 
   @Tag("sweep")
+  @Tag("slow")
   @Test
   void filesAreReadOrRefused() {
     String given = System.getProperty("coppice.seed", "");

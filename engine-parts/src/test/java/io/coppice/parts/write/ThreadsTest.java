@@ -84,6 +84,7 @@ class ThreadsTest {
   }
 
   @Test
+  @Tag("slow")
   void theBytesOfPartsDoNotDependOnTheThreads() throws IOException {
     AtomicInteger handedOver = new AtomicInteger();
     ExecutorService pool = Executors.newFixedThreadPool(5);

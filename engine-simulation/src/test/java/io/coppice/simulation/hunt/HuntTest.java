@@ -51,6 +51,7 @@ class HuntTest {
   }
 
   @Tag("sweep")
+  @Tag("slow")
   @Test
   void aSeedTellsTheSameStoryEachTime() {
     int seeds = Sweep.size(2, 15);
