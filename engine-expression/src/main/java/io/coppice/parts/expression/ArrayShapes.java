@@ -59,7 +59,7 @@ final class ArrayShapes {
           int[] offsets = new int[starts.length + 1];
           for (int i = 0; i < starts.length; i++) {
             int first = lists.offsets[lists.at(i)];
-            long size = lists.offsets[lists.at(i) + 1] - first;
+            long size = (long) lists.offsets[lists.at(i) + 1] - first;
             long offset = bounded(RowWise.number(args[1], i));
             long from = offset > 0 ? offset - 1 : size + offset;
             long length = args.length == 3 ? bounded(RowWise.number(args[2], i)) : size - from;

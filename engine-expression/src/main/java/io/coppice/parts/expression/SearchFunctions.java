@@ -38,7 +38,7 @@ final class SearchFunctions {
   private static long firstIndex(long[] positions) {
     for (int i = 0; i < positions.length; i++) {
       if (positions[i] > 0) {
-        return i + 1;
+        return i + 1L;
       }
     }
     return 0;
@@ -63,8 +63,8 @@ final class SearchFunctions {
           Values.Lists needles = (Values.Lists) args[1];
           int[] offsets = new int[count + 1];
           for (int i = 0; i < count; i++) {
-            long size = needles.offsets[needles.at(i) + 1] - needles.offsets[needles.at(i)];
-            offsets[i + 1] = ValueSizes.elementCount(offsets[i] + size);
+            int size = needles.offsets[needles.at(i) + 1] - needles.offsets[needles.at(i)];
+            offsets[i + 1] = ValueSizes.elementCount((long) offsets[i] + size);
           }
           long[] out = io.coppice.base.bytes.Heap.longs(offsets[count]);
           for (int i = 0; i < count; i++) {
