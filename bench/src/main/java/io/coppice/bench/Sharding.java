@@ -30,6 +30,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -345,6 +346,7 @@ public final class Sharding {
     }
     long held = heapBytes() - before;
     writeBack();
+    readBack(directory.resolve("front"));
     double seconds = secondsToDrain(trio, files);
     out.printf(
         Locale.ROOT,
@@ -361,6 +363,17 @@ public final class Sharding {
   private static void writeBack() throws IOException {
     int status = new ProcessBuilder("sync").start().onExit().join().exitValue();
     Check.invariant(status == 0, "sync ended with status %d", status);
+  }
+
+  /**
+   * The first files of a long backlog may have left the file cache. Those of a short one have not.
+   */
+  private static void readBack(Path root) throws IOException {
+    try (Stream<Path> all = Files.walk(root)) {
+      for (Path file : all.filter(path -> path.toString().endsWith(".bin")).toList()) {
+        Files.readAllBytes(file);
+      }
+    }
   }
 
   private static long heapBytes() {

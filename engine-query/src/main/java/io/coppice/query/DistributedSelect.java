@@ -103,10 +103,19 @@ final class DistributedSelect {
             .map(name -> new OutputColumn(name, source.types().get(name)))
             .toList();
     Select typed =
-        Trees.withExpressions(Trees.withoutSource(forShard(shard, 0)), Trees::withEmptySets);
+        Trees.withExpressions(
+            Trees.withoutSource(forShard(shard, 0)),
+            one -> Trees.replace(Trees.withEmptySets(one), DistributedSelect::anyMacro));
     try (Rows rows = planner.plan(typed, FixedRows.empty(read, context.allocator()))) {
       return rows.columns();
     }
+  }
+
+  /** A value of the type of a shard's macro, which this server need not have. */
+  private static Optional<Expression> anyMacro(Expression part) {
+    return part instanceof FunctionCall call && call.name().equals("getMacro")
+        ? Optional.of(FunctionCall.of("hostName"))
+        : Optional.empty();
   }
 
   /** A SELECT in which the shard's number and the time of the statement are written out. */

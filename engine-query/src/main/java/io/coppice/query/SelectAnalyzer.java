@@ -227,7 +227,8 @@ final class SelectAnalyzer {
       return PlanNode.Read.of(
           new ShardTableSource(context, shards, Trees.all(written, false, Optional.empty())), name);
     }
-    if (finalRead) {
+    boolean bySetting = from instanceof TableSource table && table.isFinalBySetting();
+    if (finalRead || bySetting) {
       return PlanNode.Read.of(from.merged(prewhere), name);
     }
     PlanNode rows =

@@ -186,6 +186,10 @@ final class Subqueries implements AutoCloseable {
         .engine()
         .replication()
         .map(replication -> replication.config().macros().get(name.value()))
+        .or(
+            () ->
+                Optional.ofNullable(
+                    context.engine().config().distribution().macros().get(name.value())))
         .map(Literal.StringLiteral::new)
         .orElseThrow(
             () ->

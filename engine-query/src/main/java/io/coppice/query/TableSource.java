@@ -324,6 +324,11 @@ final class TableSource implements Source {
     return table.create().sampleBy();
   }
 
+  /** Whether {@code final = 1} applies, which it does to the engines that have FINAL. */
+  boolean isFinalBySetting() {
+    return Settings.flag(context.settings(), "final") && FinalRead.serves(definition());
+  }
+
   @Override
   public Source merged(Optional<Expression> before) {
     if (!FinalRead.serves(definition())) {

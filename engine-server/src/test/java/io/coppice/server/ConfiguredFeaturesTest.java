@@ -3,12 +3,15 @@ package io.coppice.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.engine.Engine;
+import io.coppice.query.Session;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -58,6 +61,25 @@ class ConfiguredFeaturesTest {
       assertThat(preflight.statusCode()).isEqualTo(204);
       assertThat(preflight.headers().firstValue("Access-Control-Allow-Headers"))
           .hasValue("authorization");
+    }
+  }
+
+  @Test
+  void eachShardAnswersWithItsOwnMacros() throws IOException {
+    try (CoppiceServer shard = start("tcp_port: 0\nmacros: {shard: '07'}");
+        Engine engine = Engine.open(directory.resolve("initiator"))) {
+      assertThat(new Client(shard.addresses().get(0)).sql("SELECT getMacro('shard')"))
+          .isEqualTo("07\n");
+      String remote = "remote('127.0.0.1:%d', system.one)".formatted(NativeSql.port(shard));
+      for (String rest : List.of("", " GROUP BY 1")) {
+        assertThat(
+                ShardedRows.text(
+                    new Session(engine),
+                    "SELECT getMacro('shard') FROM " + remote + rest,
+                    "TSV",
+                    engine.allocator()))
+            .isEqualTo("07\n");
+      }
     }
   }
 

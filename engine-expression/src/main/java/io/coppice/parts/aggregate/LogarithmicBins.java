@@ -56,7 +56,10 @@ final class LogarithmicBins implements Sketch {
       throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "quantileDD has no bin for %s", value);
     }
     if (size > Double.MIN_NORMAL * gamma) {
-      count(value > 0 ? positive : negative, (int) (StrictMath.log(size) * binsPerLog), (double) weight);
+      count(
+          value > 0 ? positive : negative,
+          (int) (StrictMath.log(size) * binsPerLog),
+          (double) weight);
     } else {
       zeros += weight;
     }
