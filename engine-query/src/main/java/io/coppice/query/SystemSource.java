@@ -44,11 +44,9 @@ final class SystemSource implements Source {
   SystemSource(Context context, SystemTable table, Optional<String> alias) {
     this.context = context;
     this.table = table;
+    // ClickHouse's JDBC driver writes the full name although it gives an alias.
     this.qualifiers =
-        alias
-            .map(a -> List.of(List.of(a)))
-            .orElseGet(
-                () -> List.of(List.of(SystemTables.DATABASE, table.name()), List.of(table.name())));
+        List.of(List.of(SystemTables.DATABASE, table.name()), List.of(alias.orElse(table.name())));
     table.columns().forEach(column -> types.put(column.name(), column.type()));
   }
 
