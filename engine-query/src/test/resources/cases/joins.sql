@@ -54,12 +54,14 @@ WITH t AS (SELECT arrayJoin([1, NULL]) AS k) SELECT count() FROM t AS a JOIN t A
 WITH t AS (SELECT arrayJoin([1, NULL]) AS k) SELECT count() FROM t AS a JOIN t AS b ON a.k <=> b.k;
 SELECT a.at, b.at FROM (SELECT 1 AS k, arrayJoin([1, 5, 9]) AS at) AS a
 ASOF LEFT JOIN (SELECT 1 AS k, arrayJoin([8, 2, 5]) AS at) AS b USING (k, at) ORDER BY 1;
+SELECT n FROM (SELECT true AS k) AS a JOIN (SELECT arrayJoin([1, 2]) AS n) AS b ON k = n;
 -- expect:
 -- 1
 -- 2
 -- 1	0
 -- 5	5
 -- 9	8
+-- 1
 
 -- case array_join: Nested columns, maps and empty arrays
 CREATE TABLE t (id UInt8, n Nested(u UInt8, v String), m Map(String, UInt8)) ENGINE = MergeTree ORDER BY id;

@@ -262,7 +262,6 @@ final class JoinAnalyzer {
       made.add(column(column));
       if (array.name().isPresent()) {
         scope.element(name, column);
-        names.forget(name);
       } else {
         scope.replace(name, column);
       }

@@ -56,11 +56,6 @@ final class Names {
     aliases.putIfAbsent(name, expression);
   }
 
-  /** Ends an alias: its name means a column from now on. */
-  void forget(String alias) {
-    aliases.remove(alias);
-  }
-
   /** Names a window. It may extend one that was named before. */
   void window(String name, Window window) {
     if (windows.put(name, WindowAnalyzer.complete(window, windows)) != null) {

@@ -280,6 +280,9 @@ final class SelectAnalyzer {
   private Optional<Expression> condition(Optional<Expression> written, String clause) {
     Optional<Expression> resolved = written.map(names::resolve);
     resolved.ifPresent(condition -> AggregatePlan.refuseAggregates(condition, clause));
+    refuse(
+        clause.equals("PREWHERE") && resolved.filter(ArrayExpansions::in).isPresent(),
+        "arrayJoin in PREWHERE");
     return resolved;
   }
 

@@ -74,14 +74,7 @@ final class SelectSteps {
     } else {
       AggregateRewrites cheaper = new AggregateRewrites(context.compiler(input.types()));
       List<Expression> independent = cheaper.independent(lifted);
-      // In the row of totals each key has its default value, whatever it is computed from.
-      keys =
-          select.withTotals()
-              ? lifted.stream()
-                  .filter(key -> independent.contains(key) || !(key instanceof Literal))
-                  .distinct()
-                  .toList()
-              : independent;
+      keys = select.withTotals() ? keysOfTotals(lifted) : independent;
       clauses = clauses.map(one -> cheaper.sums(SubtotalsAnalyzer.withoutSets(one, lifted)));
       // No rule replaces an aggregation over this node, whose states the totals need.
       input = select.withTotals() ? PlanNode.Compute.of(input) : input;
@@ -105,6 +98,17 @@ final class SelectSteps {
               counted.map(groups::rewrite).or(() -> clauses.having().filter(one -> afterHaving())));
     }
     steps = new ArrayExpansions(context, plan);
+  }
+
+  /**
+   * In the row of totals each key has its default value, also one that is computed from another. A
+   * literal keeps its value, so the rows are grouped by something else that is constant.
+   */
+  private static List<Expression> keysOfTotals(List<Expression> keys) {
+    return keys.stream()
+        .map(key -> key instanceof Literal ? FunctionCall.of("isNull", key) : key)
+        .distinct()
+        .toList();
   }
 
   /**

@@ -167,6 +167,22 @@ class JoinedQueriesTest {
   }
 
   @Test
+  void aConstantKeyKeepsItsValueInTheTotals() throws IOException {
+    assertThat(ask("SELECT 5 AS c, count() FROM numbers(4) GROUP BY c WITH TOTALS"))
+        .isEqualTo("5\t4\n\n5\t4");
+  }
+
+  @Test
+  void theNumberOfJoinsIsLimited() throws IOException {
+    StringBuilder sql = new StringBuilder("SELECT count() FROM numbers(3) AS t0");
+    for (int i = 1; i <= 200; i++) {
+      sql.append(" %s JOIN numbers(3) AS t%d USING number".formatted(i % 50 == 0 ? "LEFT" : "", i));
+    }
+    assertThat(ask(sql.toString())).isEqualTo("3");
+    refused(ErrorCode.NOT_IMPLEMENTED, sql + " CROSS JOIN small");
+  }
+
+  @Test
   void parametersAreBoundInTheNewClauses() throws IOException {
     assertThat(
             session.query(

@@ -45,7 +45,10 @@ class JoinsPeerTest {
       for (long seed = first; seed < first + scripts; seed++) {
         RandomJoinScript script = new RandomJoinScript(seed);
         for (String sql : script.tables()) {
-          peer.run(sql);
+          peer.run(sql.replaceFirst("MergeTree.*", "Memory")); // which is quicker to create
+          session.execute(sql).close();
+        }
+        for (String sql : script.padding()) {
           session.execute(sql).close();
         }
         for (String sql : script.queries()) {

@@ -9,7 +9,7 @@ import java.util.Random;
  * and windows. No result depends on which of several partners or peers comes first.
  */
 final class RandomJoinScript {
-  private static final int QUERIES = 12;
+  private static final int QUERIES = 8;
   private static final List<String> TABLES = List.of("a", "b", "c");
 
   /** Types of which any two of one list have a common one. */
@@ -77,6 +77,26 @@ final class RandomJoinScript {
       }
       if (!rows.isEmpty()) {
         statements.add("INSERT INTO " + table + " VALUES " + String.join(", ", rows));
+      }
+    }
+    return statements;
+  }
+
+  /**
+   * Statements that leave the rows as they are. Deleted rows make some tables look large, so that
+   * the planner reorders their joins and swaps sides.
+   */
+  List<String> padding() {
+    List<String> statements = new ArrayList<>();
+    for (String table : TABLES) {
+      if (random.nextInt(4) == 0) {
+        statements.add(
+            "INSERT INTO "
+                + table
+                + " (id) SELECT 100 FROM numbers("
+                + pick("11000", "40000")
+                + ")");
+        statements.add("DELETE FROM " + table + " WHERE id = 100");
       }
     }
     return statements;

@@ -97,6 +97,13 @@ class NativeClientsPeerTest {
   }
 
   @Test
+  void thePythonDriverGetsTheTotalsAsALastRow() {
+    String script =
+        "print(client.execute('SELECT number + 1 AS k, count() FROM numbers(2) GROUP BY k WITH TOTALS'))";
+    assertThat(python(port, script).strip()).isEqualTo("[(1, 1), (2, 1), (0, 2)]");
+  }
+
+  @Test
   void thePythonDriverCopiesRowsStreamsAndCancels() {
     http.sql("INSERT INTO t FORMAT TSV\n" + ROWS);
     assertThat(

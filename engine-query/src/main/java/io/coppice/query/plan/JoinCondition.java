@@ -145,6 +145,9 @@ public record JoinCondition(
     if (a.equals(b)) {
       return Optional.of(a);
     }
+    if ((a.bare() == PlainType.BOOL) != (b.bare() == PlainType.BOOL)) {
+      return common(asNumber(a), asNumber(b), compilers); // as Bool, 2 would equal true
+    }
     try {
       return Optional.of(
           compilers
@@ -156,6 +159,11 @@ public record JoinCondition(
       Heap.rethrowIfFull(e);
       return Optional.empty();
     }
+  }
+
+  private static DataType asNumber(DataType type) {
+    DataType number = type.nullable() ? nullable(PlainType.UINT8) : PlainType.UINT8;
+    return type.bare() == PlainType.BOOL ? number : type;
   }
 
   /** A type that holds NULL too, or the same type where there is none. */
