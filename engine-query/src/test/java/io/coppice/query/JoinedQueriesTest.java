@@ -8,11 +8,15 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.fixtures.TpchQueries;
+import io.coppice.parts.aggregate.AggregateFunctions;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -144,6 +148,88 @@ class JoinedQueriesTest {
     refused(
         ErrorCode.MEMORY_LIMIT_EXCEEDED,
         "SELECT count() OVER () FROM numbers(100000000) SETTINGS max_memory_usage = 20000000");
+  }
+
+  @Test
+  @Tag("slow")
+  void aQueryThatRunsOutOfMemoryAnywhereGivesAllOfItBack() throws IOException {
+    for (String sql :
+        List.of(
+            "SELECT count(), max(s) FROM big JOIN (SELECT k, toString(k) AS s FROM small) AS r USING k JOIN small USING k",
+            "SELECT max(id), max(w) FROM big FULL JOIN small ON big.k = small.k AND id > w",
+            "SELECT sum(id) FROM small ASOF JOIN big ON small.k = big.k AND small.k * 3 > id",
+            "SELECT max(n) FROM (SELECT count() AS n FROM small ARRAY JOIN [k, w] AS e GROUP BY CUBE(e, w))",
+            "SELECT count() AS n FROM small GROUP BY k WITH TOTALS ORDER BY n LIMIT 1",
+            "SELECT max(n) FROM (SELECT sum(k) OVER (ORDER BY k) + lag(k) OVER () AS n FROM small)")) {
+      String expected = ask(sql);
+      int refusals = 0;
+      for (long bytes = 100_000; bytes < 60_000_000; bytes += bytes / 3) {
+        try {
+          assertThat(ask(sql + " SETTINGS max_memory_usage = " + bytes))
+              .as(sql)
+              .isEqualTo(expected);
+        } catch (EngineException e) {
+          assertThat(e.code()).as("%s: %s", sql, e).isEqualTo(ErrorCode.MEMORY_LIMIT_EXCEEDED);
+          refusals++;
+        }
+        assertThat(engine.allocator().getAllocatedMemory())
+            .as("%s in %d bytes", sql, bytes)
+            .isZero();
+      }
+      assertThat(refusals).as(sql).isPositive();
+    }
+  }
+
+  /** Frames and totals merge states, which a plain aggregation of few rows does not. */
+  @Test
+  @Tag("slow")
+  void everyAggregateFunctionGivesInFramesAndTotalsWhatItGivesOverTheSameRows() throws IOException {
+    String from =
+        " FROM (SELECT number AS n, toUInt8(n * n % 7) AS x, toUInt8(n + 1) AS y FROM numbers(12))";
+    List<String> unlike = new ArrayList<>();
+    int compared = 0;
+    for (String function : AggregateFunctions.served()) {
+      for (String arguments : List.of("(x)", "(x, y)", "([x], [y])")) {
+        String call = "toString(" + function + arguments + "%s)";
+        String expected;
+        try {
+          expected = ask("SELECT " + call.formatted("") + from + " WHERE n >= 3");
+        } catch (EngineException e) {
+          continue; // it takes other arguments
+        }
+        String framed =
+            ask(
+                "SELECT "
+                    + call.formatted(" OVER (ORDER BY n ROWS 8 PRECEDING)")
+                    + from
+                    + " ORDER BY n DESC LIMIT 1");
+        String totals =
+            ask(
+                "SELECT "
+                    + call.formatted("")
+                    + from
+                    + " GROUP BY n WITH TOTALS HAVING n >= 3 LIMIT 0");
+        compared++;
+        if (!same(expected, framed) || !same(expected, totals.substring(1))) {
+          unlike.add(
+              function
+                  + arguments
+                  + ": "
+                  + expected
+                  + ", framed "
+                  + framed
+                  + ", totals "
+                  + totals.strip());
+        }
+      }
+    }
+    assertThat(compared).isGreaterThan(50);
+    assertThat(unlike).isEmpty();
+  }
+
+  /** Floats may differ in their last digits. */
+  private static boolean same(String one, String other) {
+    return TpchQueries.sameAnswer(one, other);
   }
 
   @Test
