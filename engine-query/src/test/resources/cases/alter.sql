@@ -231,11 +231,10 @@ SELECT k, v FROM dst;
 -- expect:
 -- 1	5
 
--- case stuck_mutation: a mutation that needs an unsupported index is refused, not queued
+-- case stuck_mutation: an unsupported index is refused, so no mutation can wait for it
 CREATE TABLE t (id Int8, body String) ENGINE = MergeTree ORDER BY id;
 INSERT INTO t VALUES (1, 'one'), (2, 'two');
 ALTER TABLE t ADD INDEX ix body TYPE text(tokenizer = 'splitByNonAlpha');
-ALTER TABLE t MATERIALIZE INDEX ix;
 SELECT count() FROM system.mutations;
 -- expect:
 -- error 48

@@ -66,3 +66,44 @@ CREATE TABLE t (k UInt8, v UInt64, d Date) ENGINE = MergeTree ORDER BY k TTL d G
 -- error 47
 -- error 47
 -- error 450
+
+-- case takes_no_rows: what could not take rows is refused at CREATE, and by ALTER
+CREATE TABLE t (k String) ENGINE = MergeTree ORDER BY soundex(k);
+CREATE TABLE t (k String) ENGINE = MergeTree PARTITION BY soundex(k) ORDER BY k;
+CREATE TABLE t (k String, j JSON) ENGINE = MergeTree ORDER BY k;
+CREATE TABLE t (k String, j Array(Variant(Int8, String))) ENGINE = MergeTree ORDER BY k;
+CREATE TABLE t (k String, INDEX i k TYPE text(tokenizer = 'splitByNonAlpha')) ENGINE = MergeTree ORDER BY k;
+CREATE TABLE t (k String, a Array(Nullable(Float64)), INDEX i a TYPE bloom_filter) ENGINE = MergeTree ORDER BY k;
+CREATE DICTIONARY d (k UInt64) PRIMARY KEY k SOURCE(NULL()) LAYOUT(FLAT()) LIFETIME(0);
+CREATE TABLE t (k String, day Date, a Array(Nullable(Float64)), e Array(Float32)) ENGINE = MergeTree ORDER BY k;
+ALTER TABLE t ADD COLUMN s String DEFAULT soundex(k);
+ALTER TABLE t ADD COLUMN s String MATERIALIZED dictGetString('d', 's', k);
+ALTER TABLE t ADD COLUMN s String ALIAS soundex(k);
+ALTER TABLE t ADD COLUMN j Dynamic;
+ALTER TABLE t ADD INDEX i soundex(k) TYPE minmax;
+ALTER TABLE t ADD INDEX i a TYPE bloom_filter;
+ALTER TABLE t ADD INDEX i e TYPE vector_similarity('hnsw', 'L2Distance', 3);
+ALTER TABLE t ADD CONSTRAINT c CHECK soundex(k) != '';
+ALTER TABLE t MODIFY TTL day WHERE soundex(k) = '';
+ALTER TABLE t MODIFY TTL day GROUP BY k SET e = [length(soundex(max(k)))];
+INSERT INTO t VALUES ('a', '2024-01-01', [NULL], [1]);
+SELECT count() FROM t;
+-- expect:
+-- error 48
+-- error 48
+-- error 48
+-- error 48
+-- error 48
+-- error 36
+-- error 48
+-- error 48
+-- error 48
+-- error 48
+-- error 48
+-- error 48
+-- error 36
+-- error 48
+-- error 48
+-- error 48
+-- error 48
+-- 1

@@ -240,3 +240,104 @@ SELECT k FROM t;
 -- expect:
 -- error 36
 -- 1
+
+-- case gap_mutation_subquery: a subquery in DELETE FROM
+CREATE TABLE accounts (id Int8) ENGINE = MergeTree ORDER BY id;
+CREATE TABLE closed (id Int8) ENGINE = MergeTree ORDER BY id;
+INSERT INTO accounts VALUES (1), (2);
+INSERT INTO closed VALUES (1);
+DELETE FROM accounts WHERE id IN (SELECT id FROM closed);
+SELECT id FROM accounts;
+-- expect:
+-- 2
+
+-- case mutation_subquery_once: a subquery runs with the statement, and its result outlives its table and a restart
+CREATE TABLE t (k Int8, s String, v Int64) ENGINE = MergeTree ORDER BY k;
+CREATE TABLE u (k Nullable(Int8), s String) ENGINE = MergeTree ORDER BY s;
+INSERT INTO t VALUES (1, 'a', 1), (2, 'it''s', 2), (3, 'c', 3), (4, 'd', 4);
+INSERT INTO u VALUES (2, 'it''s'), (NULL, 'c');
+SYSTEM STOP MERGES t;
+SET mutations_sync = 0;
+ALTER TABLE t UPDATE v = v + (SELECT max(v) FROM t) WHERE (k, s) IN u;
+ALTER TABLE t DELETE WHERE k NOT IN (SELECT k FROM u UNION ALL SELECT 3) AND EXISTS (SELECT 1 FROM u) AND v < 4;
+ALTER TABLE t DELETE WHERE k IN (SELECT k FROM u WHERE 0);
+DROP TABLE u;
+DETACH TABLE t;
+ATTACH TABLE t;
+ALTER TABLE t DELETE WHERE k = (SELECT toInt8(1) WHERE 0) SETTINGS mutations_sync = 1;
+SELECT k, v FROM t ORDER BY k;
+ALTER TABLE t DELETE WHERE k = (SELECT k FROM t);
+ALTER TABLE t DELETE WHERE k IN (SELECT k FROM u);
+ALTER TABLE t DELETE WHERE s IN (SELECT repeat(toString(number), 1000) FROM numbers(2000));
+SELECT count() FROM system.mutations;
+-- expect:
+-- 2	6
+-- 3	3
+-- 4	4
+-- error 125
+-- error 60
+-- error 191
+-- 4
+
+-- case mutation_subquery_values: the hour that comes twice, floats and arrays keep their values
+CREATE TABLE t (k Int8, at DateTime('Europe/Berlin'), f Float32, a Array(String), v Int8) ENGINE = MergeTree ORDER BY k SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1;
+INSERT INTO t SELECT number, toDateTime(1729989000 + number * 3600), number / 10, [toString(number), '\\'], 0 FROM numbers(3);
+UPDATE t SET v = v + 1 WHERE at IN (SELECT at FROM t WHERE k = 1);
+UPDATE t SET v = v + 2 WHERE at = (SELECT at FROM t WHERE k = 1);
+ALTER TABLE t UPDATE v = v + 4 WHERE f IN (SELECT f FROM t WHERE k = 1);
+ALTER TABLE t UPDATE v = v + 8 WHERE a IN (SELECT a FROM t WHERE k = 1);
+ALTER TABLE t UPDATE v = v + 16 WHERE at IN (SELECT at FROM t WHERE k = 1) SETTINGS session_timezone = 'America/New_York';
+SELECT v FROM t ORDER BY k;
+-- expect:
+-- 0
+-- 31
+-- 0
+
+-- case apply_deleted_mask: marked rows go, in one partition or all
+CREATE TABLE t (p Int8, k Int8) ENGINE = MergeTree PARTITION BY p ORDER BY k SETTINGS max_bytes_to_merge_at_max_space_in_pool = 1;
+INSERT INTO t VALUES (1, 1), (1, 2), (2, 1), (2, 2), (3, 2);
+DELETE FROM t WHERE k = 1;
+ALTER TABLE t APPLY DELETED MASK IN PARTITION 1;
+SELECT rows, has_lightweight_delete FROM system.parts WHERE active ORDER BY name;
+ALTER TABLE t APPLY DELETED MASK;
+SELECT sum(rows), sum(has_lightweight_delete) FROM system.parts WHERE active;
+SELECT command FROM system.mutations WHERE command LIKE '%APPLY%' ORDER BY mutation_id;
+ALTER TABLE t APPLY ALL MASKS;
+-- expect:
+-- 1	0
+-- 2	1
+-- 1	0
+-- 3	0
+-- (APPLY DELETED MASK IN PARTITION 1)
+-- (APPLY DELETED MASK)
+-- error 62
+
+-- case apply_patches: the parts hold the new values themselves afterwards
+CREATE TABLE t (k Int8, v Int8, PROJECTION p (SELECT sum(v))) ENGINE = MergeTree ORDER BY k SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1;
+INSERT INTO t VALUES (1, 1), (2, 2);
+UPDATE t SET v = 5 WHERE k = 2;
+ALTER TABLE t APPLY PATCHES;
+SELECT sum(v) FROM t SETTINGS force_optimize_projection = 1;
+-- expect:
+-- 6
+
+-- case clone_as: the clone has the rows of that moment, and a clone that fails is not left behind
+CREATE TABLE t (p Int8, k Int8, PROJECTION s (SELECT sum(k))) ENGINE = MergeTree PARTITION BY p ORDER BY k;
+INSERT INTO t VALUES (1, 1), (2, 2);
+CREATE TABLE c CLONE AS t;
+CREATE TABLE IF NOT EXISTS c CLONE AS t;
+CREATE TABLE c CLONE AS t;
+TRUNCATE TABLE t;
+SELECT sum(k) FROM c SETTINGS force_optimize_projection = 1;
+CREATE TABLE none CLONE AS t;
+SELECT count() FROM none;
+CREATE TABLE other CLONE AS c ENGINE = MergeTree ORDER BY p;
+EXISTS other;
+CREATE OR REPLACE TABLE c CLONE AS c;
+-- expect:
+-- error 57
+-- 3
+-- 0
+-- error 36
+-- 0
+-- error 48

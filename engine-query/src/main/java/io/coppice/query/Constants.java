@@ -13,6 +13,7 @@ import io.coppice.parts.text.TextBuffer;
 import io.coppice.parts.text.ValueText;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.time.ZoneId;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.arrow.vector.FieldVector;
@@ -24,18 +25,46 @@ final class Constants {
   /** A row of a vector as an expression of exactly its type. */
   static Expression typed(Context context, FieldVector vector, int row, DataType type) {
     Expression value =
-        vector.isNull(row) ? new Literal.NullLiteral() : plain(context, vector, row, type);
+        vector.isNull(row)
+            ? new Literal.NullLiteral()
+            : instant(context, vector, row, type)
+                .orElseGet(() -> plain(context, vector, row, type));
     return FunctionCall.of("CAST", value, new Literal.StringLiteral(type.text()));
   }
 
   /** A row of a vector, not NULL, as an expression of a type that can be compared with its own. */
   static Expression comparable(Context context, FieldVector vector, int row, DataType type) {
-    Expression value = plain(context, vector, row, type);
+    Optional<Expression> instant = instant(context, vector, row, type);
+    Expression value = instant.orElseGet(() -> plain(context, vector, row, type));
     DataType bare = type.bare();
     boolean asIs =
         bare == PlainType.STRING
             || bare instanceof PlainType plain && plain.integer() && plain.widthBytes() <= 8;
     return asIs ? value : FunctionCall.of("CAST", value, new Literal.StringLiteral(bare.text()));
+  }
+
+  /** A time outside UTC as one in UTC: in its own zone, one text may stand for two instants. */
+  private static Optional<Expression> instant(
+      Context context, FieldVector vector, int row, DataType type) {
+    Optional<String> utc = Optional.of("UTC");
+    DataType inUtc;
+    Optional<String> zone;
+    if (type.bare() instanceof DataType.DateTimeType time) {
+      inUtc = new DataType.DateTimeType(utc);
+      zone = time.zone();
+    } else if (type.bare() instanceof DataType.DateTime64Type time) {
+      inUtc = new DataType.DateTime64Type(time.scale(), utc);
+      zone = time.zone();
+    } else {
+      return Optional.empty();
+    }
+    return zone.map(ZoneId::of).orElse(context.surroundings().zone()).getRules().isFixedOffset()
+        ? Optional.empty()
+        : Optional.of(
+            FunctionCall.of(
+                "CAST",
+                plain(context, vector, row, inUtc),
+                new Literal.StringLiteral(inUtc.text())));
   }
 
   private static Expression plain(Context context, FieldVector vector, int row, DataType type) {

@@ -70,13 +70,21 @@ final class Definitions {
           refuseAlias(order.key());
         }
       }
-      engine.alterTable(here(alter));
+      engine.alterTable(MutationSubqueries.of(context, here(alter)));
     } else if (statement instanceof DeleteRows delete) {
       engine.deleteRows(
           new DeleteRows(
-              here(delete.table()), delete.partition(), delete.where(), context.settings()));
+              here(delete.table()),
+              delete.partition(),
+              new MutationSubqueries(context, here(delete.table())).in(delete.where()),
+              context.settings()));
     } else if (statement instanceof UpdateRows update) {
-      engine.updateRows(new UpdateRows(here(update.table()), update.update(), context.settings()));
+      TableName table = here(update.table());
+      engine.updateRows(
+          new UpdateRows(
+              table,
+              new MutationSubqueries(context, table).in(update.update()),
+              context.settings()));
     } else if (statement instanceof TruncateTable truncate) {
       engine.truncateTable(here(truncate.table()), truncate.ifExists(), context.settings());
     } else if (statement instanceof OptimizeTable optimize) {
@@ -121,7 +129,7 @@ final class Definitions {
 
   private CreateTable.Source here(CreateTable.Source source) {
     return source instanceof CreateTable.Source.Like like
-        ? new CreateTable.Source.Like(here(like.table()))
+        ? new CreateTable.Source.Like(here(like.table()), like.withRows())
         : source;
   }
 

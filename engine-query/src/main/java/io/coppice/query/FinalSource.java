@@ -85,6 +85,11 @@ final class FinalSource implements Source {
   }
 
   @Override
+  public void requireProjection(PlanNode plan) {
+    ProjectionChoice.require(context.settings(), plan);
+  }
+
+  @Override
   public List<List<String>> qualifiers() {
     return plain.qualifiers();
   }

@@ -41,6 +41,7 @@ final class ReadExplanation {
   private final TableSource table;
 
   private final ScanReport report;
+  private final Optional<ProjectionSource.Explained> projection;
   private final List<Expression> used;
   private final Optional<Expression> written;
   private final Optional<Expression> where;
@@ -62,6 +63,10 @@ final class ReadExplanation {
     this.read = read;
     this.texts = texts;
     Source source = read.source();
+    this.projection =
+        source instanceof ProjectionSource own
+            ? Optional.of(own.explain(read.names()))
+            : Optional.empty();
     Source stored = source instanceof FinalSource merged ? merged.plain() : source;
     this.table = stored instanceof TableSource plain ? plain : null;
     this.written =
@@ -159,7 +164,7 @@ final class ReadExplanation {
   /** How much would be read, as EXPLAIN ESTIMATE tells. */
   List<List<String>> estimate() {
     if (table == null) {
-      return List.of();
+      return projection.stream().map(ProjectionSource.Explained::estimate).toList();
     }
     return List.of(
         List.of(
@@ -284,6 +289,9 @@ final class ReadExplanation {
   }
 
   private PlanStep other(String output) {
+    if (projection.isPresent()) {
+      return projection.get().step();
+    }
     return switch (read.name()) {
       case "one" -> PlanStep.leaf("ReadFromSystemOne", List.of());
       case "numbers" -> PlanStep.leaf("ReadFromSystemNumbers", List.of(output));

@@ -35,6 +35,7 @@ import io.coppice.query.exec.ScanRows;
 import io.coppice.query.exec.SortKey;
 import io.coppice.query.exec.SortRows;
 import io.coppice.query.exec.TopScanRows;
+import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.ReadOrder;
 import io.coppice.query.plan.Source;
 import io.coppice.query.settings.ReplicationSettings;
@@ -107,6 +108,11 @@ final class TableSource implements Source {
   }
 
   @Override
+  public void requireProjection(PlanNode plan) {
+    ProjectionChoice.require(context.settings(), plan);
+  }
+
+  @Override
   public List<List<String>> qualifiers() {
     return qualifiers;
   }
@@ -150,6 +156,11 @@ final class TableSource implements Source {
   public boolean summarizes(
       Optional<Expression> filter, List<Expression> keys, List<FunctionCall> calls) {
     return SummaryPlan.of(context, this, filter, keys, calls).isPresent();
+  }
+
+  @Override
+  public Optional<PlanNode> projected(PlanNode node, PlanNode.Read read, List<String> used) {
+    return ProjectionChoice.of(context, this, node, read, used);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.coppice.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
 import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.peer.ChdbPeer;
@@ -119,7 +120,13 @@ class JoinPeerTest {
       all.assertThatCode(
               () -> {
                 peer.accept(create(theirs, table, "server"));
-                ours.run(create(theirs, table, "coppice"), create(own, table, "coppice"));
+                ours.run(create(theirs, table, "coppice"));
+                if (table.matches(".*(vector_similarity|TYPE text| JSON).*")) {
+                  // A replica of it can fetch parts, but alone it could take no rows.
+                  ours.refuses(ErrorCode.NOT_IMPLEMENTED, create(own, table, "coppice"));
+                  return;
+                }
+                ours.run(create(own, table, "coppice"));
                 assertThat(schema(ours, own)).isEqualTo(schema(ours, theirs));
                 peer.accept(create(own, table, "server"));
               })

@@ -43,7 +43,7 @@ class ProjectionsPeerTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1 << 20})
-  void partsThatChangeLoseTheirProjections(int wideBytes) throws IOException {
+  void partsThatChangeKeepProjectionsOfTheirNewRows(int wideBytes) throws IOException {
     try (ChdbPeer peer = ChdbPeer.start(directory)) {
       peer.run("SET mutations_sync = 2");
       for (int i = 0; i < CHANGES.size(); i++) {
@@ -60,7 +60,7 @@ class ProjectionsPeerTest {
       for (String needed :
           List.of("DROP COLUMN v", "RENAME COLUMN s TO z", "MODIFY COLUMN v String")) {
         assertThatThrownBy(() -> engine.alterTable("ALTER TABLE t0 " + needed))
-            .hasMessageContaining("projection sums may need the column");
+            .hasMessageContaining("projection sums");
       }
     }
     try (ChdbPeer peer = ChdbPeer.start(directory)) {
@@ -73,9 +73,6 @@ class ProjectionsPeerTest {
       }
       String counts =
           "SELECT length(projections) FROM system.parts WHERE table = 't0' AND active ORDER BY name";
-      assertThat(peer.text(counts)).isEqualTo("0\n2");
-      peer.run(
-          "ALTER TABLE t0 MATERIALIZE PROJECTION sums, MATERIALIZE PROJECTION sorted SETTINGS mutations_sync = 2");
       assertThat(peer.text(counts)).isEqualTo("2\n2");
     }
   }
@@ -84,7 +81,7 @@ class ProjectionsPeerTest {
     peer.run(
         "CREATE TABLE %s (a UInt32, s String, v Int64, other Int8%s)".formatted(table, projections)
             + " ENGINE = MergeTree ORDER BY a SETTINGS index_granularity = 8,"
-            + " enable_block_number_column = 1, enable_block_offset_column = 1,"
+            + " lightweight_mutation_projection_mode = 'rebuild', enable_block_number_column = 1, enable_block_offset_column = 1,"
             + " max_bytes_to_merge_at_max_space_in_pool = 1, min_bytes_for_wide_part = "
             + wideBytes);
     for (int from : new int[] {0, 100}) {

@@ -55,7 +55,7 @@ class SystemTablesTest {
               table
                       .name()
                       .matches(
-                          "backups|distribution_queue|distributed_ddl_queue|asynchronous_inserts|merges|mutations|errors|detached_parts|data_skipping_indices"
+                          "backups|distribution_queue|distributed_ddl_queue|asynchronous_inserts|merges|mutations|errors|detached_parts|data_skipping_indices|projections|projection_parts"
                               + "|clusters|processes|query_log|macros|replica.*|zookeeper_log|warnings")
                   ? "0"
                   : "1");

@@ -21,6 +21,7 @@ import io.coppice.parts.scan.VirtualColumns;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.DeclaredProjections;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Function;
 
 /**
  * What plain and replicated MergeTree tables share: reading, building parts, and the checks of
@@ -207,6 +209,9 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
   Optional<String> optimize(OptimizeOptions options, Map<String, Literal> settings)
       throws IOException {
     table.refuseIfReadOnly("optimize");
+    if (!options.deduplicateBy().isEmpty()) {
+      requireMode("DEDUPLICATE", DeclaredProjections.FOLDING, DeclaredProjections::afterFolding);
+    }
     return merge(options, settings);
   }
 
@@ -285,6 +290,7 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
   @Override
   public void deleteRows(DeleteRows delete) throws IOException {
     TableProtection.requireWritable(table, "delete from");
+    requireMode("DELETE FROM", DeclaredProjections.DELETING, DeclaredProjections::afterDelete);
     Alter.Update update =
         new Alter.Update(
             List.of(
@@ -296,6 +302,20 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
       updates.run(update, delete.settings());
     } else {
       mutate(List.of(update), delete.settings(), "lightweight_deletes_sync");
+    }
+  }
+
+  /** Refuses to take rows away unless a setting says what becomes of the projections. */
+  private void requireMode(
+      String what, String setting, Function<DeclaredProjections, DeclaredProjections.Mode> mode) {
+    DeclaredProjections declared = table.definition().declaredProjections();
+    if (!declared.all().isEmpty() && mode.apply(declared) == DeclaredProjections.Mode.THROW) {
+      throw EngineException.of(
+          ErrorCode.SUPPORT_IS_DISABLED,
+          "%s: table %s has projections; set its setting %s to 'rebuild' or 'drop'",
+          what,
+          name().text(),
+          setting);
     }
   }
 

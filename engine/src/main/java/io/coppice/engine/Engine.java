@@ -416,7 +416,9 @@ public final class Engine implements AutoCloseable {
 
   private ManagedStorage created(CreateTable create, Map<String, Literal> allowing) {
     refuseIfReadOnly("create table " + inDefault(create.name()).text());
-    return registry.create(create, allowing);
+    return create.source().orElse(null) instanceof CreateTable.Source.Like like && like.withRows()
+        ? TableClone.create(this, registry, create, like.table(), allowing)
+        : registry.create(create, allowing);
   }
 
   /**

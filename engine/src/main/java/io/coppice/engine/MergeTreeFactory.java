@@ -1,6 +1,7 @@
 package io.coppice.engine;
 
 import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.CreateTable;
@@ -10,6 +11,7 @@ import io.coppice.parts.create.CreateCheck;
 import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.write.Obstacles;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -17,6 +19,9 @@ import java.util.Optional;
 
 /** Checks and opens MergeTree tables. Thread-safe. */
 class MergeTreeFactory implements StorageFactory {
+  /** Among the allowing settings of a table from a backup. It is made even if it takes no rows. */
+  static final String RESTORED = "restored from a backup";
+
   private static final System.Logger LOG = System.getLogger(MergeTreeFactory.class.getName());
 
   @Override
@@ -31,9 +36,15 @@ class MergeTreeFactory implements StorageFactory {
     CreateTable complete = complete(create, name, context);
     if (!create.attach()) {
       Map<String, Literal> settings = new LinkedHashMap<>(allowing);
+      boolean restored = settings.remove(RESTORED) != null;
       settings.putAll(partSettings(complete));
       TableDefinition definition = TableDefinition.of(complete.with(settings), config.profile());
       CreateCheck.check(definition);
+      Optional<EngineException> obstacle =
+          restored ? Optional.empty() : Obstacles.first(definition);
+      if (obstacle.isPresent() && !joins(complete, name, context)) {
+        throw obstacle.get();
+      }
       if (definition.kind() == MergingKind.GRAPHITE) {
         GraphiteRollup.of(definition, config.graphiteRollups()); // refuses one that is missing
       }
@@ -46,6 +57,11 @@ class MergeTreeFactory implements StorageFactory {
         create,
         other -> context.tables().storage(other).create(),
         context.resources().config().profile());
+  }
+
+  /** Whether it is a new replica of a table that exists, which can fetch what it cannot write. */
+  boolean joins(CreateTable complete, TableName name, StorageContext context) {
+    return false;
   }
 
   /** The settings that {@link TableDefinition} checks. */

@@ -137,6 +137,12 @@ final class PartAdaptation {
       commands.clear();
     }
     commands.addAll(differences(part.name(), change));
+    for (String projection : part.projections()) {
+      // ADD PROJECTION may give the name another meaning later.
+      if (!definition.projections().contains(projection)) {
+        commands.add(new Alter.DropElement(Alter.Element.PROJECTION, projection, true));
+      }
+    }
     for (String name : recomputed) {
       if (definition
           .column(name)

@@ -5,11 +5,13 @@ import io.coppice.engine.catalog.TableEntry;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
+import io.coppice.replicated.health.Membership;
 import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.restore.RestorePhase;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 
 /** Checks, registers and opens tables of the Replicated engines. Thread-safe. */
 final class ReplicatedFactory extends MergeTreeFactory {
@@ -27,6 +29,18 @@ final class ReplicatedFactory extends MergeTreeFactory {
   @Override
   Map<String, Literal> partSettings(CreateTable create) {
     return Replication.judged(create.settings());
+  }
+
+  @Override
+  boolean joins(CreateTable complete, TableName name, StorageContext context) {
+    // A path with the macro {uuid} is a new one, unless the statement names the UUID.
+    UUID uuid = complete.uuid().map(UUID::fromString).orElse(new UUID(0, 0));
+    return context
+        .resources()
+        .replication()
+        .map(shared -> shared.place(new TableEntry(name, uuid, complete, false)))
+        .flatMap(place -> Membership.find(place.ensemble().session(), place.paths()))
+        .isPresent();
   }
 
   /** The znodes come first: the next attempt takes over those of a replica that never started. */

@@ -7,15 +7,17 @@ import io.coppice.parts.inspect.Fault;
 import io.coppice.parts.inspect.InspectionReport;
 import io.coppice.parts.inspect.PartInspector;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.projection.Projection;
+import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
+import io.coppice.parts.table.DeclaredProjections;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 
 /** CHECK TABLE: the parts of a table looked through for damage, each whole. Stateless. */
 public final class TableCheck {
@@ -69,12 +71,38 @@ public final class TableCheck {
     InspectionReport report =
         (asTable ? inspector.table(definition) : inspector.granularityOf(definition))
             .inspect(table.allocator(), Cancellation.current()::check);
-    if (!report.faults().isEmpty()) {
+    List<String> faults = new ArrayList<>(report.faults().stream().map(Fault::text).toList());
+    if (asTable && faults.isEmpty()) {
+      for (Projection projection : Projection.supported(definition)) {
+        faults(table, definition, held.loaded().orElseThrow(), projection)
+            .forEach(fault -> faults.add(projection.directory() + ": " + fault));
+      }
+    }
+    if (!faults.isEmpty()) {
       table.hooks().damaged(part);
     }
-    return new Result(
-        part,
-        report.faults().isEmpty(),
-        report.faults().stream().map(Fault::text).collect(Collectors.joining("; ")));
+    return new Result(part, faults.isEmpty(), String.join("; ", faults));
+  }
+
+  /** A projection that queries may read is checked as a part is, and must have no rows too many. */
+  private static List<String> faults(
+      TableState table, TableDefinition definition, LoadedPart part, Projection projection) {
+    Optional<LoadedPart> own = projection.in(part, definition, table.allocator());
+    if (own.isEmpty()
+        || definition.declaredProjections().afterFolding() == DeclaredProjections.Mode.IGNORE) {
+      return List.of();
+    }
+    long rows = own.get().rowCount();
+    if (rows > part.rowCount()
+        || rows < part.rowCount() && !projection.aggregating() && !part.masked()) {
+      return List.of("it has " + rows + " rows, and its part has " + part.rowCount());
+    }
+    return PartInspector.of(own.get().disk(), "all_1_1_0")
+        .table(projection.table())
+        .inspect(table.allocator(), Cancellation.current()::check)
+        .faults()
+        .stream()
+        .map(Fault::text)
+        .toList();
   }
 }

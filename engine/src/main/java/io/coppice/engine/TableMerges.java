@@ -339,7 +339,7 @@ final class TableMerges {
         loaded.sizeBytes(),
         loaded.rowCount(),
         age,
-        Set.of(), // merges leave projections out, so that parts with and without them go together
+        Set.of(), // a merge builds the projections that only some sources have
         part.name().patch()
             ? Optional.empty()
             : PartExpiry.of(loaded, definition, nowMillis / 1000));

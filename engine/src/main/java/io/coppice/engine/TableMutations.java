@@ -240,6 +240,12 @@ final class TableMutations {
     if (command instanceof Alter.Update update) {
       return update.partition();
     }
+    if (command instanceof Alter.ApplyDeletedMask apply) {
+      return apply.partition();
+    }
+    if (command instanceof Alter.ApplyPatches apply) {
+      return apply.partition();
+    }
     if (command instanceof Alter.ClearElement clear) {
       return clear.partition();
     }

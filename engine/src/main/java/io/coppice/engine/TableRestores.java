@@ -40,10 +40,12 @@ record TableRestores(Engine engine, TableRegistry registry) implements RestoreTa
 
   /** What is in a backup has been created once, whatever it took to allow that. */
   private static final Map<String, Literal> ALLOWING =
-      Stream.of("codecs", "fixed_string_types", "indices", "low_cardinality_types")
+      Stream.concat(
+              Stream.of("codecs", "fixed_string_types", "indices", "low_cardinality_types")
+                  .map(name -> "allow_suspicious_" + name),
+              Stream.of(MergeTreeFactory.RESTORED))
           .collect(
-              Collectors.toUnmodifiableMap(
-                  name -> "allow_suspicious_" + name, name -> Literal.IntegerLiteral.of(1)));
+              Collectors.toUnmodifiableMap(name -> name, name -> Literal.IntegerLiteral.of(1)));
 
   @Override
   public boolean hasDatabase(String name) {

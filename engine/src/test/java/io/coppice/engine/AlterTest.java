@@ -163,7 +163,7 @@ class AlterTest {
     Path table = tableDirectory();
     Files.writeString(
         table.resolve("mutation_2.txt"),
-        "format version: 1\ncreate time: 2026-01-01 00:00:00\ncommands: (MATERIALIZE PROJECTION p)\n",
+        "format version: 1\ncreate time: 2026-01-01 00:00:00\ncommands: (MATERIALIZE STATISTICS b)\n",
         StandardCharsets.UTF_8);
     try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       reads(engine, "a", 1L);

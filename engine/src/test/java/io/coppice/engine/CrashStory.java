@@ -12,16 +12,19 @@ import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.UpdateRows;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.projection.Projection;
 import io.coppice.parts.scan.BatchStream;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.UnaryOperator;
 import org.apache.arrow.vector.BigIntVector;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -52,6 +55,7 @@ final class CrashStory {
   private final String name;
   private final List<Step> steps = new ArrayList<>();
   private boolean repeating;
+  private UnaryOperator<Disk> flaw = disk -> disk;
 
   /** Stands still unless a step moves it; the start after a cut goes on from there. */
   private final SimTime time = new SimTime(0);
@@ -126,9 +130,15 @@ final class CrashStory {
     return this;
   }
 
+  /** Puts a flaw between the engine and its disk, which the checks must then catch. */
+  CrashStory flawed(UnaryOperator<Disk> planted) {
+    flaw = planted;
+    return this;
+  }
+
   private Engine open(Disk disk, AtomicLong uuids) {
     return Engine.open(
-        EngineConfig.on(disk)
+        EngineConfig.on(flaw.apply(disk))
             .withThreads(1)
             .withTime(time)
             .withBackgroundThreads(0)
@@ -155,11 +165,32 @@ final class CrashStory {
       for (Disk.Entry entry : detached(table.directory())) {
         rows.add("detached " + entry.name());
       }
+      rows.addAll(projections(engine, table));
       Collections.sort(rows);
       rows.forEach(row -> state.append(row).append('\n'));
     }
     assertThat(engine.unserved()).isEmpty();
     return state.toString();
+  }
+
+  /** The projections that all parts have, and what is damaged. Some parts may have more. */
+  private static List<String> projections(Engine engine, Table table) throws IOException {
+    List<String> lines = new ArrayList<>();
+    for (Projection projection : Projection.all(table.definition())) {
+      boolean everywhere =
+          table.activeParts().stream()
+              .map(part -> part.loaded().orElseThrow())
+              .filter(part -> part.rowCount() > 0)
+              .allMatch(
+                  part -> projection.in(part, table.definition(), engine.allocator()).isPresent());
+      lines.add("projection " + projection.name() + (everywhere ? " is whole" : " is missing"));
+    }
+    if (!lines.isEmpty()) {
+      TableCheck.of(table, Optional.empty()).stream()
+          .filter(result -> !result.passed())
+          .forEach(result -> lines.add(result.message()));
+    }
+    return lines;
   }
 
   private static List<Disk.Entry> detached(Disk table) throws IOException {
@@ -282,7 +313,7 @@ final class CrashStory {
         .flatMap(table -> table.mutations().stream())
         .filter(mutation -> !mutation.toDo().isEmpty())
         .flatMap(mutation -> mutation.commands().stream())
-        .anyMatch(command -> command.matches("\\((UPDATE|DELETE|MATERIALIZE TTL).*"));
+        .anyMatch(command -> command.matches("\\((UPDATE|DELETE|MATERIALIZE (TTL|PROJECTION)).*"));
   }
 
   private void reopen(SimDisk disk, int done, List<Seen> states, String cut) throws IOException {

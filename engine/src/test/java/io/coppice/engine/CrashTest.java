@@ -1,7 +1,9 @@
 package io.coppice.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.disk.sim.FaultyDisk;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.fixtures.Sweep;
 import io.coppice.language.parse.Parser;
@@ -156,6 +158,36 @@ class CrashTest {
           .alter("ALTER TABLE t DELETE WHERE a = 3")
           .cut(CUTS);
     }
+  }
+
+  private static CrashStory withProjections() {
+    return new CrashStory("projections")
+        .create(
+            "CREATE TABLE t (a Int64, b Int64 DEFAULT -a, PROJECTION sums (SELECT a % 2, sum(b) GROUP BY a % 2)) ENGINE = MergeTree ORDER BY a")
+        .insert("t", 1, 2)
+        .insert("t", 3)
+        .alter("ALTER TABLE t ADD PROJECTION sorted (SELECT * ORDER BY b)")
+        .alter("ALTER TABLE t MATERIALIZE PROJECTION sorted")
+        .optimize("t", OptimizeOptions.FINAL)
+        .alter("ALTER TABLE t MODIFY COLUMN b Int32")
+        .alter("ALTER TABLE t DELETE WHERE a = 2")
+        .alter("ALTER TABLE t DROP PROJECTION sums");
+  }
+
+  @Test
+  void projections() throws IOException {
+    withProjections().cut(new CrashStory.Cuts(Sweep.size(97, 1), 0));
+  }
+
+  @Test
+  void projectionsThatAreNotSyncedAreNoticed() {
+    CrashStory story =
+        withProjections()
+            .flawed(disk -> new FaultyDisk(disk).skipSyncs(path -> path.contains(".proj/")));
+    assertThatThrownBy(() -> story.cut(new CrashStory.Cuts(47, 0)))
+        .isInstanceOf(AssertionError.class)
+        .hasMessageContaining("cut at operation")
+        .hasMessageContaining(".proj");
   }
 
   private static String parted(String table) {

@@ -185,6 +185,20 @@ final class BloomFilterIndex extends SkipIndex {
   }
 
   @Override
+  public void requireTakesRows() {
+    for (DataType type : types()) {
+      if (elementType(type) == PlainType.BFLOAT16 || arrayOfNullable(type)) {
+        throw bad(name(), "of type bloom_filter: " + type.text() + " is not hashed");
+      }
+    }
+  }
+
+  private static boolean arrayOfNullable(DataType type) {
+    return type.storage() instanceof DataType.ArrayType array
+        && array.element().storage() instanceof DataType.NullableType;
+  }
+
+  @Override
   public Accumulator accumulator() {
     return new BloomAccumulator();
   }
@@ -218,9 +232,7 @@ final class BloomFilterIndex extends SkipIndex {
 
     /** 26.7 takes such an index and refuses every row. */
     private void refuseArraysOfNullable(DataType type, boolean rows) {
-      if (rows
-          && type.storage() instanceof DataType.ArrayType array
-          && array.element().storage() instanceof DataType.NullableType) {
+      if (rows && arrayOfNullable(type)) {
         throw bad(
             name(), "of type bloom_filter: " + type.text() + " is not hashed; drop it to insert");
       }

@@ -192,6 +192,9 @@ public abstract class SkipIndex {
     return kind == Kind.MINMAX ? ".idx2" : ".idx";
   }
 
+  /** Refuses an index that ClickHouse lets a table have, and then refuses rows for. */
+  public void requireTakesRows() {}
+
   /** Begins a block. */
   public abstract Accumulator accumulator();
 

@@ -47,6 +47,7 @@ import java.util.stream.Collectors;
  * @param constraints that rows must fulfil, or are assumed to
  * @param created the CREATE TABLE that it was made of, by which it may be judged; empty for a table
  *     that exists already
+ * @param declaredProjections the texts of the projections; internal
  */
 public record TableDefinition(
     String name,
@@ -63,7 +64,43 @@ public record TableDefinition(
     List<TtlRule> ttl,
     List<CreateTable.Constraint> constraints,
     TableSettings settings,
-    Optional<CreateTable> created) {
+    Optional<CreateTable> created,
+    DeclaredProjections declaredProjections) {
+  /** A table whose projections are known by their names only. */
+  public TableDefinition(
+      String name,
+      List<ColumnDefinition> columns,
+      MergingKind kind,
+      List<Expression> engineArguments,
+      List<Expression> sortingKey,
+      List<Boolean> descending,
+      int primaryKeySize,
+      List<Expression> partitionKey,
+      List<CreateTable.Index> indexes,
+      List<String> projections,
+      boolean oldSyntax,
+      List<TtlRule> ttl,
+      List<CreateTable.Constraint> constraints,
+      TableSettings settings,
+      Optional<CreateTable> created) {
+    this(
+        name,
+        columns,
+        kind,
+        engineArguments,
+        sortingKey,
+        descending,
+        primaryKeySize,
+        partitionKey,
+        indexes,
+        projections,
+        oldSyntax,
+        ttl,
+        constraints,
+        settings,
+        created,
+        DeclaredProjections.NONE);
+  }
 
   public TableDefinition {
     columns = List.copyOf(columns);
@@ -201,7 +238,8 @@ public record TableDefinition(
         ttl(create),
         create.constraints(),
         settings,
-        create.attach() ? Optional.empty() : Optional.of(create));
+        create.attach() ? Optional.empty() : Optional.of(create),
+        DeclaredProjections.of(create.projections(), settingTexts));
   }
 
   private static List<CreateTable.Index> storedIndexes(
@@ -453,7 +491,8 @@ public record TableDefinition(
         ttl,
         constraints,
         settings,
-        created);
+        created,
+        declaredProjections);
   }
 
   /** The same table with more columns behind its own. */
@@ -486,7 +525,8 @@ public record TableDefinition(
         ttl,
         constraints,
         settings,
-        Optional.empty());
+        Optional.empty(),
+        declaredProjections);
   }
 
   private TableDefinition with(TableSettings other, Optional<CreateTable> from) {
@@ -510,7 +550,8 @@ public record TableDefinition(
         ttl,
         constraints,
         other,
-        from);
+        from,
+        declaredProjections);
   }
 
   /** {@code MergeTree(date, [sample,] (key), granularity[, more])}. */

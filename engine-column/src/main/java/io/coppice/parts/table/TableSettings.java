@@ -192,18 +192,40 @@ public record TableSettings(
    */
   public TableSettings withMarks(boolean compressed, boolean rows, boolean perStream) {
     long granuleBytes = indexGranularityBytes > 0 ? indexGranularityBytes : 10L << 20;
-    return with(rows ? granuleBytes : 0, compressed, perStream, defaultCodec);
+    return with(
+        indexGranularity,
+        rows ? granuleBytes : 0,
+        compressed,
+        perStream,
+        allowNullableKey,
+        defaultCodec);
   }
 
   /** The same with another codec for columns that name none. */
   public TableSettings withDefaultCodec(CodecChain codec) {
-    return with(indexGranularityBytes, compressMarks, marksForSubstreams, codec);
+    return with(
+        indexGranularity,
+        indexGranularityBytes,
+        compressMarks,
+        marksForSubstreams,
+        allowNullableKey,
+        codec);
+  }
+
+  /** The same for the parts of a projection, whose keys may always be NULL. */
+  public TableSettings forProjection(long granuleRows, long granuleBytes) {
+    return with(granuleRows, granuleBytes, compressMarks, marksForSubstreams, true, defaultCodec);
   }
 
   private TableSettings with(
-      long granuleBytes, boolean compressedMarks, boolean perStream, CodecChain codec) {
+      long granuleRows,
+      long granuleBytes,
+      boolean compressedMarks,
+      boolean perStream,
+      boolean nullableKey,
+      CodecChain codec) {
     return new TableSettings(
-        indexGranularity,
+        granuleRows,
         granuleBytes,
         minIndexGranularityBytes,
         constAdaptiveGranularity,
@@ -231,7 +253,7 @@ public record TableSettings(
         maxFileNameLength,
         adaptiveWriteBufferFromColumns,
         adaptiveWriteBufferInitialBytes,
-        allowNullableKey,
+        nullableKey,
         allowFloatPartitionKey,
         minMaxForBlockNumbers,
         assignPartUuids,

@@ -74,6 +74,11 @@ public final class DdlStatements {
 
   private static Statement renamed(Statement statement, UnaryOperator<TableName> to) {
     if (statement instanceof CreateTable s) {
+      if (s.source().orElse(null) instanceof CreateTable.Source.Like like && like.withRows()) {
+        throw EngineException.of(
+            ErrorCode.NOT_IMPLEMENTED,
+            "CLONE AS is not supported ON CLUSTER; use AS, then ATTACH PARTITION ALL FROM once a shard");
+      }
       CreateTable create = to.apply(s.name()).database().map(s::in).orElse(s);
       return s.source().orElse(null) instanceof CreateTable.Source.Like like
           ? create.from(Optional.of(new CreateTable.Source.Like(to.apply(like.table()))))

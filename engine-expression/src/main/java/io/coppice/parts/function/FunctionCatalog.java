@@ -74,6 +74,12 @@ public final class FunctionCatalog {
     return ALIASES.getOrDefault(spelled, spelled);
   }
 
+  /** The spelling in a stored definition: only a name whose case is ignored becomes canonical. */
+  public static String storedName(String name) {
+    String spelled = BY_LOWER_CASE.get(name.toLowerCase(Locale.ROOT));
+    return spelled == null ? name : spelled.equals("DATE") ? spelled : canonicalName(spelled);
+  }
+
   /** ClickHouse's spelling of an aggregate function; empty if there is none of that name. */
   public static Optional<String> aggregate(String name) {
     return Optional.of(canonicalName(name)).filter(AGGREGATES::contains);

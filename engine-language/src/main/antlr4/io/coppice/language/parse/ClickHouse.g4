@@ -180,7 +180,7 @@ createTable
   : (CREATE (OR REPLACE)? | REPLACE | ATTACH) TABLE (IF NOT EXISTS)? tableName (UUID STRING)?
     onCluster? (FROM STRING)?
     ('(' tableElement (',' tableElement)* ','? ')')?
-    (AS tableName)?
+    (({nextIs("CLONE")}? cloning=ID)? AS tableName)?
     tableClause*
     (EMPTY? AS (selectUnion | tableName))?
   ;
@@ -264,6 +264,7 @@ alterCommand
   | FREEZE (PARTITION partition)? (WITH NAME STRING)?                          # freezePartition
   | UNFREEZE (PARTITION partition)? WITH NAME STRING                           # unfreezePartition
   | FETCH (PARTITION partition | PART STRING) FROM STRING                      # fetchPartition
+  | {nextIs("APPLY")}? ID words+=ID words+=ID? (IN PARTITION partition)?       # applyPending
   | {nextIs("FORGET")}? ID PARTITION partition                                 # forgetPartition
   ;
 

@@ -99,6 +99,9 @@ final class CreateTableBuilder {
   }
 
   private Optional<CreateTable.Source> source(ClickHouseParser.CreateTableContext tree) {
+    if (tree.cloning != null && tree.selectUnion() != null) {
+      throw SyntaxErrors.error(tree.selectUnion().getStart(), "no query after CLONE AS");
+    }
     if (tree.selectUnion() != null) {
       return Optional.of(
           new CreateTable.Source.Rows(
@@ -108,7 +111,9 @@ final class CreateTableBuilder {
       throw SyntaxErrors.error(tree.tableName(1).getStart(), "AS once, and EMPTY with a query");
     }
     return tree.tableName().size() == 2
-        ? Optional.of(new CreateTable.Source.Like(QueryBuilder.tableName(tree.tableName(1))))
+        ? Optional.of(
+            new CreateTable.Source.Like(
+                QueryBuilder.tableName(tree.tableName(1)), tree.cloning != null))
         : Optional.empty();
   }
 
@@ -142,7 +147,7 @@ final class CreateTableBuilder {
     return new CreateTable.Projection(
         TreeBuilder.name(name),
         body.parenthesizedSelect != null
-            ? inside(body.parenthesizedSelect)
+            ? ProjectionText.canonical(inside(body.parenthesizedSelect))
             : expressions.source(body.projectionKey()),
         Optional.ofNullable(body.identifier()).map(TreeBuilder::name),
         Optional.ofNullable(body.parenthesizedSettings).map(this::inside));

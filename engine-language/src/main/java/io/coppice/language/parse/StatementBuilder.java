@@ -476,6 +476,17 @@ final class StatementBuilder {
           optionalPartition(unfreeze.partition(), null),
           TreeBuilder.string(unfreeze.STRING().getSymbol()));
     }
+    if (node instanceof ClickHouseParser.ApplyPendingContext apply) {
+      Optional<PartitionId> partition = optionalPartition(apply.partition(), null);
+      String words = String.join(" ", apply.words.stream().map(word -> word.getText()).toList());
+      if (words.equalsIgnoreCase("DELETED MASK")) {
+        return new Alter.ApplyDeletedMask(partition);
+      }
+      if (words.equalsIgnoreCase("PATCHES")) {
+        return new Alter.ApplyPatches(partition);
+      }
+      throw SyntaxErrors.error(apply.words.get(0), "DELETED MASK or PATCHES");
+    }
     if (node instanceof ClickHouseParser.ForgetPartitionContext forget) {
       return new Alter.ForgetPartition(partition(forget.partition(), null));
     }

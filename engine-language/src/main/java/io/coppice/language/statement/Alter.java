@@ -154,6 +154,12 @@ public record Alter(TableName table, List<Command> commands, Map<String, Literal
   /** {@code MATERIALIZE TTL}. */
   public record MaterializeTtl(Optional<PartitionId> partition) implements Command {}
 
+  /** {@code APPLY DELETED MASK}: a mutation that removes the rows which DELETE FROM has marked. */
+  public record ApplyDeletedMask(Optional<PartitionId> partition) implements Command {}
+
+  /** {@code APPLY PATCHES}: a mutation that writes lightweight updates into the parts. */
+  public record ApplyPatches(Optional<PartitionId> partition) implements Command {}
+
   /** {@code MODIFY SETTING}. */
   public record ModifySetting(Map<String, Literal> settings) implements Command {
     public ModifySetting {

@@ -128,6 +128,12 @@ final class AlterText {
     if (command instanceof Alter.MaterializeTtl c) {
       return "MATERIALIZE TTL" + in(c.partition());
     }
+    if (command instanceof Alter.ApplyDeletedMask c) {
+      return "APPLY DELETED MASK" + in(c.partition());
+    }
+    if (command instanceof Alter.ApplyPatches c) {
+      return "APPLY PATCHES" + in(c.partition());
+    }
     if (command instanceof Alter.ModifySetting c) {
       return StatementText.settings("MODIFY SETTING ", c.settings());
     }

@@ -215,8 +215,17 @@ public record CreateTable(
 
   /** What comes after AS. */
   public sealed interface Source {
-    /** {@code AS table}: the same columns, and the same engine where none is said. */
-    record Like(TableName table) implements Source {}
+    /**
+     * {@code AS table}: the same columns, and the same engine where none is said.
+     *
+     * @param withRows whether it is {@code CLONE AS}, which takes the parts too
+     */
+    record Like(TableName table, boolean withRows) implements Source {
+      /** {@code AS table}. */
+      public Like(TableName table) {
+        this(table, false);
+      }
+    }
 
     /**
      * {@code AS SELECT}: the columns of a query, and its rows.
@@ -235,8 +244,8 @@ public record CreateTable(
   }
 
   /**
-   * {@code PROJECTION name (select)} or {@code PROJECTION name INDEX key TYPE type}. Projections
-   * are not understood, so their texts are kept as written.
+   * {@code PROJECTION name (select)} or {@code PROJECTION name INDEX key TYPE type}. The query is
+   * kept as text, so that a table opens whatever its projections say.
    *
    * @param select the text between the brackets, or the key of an index
    * @param settings the text between the brackets of {@code WITH SETTINGS}

@@ -45,7 +45,7 @@ final class CreateTableText {
               .collect(Collectors.joining(",\n", "\n(\n", "\n)")));
     }
     if (table.source().orElse(null) instanceof CreateTable.Source.Like like) {
-      out.append(" AS ").append(like.table().text());
+      out.append(like.withRows() ? " CLONE AS " : " AS ").append(like.table().text());
     }
     table.engine().ifPresent(engine -> out.append("\nENGINE = ").append(engine.text()));
     table.partitionBy().ifPresent(key -> out.append("\nPARTITION BY ").append(key.text()));

@@ -58,6 +58,8 @@ record MutationPlan(
   static boolean serves(Command command) {
     return command instanceof Alter.Delete
         || command instanceof Alter.MaterializeTtl
+        || command instanceof Alter.ApplyDeletedMask
+        || command instanceof Alter.ApplyPatches
         || command instanceof Alter.Update
         || command instanceof Alter.MaterializeElement materialize
             && (materialize.element() == Alter.Element.COLUMN
@@ -130,6 +132,18 @@ record MutationPlan(
         deletes = true;
       } else if (command instanceof Alter.Update update) {
         update(update);
+      } else if (command instanceof Alter.ApplyDeletedMask
+          && (held.test(VirtualColumns.ROW_EXISTS)
+              || written.containsKey(VirtualColumns.ROW_EXISTS))) {
+        everyPart |= held.test(VirtualColumns.ROW_EXISTS); // no scan finds the rows that are marked
+        add(
+            new Alter.Delete(
+                Optional.empty(),
+                FunctionCall.of("not", Expression.Identifier.of(VirtualColumns.ROW_EXISTS))));
+      } else if (command instanceof Alter.ApplyDeletedMask
+          || command instanceof Alter.ApplyPatches) {
+        // Patches are written into a part before any later mutation, so no row is left to change.
+        conditions.add(Literal.IntegerLiteral.of(0));
       } else if (command instanceof Alter.MaterializeTtl) {
         everyPart = true;
         ttl = true;

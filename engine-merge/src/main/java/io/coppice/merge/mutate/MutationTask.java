@@ -7,6 +7,8 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
+import io.coppice.merge.run.MergeOptions;
+import io.coppice.merge.run.ProjectionTask;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.format.TtlFile;
 import io.coppice.parts.scan.BatchStream;
@@ -41,8 +43,8 @@ import org.apache.arrow.vector.util.OversizedAllocationException;
  *
  * <p>First it is found out whether the part has a row of interest: if not, all files get second
  * names. Of a Wide part only the columns that change are written; when rows go, and of a Compact
- * part, all are. The same part and settings make the same bytes, those of ClickHouse. Statistics
- * and projections of a part that changes are left out: they only help to read less.
+ * part, all are. The same part and settings make the same bytes, those of ClickHouse. Statistics of
+ * a part that changes are left out: they only help to read less.
  *
  * <p>Confined to one thread but for {@link #cancel} and {@link #progress}. The owner closes it,
  * which removes the directory unless it was taken. The part is borrowed: a lease on it is the
@@ -56,10 +58,12 @@ public final class MutationTask implements AutoCloseable {
   private final BufferAllocator allocator;
   private final Optional<PartChange> change;
   private final Optional<MutationPlan> plan;
+  private final MutatedProjections projections;
   private final boolean dropsExpired;
   private Source source;
   private Optional<BatchStream> search = Optional.empty();
   private Optional<PartMaker> maker = Optional.empty();
+  private Optional<ProjectionTask> projecting = Optional.empty();
   private State state = State.NEW;
   private volatile boolean cancelled;
   private volatile Progress progress;
@@ -68,7 +72,7 @@ public final class MutationTask implements AutoCloseable {
    * How far a mutation is.
    *
    * <pre>
-   *   NEW -> COLUMNS -> SEARCH -> ROWS -> DONE -> TAKEN
+   *   NEW -> COLUMNS -> SEARCH -> ROWS -> DONE -> TAKEN   (with PROJECTIONS before DONE, if there are any)
    *    |       |          |        |       |
    *    +-------+----------+--------+-------+--> CLOSED
    * </pre>
@@ -82,6 +86,8 @@ public final class MutationTask implements AutoCloseable {
     SEARCH,
     /** Rows are read, changed and written. */
     ROWS,
+    /** The part gets its projections. */
+    PROJECTIONS,
     /** The part is whole. */
     DONE,
     /** The directory is the caller's. */
@@ -108,7 +114,9 @@ public final class MutationTask implements AutoCloseable {
 
   /** Whether a command can be carried out here. */
   public static boolean serves(Command command) {
-    return PartChange.serves(command) || MutationPlan.serves(command);
+    return PartChange.serves(command)
+        || MutationPlan.serves(command)
+        || MutatedProjections.materializes(command);
   }
 
   /**
@@ -119,7 +127,10 @@ public final class MutationTask implements AutoCloseable {
    */
   public static void check(
       TableDefinition table, List<Command> commands, Surroundings surroundings) {
-    MutationPlan.check(table, commands, surroundings.atThisMoment());
+    MutationPlan.check(
+        table,
+        commands.stream().filter(command -> !MutatedProjections.materializes(command)).toList(),
+        surroundings.atThisMoment());
   }
 
   /**
@@ -150,7 +161,7 @@ public final class MutationTask implements AutoCloseable {
         change = change.then(command);
         changes = true;
         aboutRows.addAll(afterClearing(command, table));
-      } else {
+      } else if (!MutatedProjections.materializes(command)) {
         aboutRows.add(command);
       }
     }
@@ -165,6 +176,12 @@ public final class MutationTask implements AutoCloseable {
         name,
         changes ? Optional.of(change) : Optional.empty(),
         plan,
+        MutatedProjections.of(
+            source,
+            changes && !source.part().projections().isEmpty()
+                ? change.seen(source.part(), table)
+                : source.part(),
+            commands),
         !options.recalculateOnly(),
         table,
         disk,
@@ -203,7 +220,7 @@ public final class MutationTask implements AutoCloseable {
       if (PartChange.serves(command) && !expires(command, table, options)) {
         aboutRows.addAll(afterClearing(command, table));
         rewritesCompact |= part.compact() && SupportCheck.rewritesColumns(command, part);
-      } else {
+      } else if (!MutatedProjections.materializes(command)) {
         aboutRows.add(command);
       }
     }
@@ -246,6 +263,7 @@ public final class MutationTask implements AutoCloseable {
       String name,
       Optional<PartChange> change,
       Optional<MutationPlan> plan,
+      MutatedProjections projections,
       boolean dropsExpired,
       TableDefinition table,
       Disk disk,
@@ -254,6 +272,7 @@ public final class MutationTask implements AutoCloseable {
     this.source = source;
     this.change = change;
     this.plan = plan;
+    this.projections = projections;
     this.dropsExpired = dropsExpired;
     this.table = table;
     this.disk = disk;
@@ -302,6 +321,7 @@ public final class MutationTask implements AutoCloseable {
       case COLUMNS -> changeColumns();
       case SEARCH -> search();
       case ROWS -> writeRows();
+      case PROJECTIONS -> state = projecting.orElseThrow().advance() ? state : State.DONE;
       case DONE, TAKEN, CLOSED -> throw new IllegalStateException("the mutation is " + state);
     }
   }
@@ -386,7 +406,24 @@ public final class MutationTask implements AutoCloseable {
       disk.syncDirectory(directory);
     }
     progress = new Progress(source.part().rowCount(), progress.rowsWritten(), 1);
-    state = State.DONE;
+    boolean rowsChanged = state == State.ROWS;
+    List<ProjectionTask.Job> jobs =
+        rowsChanged || change.isPresent() || projections.changeAnyway()
+            ? projections.jobs(plan.filter(rows -> rowsChanged), change.isEmpty(), table, allocator)
+            : List.of();
+    if (!jobs.isEmpty()) {
+      projecting =
+          Optional.of(
+              new ProjectionTask(
+                  new ProjectionTask.Target(disk, directory, source.part().name()),
+                  jobs,
+                  table,
+                  MergeOptions.DEFAULTS,
+                  surroundings,
+                  allocator,
+                  this::requireGoing));
+    }
+    state = jobs.isEmpty() ? State.DONE : State.PROJECTIONS;
   }
 
   private void beginRows() throws IOException {
@@ -437,6 +474,7 @@ public final class MutationTask implements AutoCloseable {
     List<AutoCloseable> all = new ArrayList<>();
     search.ifPresent(all::add);
     maker.ifPresent(all::add);
+    projecting.ifPresent(all::add);
     all.add(allocator);
     if (remove) {
       all.add(() -> disk.deleteRecursively(directory));

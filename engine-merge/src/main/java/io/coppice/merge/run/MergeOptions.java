@@ -110,6 +110,28 @@ public record MergeOptions(
     return with(maxBlockRows, cleanup, Set.copyOf(columns), ttl, rollups);
   }
 
+  /**
+   * Those for the projections of a part: all rows stay. A small one is synced as a large one is.
+   */
+  MergeOptions forProjection(boolean sync) {
+    return new MergeOptions(
+        maxBlockRows,
+        maxBlockBytes,
+        vertical,
+        verticalMinRows,
+        verticalMinBytes,
+        verticalMinColumns,
+        verticalFromCompact,
+        sync || minRowsToSync > 0 || minBytesToSync > 0 ? 1 : 0,
+        0,
+        false,
+        false,
+        false,
+        Set.of(),
+        Ttl.LEFT,
+        Map.of());
+  }
+
   /** These, with as many rows merged at once. */
   MergeOptions withMaxBlockRows(int rows) {
     return with(rows, cleanup, distinctIn, ttl, rollups);

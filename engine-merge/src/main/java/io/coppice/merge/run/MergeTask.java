@@ -48,8 +48,8 @@ import org.apache.arrow.vector.util.OversizedAllocationException;
  * }
  * }</pre>
  *
- * <p>The same sources and settings make the same bytes, those of ClickHouse. Statistics and
- * projections of the sources are left out: both only help to read less.
+ * <p>The same sources and settings make the same bytes, those of ClickHouse. Statistics of the
+ * sources are left out: they only help to read less.
  *
  * <p>Confined to one thread but for {@link #cancel} and {@link #progress}. The owner closes it,
  * which removes the directory unless it was taken. Sources are borrowed: a lease on them is the
@@ -66,9 +66,11 @@ public final class MergeTask implements AutoCloseable {
 
   private final List<LoadedPart> parts;
   private final TableDefinition table;
+  private final TableDefinition given;
   private final MergeScope scope;
   private final MergeOptions options;
   private final Disk disk;
+  private final String name;
   private final String directory;
   private final Surroundings surroundings;
   private final BufferAllocator allocator;
@@ -88,6 +90,7 @@ public final class MergeTask implements AutoCloseable {
   private Optional<RowSources> rowSources = Optional.empty();
   private final Deque<ColumnDefinition> left = new ArrayDeque<>();
   private Optional<OpenColumn> column = Optional.empty();
+  private Optional<ProjectionTask> projections = Optional.empty();
   private Optional<PartAppender.WrittenFiles> written = Optional.empty();
   private final ColumnLanes lanes = new ColumnLanes();
   private Executor executor = Runnable::run;
@@ -102,7 +105,7 @@ public final class MergeTask implements AutoCloseable {
    * How far a merge is.
    *
    * <pre>
-   *   NEW -> ROWS -> COLUMNS -> DONE -> TAKEN
+   *   NEW -> ROWS -> COLUMNS -> DONE -> TAKEN   (with PROJECTIONS before DONE, if there are any)
    *    |       |        |         |
    *    +-------+--------+---------+--> CLOSED
    * </pre>
@@ -114,6 +117,8 @@ public final class MergeTask implements AutoCloseable {
     ROWS,
     /** Rows are in order; columns that are left follow one by one, if any. */
     COLUMNS,
+    /** The part gets its projections. */
+    PROJECTIONS,
     /** The part is whole. */
     DONE,
     /** The directory is the caller's. */
@@ -174,9 +179,11 @@ public final class MergeTask implements AutoCloseable {
       BufferAllocator allocator) {
     this.parts = List.copyOf(parts);
     this.scope = MergeScope.of(this.parts, table, options, surroundings);
+    this.given = table;
     this.table = scope.written();
     this.options = options;
     this.disk = disk;
+    this.name = name;
     this.directory = "tmp_merge_" + name;
     this.surroundings = surroundings;
     this.allocator = allocator;
@@ -212,13 +219,13 @@ public final class MergeTask implements AutoCloseable {
    * Lets a vertical merge write several columns at a time, which then go on between the steps too.
    * The bytes are the same. Before the first step.
    *
-   * @param given starts a thread for each task
+   * @param starting starts a thread for each task
    * @param count threads that work at once, the caller's among them
    */
-  public void on(Executor given, int count) {
+  public void on(Executor starting, int count) {
     Check.argument(
         count > 0 && state == State.NEW, "%d threads for a merge that is %s", count, state);
-    executor = given;
+    executor = starting;
     threads = count;
   }
 
@@ -256,6 +263,7 @@ public final class MergeTask implements AutoCloseable {
       case NEW -> begin();
       case ROWS -> mergeRows();
       case COLUMNS -> gatherColumn();
+      case PROJECTIONS -> state = projections.orElseThrow().advance() ? state : State.DONE;
       case DONE, TAKEN, CLOSED -> throw new IllegalStateException("the merge is " + state);
     }
   }
@@ -480,7 +488,20 @@ public final class MergeTask implements AutoCloseable {
       disk.syncDirectory(directory);
     }
     report(1);
-    state = State.DONE;
+    List<ProjectionTask.Job> jobs = MergedProjections.of(parts, given, scope.fewer(), allocator);
+    if (!jobs.isEmpty()) {
+      projections =
+          Optional.of(
+              new ProjectionTask(
+                  new ProjectionTask.Target(disk, directory, name),
+                  jobs,
+                  given.with(table.settings()),
+                  options,
+                  surroundings,
+                  allocator,
+                  this::requireWanted));
+    }
+    state = jobs.isEmpty() ? State.DONE : State.PROJECTIONS;
   }
 
   /** No row is left: the part is of another form then, as those are that stand for dropped ones. */
@@ -533,6 +554,7 @@ public final class MergeTask implements AutoCloseable {
     state = State.CLOSED;
     List<AutoCloseable> all = new ArrayList<>();
     all.add(lanes);
+    projections.ifPresent(all::add);
     all.add(this::closeColumn);
     all.add(this::closeRowSources);
     rows.ifPresent(all::add);

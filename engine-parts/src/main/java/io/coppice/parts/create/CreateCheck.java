@@ -114,6 +114,9 @@ public final class CreateCheck {
           table.indexes().subList(0, create.indexes().size()),
           TypeRules.allowed(create.settings(), "allow_suspicious_indices"),
           check.compiler);
+      if (fresh) {
+        ProjectionRules.check(create, table);
+      }
       check.constraints();
       check.ttl();
     } catch (EngineException e) {

@@ -92,7 +92,10 @@ public final class LoadedPart {
   /** Columns that are seen other than they are stored, by the names that they are seen under. */
   private final Map<String, Seen> seen;
 
+  /** Names of skip indexes, and directories of projections, that do not fit the rows as seen. */
   private final Set<String> hiddenIndexes;
+
+  private final PartProjections projections;
 
   /** Patch parts whose updates this part's rows have yet to get, the oldest first. */
   private final List<LoadedPart> patches;
@@ -170,7 +173,8 @@ public final class LoadedPart {
     this.hiddenIndexes = Set.of();
     this.patches = List.of();
     SortedMap<String, Long> present = new TreeMap<>();
-    for (Disk.Entry entry : opened.entries()) {
+    List<Disk.Entry> entries = opened.entries();
+    for (Disk.Entry entry : entries) {
       if (!entry.directory()) {
         present.put(entry.name(), entry.sizeBytes());
       }
@@ -186,6 +190,7 @@ public final class LoadedPart {
                     ChecksumsFile.NAME,
                     decompressor))
             : Optional.empty();
+    this.projections = PartProjections.of(disk, entries, checksums);
     checkSizes();
     Content columnsFile = read(ColumnsFile.NAME, ColumnsFile.LIMIT_BYTES, shared, listed);
     this.columns = shared.once(List.of(ColumnsFile.NAME, columnsFile), () -> columns(columnsFile));
@@ -271,7 +276,8 @@ public final class LoadedPart {
    * This part as one that has yet to be written anew after its table was altered.
    *
    * @param as the columns that it has then, by name
-   * @param withoutIndexes names of skip indexes that do not fit these columns
+   * @param withoutIndexes names of skip indexes, and directories of projections, that do not fit
+   *     these columns
    */
   public LoadedPart seen(Map<String, Seen> as, Set<String> withoutIndexes) {
     return new LoadedPart(this, as, withoutIndexes);
@@ -308,6 +314,7 @@ public final class LoadedPart {
       Map<String, DataType> columns) {
     this.patches = List.copyOf(by);
     this.hiddenIndexes = Set.copyOf(hidden);
+    this.projections = part.projections.at(disk);
     this.seen = part.seen;
     this.name = part.name;
     this.disk = disk;
@@ -329,6 +336,7 @@ public final class LoadedPart {
 
   private LoadedPart(LoadedPart part, Map<String, Seen> as, Set<String> withoutIndexes) {
     this.patches = part.patches;
+    this.projections = part.projections;
     this.name = part.name;
     this.disk = part.disk;
     this.files = part.files;
@@ -903,6 +911,38 @@ public final class LoadedPart {
   /** Whether rows may be marked as deleted. */
   public boolean masked() {
     return holds(VirtualColumns.ROW_EXISTS) || patched(VirtualColumns.ROW_EXISTS);
+  }
+
+  /** The directory of a projection in a part. */
+  public static String projectionDirectory(String projection) {
+    return projection + PartProjections.SUFFIX;
+  }
+
+  /** Whether a name in a part is that of a projection's directory. */
+  public static boolean isProjectionDirectory(String name) {
+    return name.endsWith(PartProjections.SUFFIX);
+  }
+
+  /** The names of the projections that it has, without those that a pending ALTER takes away. */
+  public List<String> projections() {
+    return projections.names().stream()
+        .filter(one -> !hiddenIndexes.contains(projectionDirectory(one)))
+        .toList();
+  }
+
+  /**
+   * One of {@link #projections} as a part, which has this one's name. Empty if it is damaged.
+   *
+   * @param indexGranularity of the projection, for marks that do not tell it
+   */
+  public Optional<LoadedPart> projection(
+      String projection, long indexGranularity, BufferAllocator allocator) {
+    if (!projections().contains(projection)) {
+      return Optional.empty();
+    }
+    Optional<LoadedPart> opened = projections.open(projection, name, indexGranularity, allocator);
+    opened.ifPresent(own -> own.onDamage(suspicion));
+    return opened;
   }
 
   /** Whether a skip index is not to be looked at. */

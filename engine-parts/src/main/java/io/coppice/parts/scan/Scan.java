@@ -189,6 +189,21 @@ public final class Scan {
     return with(w -> w.table = Optional.of(definition));
   }
 
+  /** The parts of this moment, for several scans {@link #over} them. The caller ends the lease. */
+  public Source.Held hold() {
+    return wishes.source.map(Source::take).orElseGet(() -> new Source.Held(wishes.parts, () -> {}));
+  }
+
+  /** The same question to other parts of an engine, which the caller holds. */
+  public Scan over(List<LoadedPart> parts) {
+    return new Scan(wishes.over(new Source.Held(parts, () -> {})));
+  }
+
+  /** The table that the parts belong to, if it was given. */
+  public Optional<TableDefinition> table() {
+    return wishes.table;
+  }
+
   /** The database that the table is in, which its column {@code _database} says. */
   public Scan database(String name) {
     return with(w -> w.database = name);

@@ -53,6 +53,7 @@ final class BlockWriter implements AutoCloseable {
   private final List<String> minMaxColumns;
   private final SkipIndexes skipIndexes;
   private final TtlTimes ttl;
+  private final InsertedProjections projections;
   private final PartWriter writer;
   private Optional<String> staging = Optional.empty();
   private Optional<SyncedFiles> synced = Optional.empty();
@@ -88,6 +89,7 @@ final class BlockWriter implements AutoCloseable {
     this.minMaxColumns = List.copyOf(used);
     this.skipIndexes = new SkipIndexes(table, compiler);
     this.ttl = new TtlTimes(table, compiler);
+    this.projections = new InsertedProjections(table, allocator);
     this.writer = new PartWriter(allocator, workers);
   }
 
@@ -304,7 +306,8 @@ final class BlockWriter implements AutoCloseable {
               primary,
               small,
               indexValues,
-              new PartWriter.Origin(block, rows, selection, dictionaries)));
+              new PartWriter.Origin(block, rows, selection, dictionaries)),
+          order);
     } finally {
       Vectors.close(owned);
     }
@@ -366,7 +369,8 @@ final class BlockWriter implements AutoCloseable {
     }
   }
 
-  private WrittenPart writeTemporary(PartName name, PartWriter.Block block) throws IOException {
+  private WrittenPart writeTemporary(PartName name, PartWriter.Block block, Optional<int[]> order)
+      throws IOException {
     String temporary = staging.orElse("tmp_insert_") + name.text();
     if (staging.isEmpty() && disk.exists(name.text())) {
       throw EngineException.of(
@@ -383,7 +387,8 @@ final class BlockWriter implements AutoCloseable {
               disk.within(temporary),
               table,
               block,
-              synced.map(files -> files.into(disk, temporary)));
+              synced.map(files -> files.into(disk, temporary)),
+              projections.write(writer, disk.within(temporary), block.origin(), order));
       if (table.settings().fsyncPartDirectory()) {
         disk.syncDirectory(temporary);
       }

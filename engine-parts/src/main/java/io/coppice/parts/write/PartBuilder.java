@@ -96,9 +96,9 @@ public final class PartBuilder implements AutoCloseable {
    * @param disk in whose root parts are put
    * @param allocator for blocks; a child of it is used
    * @throws EngineException as ClickHouse would refuse to create the table ({@link CreateCheck});
-   *     when it has what cannot be built: projections, types whose data is not written, key
-   *     expressions that do not compile; SUPPORT_IS_DISABLED in a JVM that was started without the
-   *     flag that Arrow needs
+   *     when it has what cannot be built: unsupported projections, types whose data is not written,
+   *     key expressions that do not compile; SUPPORT_IS_DISABLED in a JVM that was started without
+   *     the flag that Arrow needs
    */
   public static PartBuilder open(TableDefinition table, Disk disk, BufferAllocator allocator) {
     return open(table, disk, Surroundings.system(), allocator);
@@ -130,7 +130,7 @@ public final class PartBuilder implements AutoCloseable {
     this.allocator = allocator;
     this.columns = table.storedColumns();
     this.types = columns.stream().map(ColumnDefinition::type).toList();
-    refuseWhatCannotBeBuilt();
+    columns.forEach(column -> requireWritable(column, table));
     Map<String, DataType> schema = new LinkedHashMap<>();
     columns.forEach(c -> schema.put(c.name(), c.type()));
     ExpressionCompiler compiler = ExpressionCompiler.of(schema).in(surroundings);
@@ -146,30 +146,21 @@ public final class PartBuilder implements AutoCloseable {
         columns.stream().map(c -> ArrowMapping.field(c.name(), c.type())).toList(), allocator);
   }
 
-  private void refuseWhatCannotBeBuilt() {
-    for (ColumnDefinition column : columns) {
-      if (!ArrowMapping.readable(column.type())) {
-        throw ArrowMapping.unwritable(column.name(), column.type());
-      }
-      if (column.type() == PlainType.NOTHING) {
-        throw EngineException.of(
-            ErrorCode.DATA_TYPE_CANNOT_BE_USED_IN_TABLES,
-            "column %s has type Nothing, which is not stored",
-            column.name());
-      }
-      for (Encoding.Substream stream :
-          Encodings.streams(
-              column.name(), column.type(), Encodings.Options.of(Encoding.Mode.WIDE, true))) {
-        ColumnStreams.chain(column, stream, table.settings().defaultCodec());
-      }
+  /** Refuses a column whose type or codec is not written. */
+  static void requireWritable(ColumnDefinition column, TableDefinition table) {
+    if (!ArrowMapping.readable(column.type())) {
+      throw ArrowMapping.unwritable(column.name(), column.type());
     }
-    if (!table.projections().isEmpty()) {
+    if (column.type() == PlainType.NOTHING) {
       throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED,
-          "table %s has projections (%s), which are not built; drop them from the CREATE TABLE, the"
-              + " engine can MATERIALIZE them after attaching",
-          table.name(),
-          String.join(", ", table.projections()));
+          ErrorCode.DATA_TYPE_CANNOT_BE_USED_IN_TABLES,
+          "column %s has type Nothing, which is not stored",
+          column.name());
+    }
+    for (Encoding.Substream stream :
+        Encodings.streams(
+            column.name(), column.type(), Encodings.Options.of(Encoding.Mode.WIDE, true))) {
+      ColumnStreams.chain(column, stream, table.settings().defaultCodec());
     }
   }
 

@@ -7,6 +7,7 @@ import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.parts.expression.ColumnExpression;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.projection.Projection;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
@@ -30,9 +31,19 @@ import java.util.TreeSet;
  * @param gone the names of those that do not
  * @param droppedIndexes skip indexes whose files go
  * @param ttl whether the times of rows are found out anew
+ * @param droppedProjections projections whose directories go
  */
 public record PartChange(
-    Map<String, Column> columns, Set<String> gone, Set<String> droppedIndexes, boolean ttl) {
+    Map<String, Column> columns,
+    Set<String> gone,
+    Set<String> droppedIndexes,
+    boolean ttl,
+    Set<String> droppedProjections) {
+  /** A change that drops no projection. */
+  public PartChange(
+      Map<String, Column> columns, Set<String> gone, Set<String> droppedIndexes, boolean ttl) {
+    this(columns, gone, droppedIndexes, ttl, Set.of());
+  }
 
   /**
    * A column that stays.
@@ -73,6 +84,7 @@ public record PartChange(
   public PartChange {
     columns = Collections.unmodifiableMap(new LinkedHashMap<>(columns));
     gone = Collections.unmodifiableSet(new TreeSet<>(gone));
+    droppedProjections = Set.copyOf(droppedProjections);
     droppedIndexes = Collections.unmodifiableSet(new TreeSet<>(droppedIndexes));
   }
 
@@ -110,7 +122,7 @@ public record PartChange(
       return modify.column().type().isEmpty() ? this : converted(modify);
     }
     if (command instanceof Alter.MaterializeTtl) {
-      return new PartChange(columns, gone, droppedIndexes, true);
+      return new PartChange(columns, gone, droppedIndexes, true, droppedProjections);
     }
     if (command instanceof Alter.DropElement drop) {
       return without(drop.element(), drop.name());
@@ -122,7 +134,7 @@ public record PartChange(
   private PartChange renamed(String from, String to) {
     Map<String, Column> changed = new LinkedHashMap<>();
     columns.forEach((name, column) -> changed.put(name.equals(from) ? to : name, column));
-    return new PartChange(changed, gone, droppedIndexes, ttl);
+    return new PartChange(changed, gone, droppedIndexes, ttl, droppedProjections);
   }
 
   private PartChange converted(Alter.ModifyColumn modify) {
@@ -133,17 +145,19 @@ public record PartChange(
     changed.computeIfPresent(
         modify.column().name(),
         (name, column) -> new Column(column.oldName(), column.stored(), type));
-    return new PartChange(changed, gone, droppedIndexes, ttl);
+    return new PartChange(changed, gone, droppedIndexes, ttl, droppedProjections);
   }
 
   private PartChange without(Alter.Element element, String name) {
     if (element == Alter.Element.PROJECTION) {
-      return this; // no part that is written anew has any
+      Set<String> dropped = new TreeSet<>(droppedProjections);
+      dropped.add(name);
+      return new PartChange(columns, gone, droppedIndexes, ttl, dropped);
     }
     if (element == Alter.Element.INDEX) {
       Set<String> dropped = new TreeSet<>(droppedIndexes);
       dropped.add(name);
-      return new PartChange(columns, gone, dropped, ttl);
+      return new PartChange(columns, gone, dropped, ttl, droppedProjections);
     }
     Map<String, Column> kept = new LinkedHashMap<>();
     Set<String> lost = new TreeSet<>(gone);
@@ -155,7 +169,7 @@ public record PartChange(
             kept.put(other, column);
           }
         });
-    return new PartChange(kept, lost, droppedIndexes, ttl);
+    return new PartChange(kept, lost, droppedIndexes, ttl, droppedProjections);
   }
 
   private static boolean nested(String table, String name, Column column) {
@@ -207,7 +221,31 @@ public record PartChange(
                       ? Optional.empty()
                       : Optional.of(now.conversion(name, table))));
         });
-    return part.seen(seen, indexesGone(table));
+    Set<String> hidden = indexesGone(table);
+    projectionsGone(part, table).forEach(name -> hidden.add(LoadedPart.projectionDirectory(name)));
+    return part.seen(seen, hidden);
+  }
+
+  /**
+   * Projections that do not fit afterwards: those that are dropped, and those over what changes.
+   */
+  private Set<String> projectionsGone(LoadedPart part, TableDefinition table) {
+    Set<String> dropped = new TreeSet<>(droppedProjections);
+    Set<String> changed = changedColumns();
+    columns.forEach(
+        (name, column) -> {
+          if (!name.equals(column.oldName())) {
+            changed.add(name);
+          }
+        });
+    if (!changed.isEmpty() && !part.projections().isEmpty()) {
+      for (Projection projection : Projection.supported(table)) {
+        if (!Collections.disjoint(projection.reachedBy(part, table), changed)) {
+          dropped.add(projection.name());
+        }
+      }
+    }
+    return dropped;
   }
 
   /** A part as it reads after commands that {@link #serves} knows; itself if there are none. */

@@ -83,9 +83,20 @@ final class PartWriter implements AutoCloseable {
    */
   Result write(Disk directory, TableDefinition table, Block block, Optional<PartFiles.Reuse> reuse)
       throws IOException {
+    return write(directory, table, block, reuse, Map.of());
+  }
+
+  /** The same into a directory that has the part's projections, with their entries. */
+  Result write(
+      Disk directory,
+      TableDefinition table,
+      Block block,
+      Optional<PartFiles.Reuse> reuse,
+      Map<String, ChecksumsFile.Entry> projections)
+      throws IOException {
     PartTools tools = pool.take();
     try {
-      return write(directory, table, block, reuse, tools);
+      return write(directory, table, block, reuse, projections, tools);
     } finally {
       pool.give(tools);
     }
@@ -96,6 +107,7 @@ final class PartWriter implements AutoCloseable {
       TableDefinition table,
       Block block,
       Optional<PartFiles.Reuse> reuse,
+      Map<String, ChecksumsFile.Entry> projections,
       PartTools tools)
       throws IOException {
     TableSettings settings = table.settings();
@@ -127,6 +139,7 @@ final class PartWriter implements AutoCloseable {
                 block.indexes().stream().map(SkipIndexes.Values::index).toList(),
                 tools,
                 allocator)) {
+      files.entries().putAll(projections);
       part.addOnly(block.columns(), pieces, spread, pool);
       part.endColumns();
       part.addKeys(block.rows(), block.primaryKey(), pieces);

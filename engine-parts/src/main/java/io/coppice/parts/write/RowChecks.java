@@ -42,26 +42,33 @@ final class RowChecks {
       if (constraint.assume()) {
         continue;
       }
-      TypedExpression expression;
-      try {
-        expression = compiler.compile(constraint.expression());
-      } catch (EngineException e) {
-        throw e.within(label(constraint.name()));
-      }
-      if (!truth(expression.type())) {
-        throw EngineException.of(
-            ErrorCode.UNSUPPORTED_METHOD,
-            "%s CHECK %s has type %s, expected UInt8",
-            label(constraint.name()),
-            constraint.expression().text(),
-            expression.type().text());
-      }
-      constraints.add(new Constraint(constraint.name(), constraint.expression(), expression));
+      constraints.add(
+          new Constraint(
+              constraint.name(), constraint.expression(), compile(table, constraint, compiler)));
     }
     this.sign = sign(table);
   }
 
-  private String label(String constraint) {
+  static TypedExpression compile(
+      TableDefinition table, CreateTable.Constraint constraint, ExpressionCompiler compiler) {
+    TypedExpression expression;
+    try {
+      expression = compiler.compile(constraint.expression());
+    } catch (EngineException e) {
+      throw e.within(label(table, constraint.name()));
+    }
+    if (!truth(expression.type())) {
+      throw EngineException.of(
+          ErrorCode.UNSUPPORTED_METHOD,
+          "%s CHECK %s has type %s, expected UInt8",
+          label(table, constraint.name()),
+          constraint.expression().text(),
+          expression.type().text());
+    }
+    return expression;
+  }
+
+  private static String label(TableDefinition table, String constraint) {
     return "table " + table.name() + ": constraint " + constraint;
   }
 

@@ -311,8 +311,8 @@ class PartBuilderTest {
   void tablesThatCannotBeBuiltAreRefusedWhenOpened() {
     assertRefused("(id UInt32, j JSON) ENGINE = MergeTree ORDER BY id", "column j has type JSON");
     assertRefused(
-        "(id UInt32, PROJECTION p (SELECT id ORDER BY id)) ENGINE = MergeTree ORDER BY id",
-        "has projections (p)");
+        "(id UInt32, PROJECTION p (SELECT corr(id, id))) ENGINE = MergeTree ORDER BY id",
+        "projection p");
     assertRefused("(id Nullable(UInt32)) ENGINE = MergeTree ORDER BY id", "allow_nullable_key");
     assertRefused(
         "(id UInt32) ENGINE = MergeTree ORDER BY id SETTINGS no_such_setting = 1",

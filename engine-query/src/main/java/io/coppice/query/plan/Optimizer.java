@@ -21,6 +21,7 @@ public final class Optimizer {
         List.of(
             new FilterPushdown(),
             new MetadataAggregation(compilers),
+            new UseProjections(),
             new SortLimit(),
             new ReadInKeyOrder(compilers),
             new ReadTopRows(),
@@ -31,6 +32,7 @@ public final class Optimizer {
     for (Rule rule : rules) {
       plan = rewrite(plan, rule);
     }
+    rewrite(plan, UseProjections.required(plan));
     return plan;
   }
 

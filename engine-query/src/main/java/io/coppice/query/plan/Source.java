@@ -49,6 +49,20 @@ public interface Source extends Relation, AutoCloseable {
   }
 
   /**
+   * A node that gives what another gives, from a projection of this source that has fewer rows to
+   * read; empty if there is none.
+   *
+   * @param node an aggregation or computed columns, whose input is {@code read}
+   * @param used the columns that the node needs
+   */
+  default Optional<PlanNode> projected(PlanNode node, PlanNode.Read read, List<String> used) {
+    return Optional.empty();
+  }
+
+  /** Refuses a finished plan that reads this source, if the settings insist on a projection. */
+  default void requireProjection(PlanNode plan) {}
+
+  /**
    * The rows for which a condition holds, with the columns named at least.
    *
    * @param filter over the columns, resolved

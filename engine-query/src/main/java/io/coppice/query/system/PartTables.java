@@ -27,6 +27,7 @@ import io.coppice.parts.format.UuidFile;
 import io.coppice.parts.inspect.PartSizes;
 import io.coppice.parts.name.DetachedName;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.projection.Projection;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.table.ArrowMapping;
@@ -60,6 +61,8 @@ final class PartTables {
   static void addTo(Map<String, SystemTables.Source> sources) {
     sources.put("parts", asked -> eachPart(asked, PartTables::part));
     sources.put("parts_columns", asked -> eachPart(asked, PartTables::columns));
+    sources.put("projection_parts", asked -> eachPart(asked, PartTables::projections));
+    sources.put("projections", ProjectionTables::rows);
     sources.put("detached_parts", asked -> detached(asked.engine()));
     sources.put("data_skipping_indices", asked -> indexes(asked.engine()));
   }
@@ -110,6 +113,52 @@ final class PartTables {
     row.set("secondary_indices_marks_bytes", indexes.marks());
     row.set("default_compression_codec", codec(part));
     row.set("visible", at.active());
+    hashes(part, row);
+    row.set("has_lightweight_delete", part.columns().containsKey("_row_exists"));
+    row.set("projections", part.projections());
+    ttl(part, row);
+    rows.add(row);
+  }
+
+  private static void projections(At at, LoadedPart part, List<SystemRow> rows) throws IOException {
+    if (part.projections().isEmpty()) {
+      return;
+    }
+    Map<String, Long> granularities = new LinkedHashMap<>();
+    Projection.supported(at.definition())
+        .forEach(one -> granularities.put(one.name(), one.table().settings().indexGranularity()));
+    PartSizes parent = PartSizes.of(part);
+    for (String name : part.projections()) {
+      SystemRow row = common(at, part, parent);
+      row.set("name", name);
+      row.set("parent_name", part.name());
+      row.set("parent_part_type", part.compact() ? "Compact" : "Wide");
+      sizes("parent_", part, parent, row);
+      row.set("path", part.disk().describe(LoadedPart.projectionDirectory(name)) + "/");
+      long granularity =
+          granularities.getOrDefault(name, at.definition().settings().indexGranularity());
+      Optional<LoadedPart> own = part.projection(name, granularity, at.engine().allocator());
+      row.set("is_broken", own.isEmpty());
+      if (own.isPresent()) {
+        row.set("part_type", own.get().compact() ? "Compact" : "Wide");
+        sizes("", own.get(), PartSizes.of(own.get()), row);
+        row.set("default_compression_codec", codec(own.get()));
+        hashes(own.get(), row);
+      }
+      rows.add(row);
+    }
+  }
+
+  private static void sizes(String prefix, LoadedPart part, PartSizes sizes, SystemRow row) {
+    row.set(prefix + "marks", marks(part));
+    row.set(prefix + "rows", part.rowCount());
+    row.set(prefix + "bytes_on_disk", sizes.onDisk());
+    row.set(prefix + "data_compressed_bytes", sizes.data().compressed());
+    row.set(prefix + "data_uncompressed_bytes", sizes.data().uncompressed());
+    row.set(prefix + "marks_bytes", sizes.marks());
+  }
+
+  private static void hashes(LoadedPart part, SystemRow row) {
     if (part.checksums().isPresent()) {
       ChecksumsFile sums = part.checksums().get();
       row.set("hash_of_all_files", sums.hashOfAllFiles().numberHex());
@@ -118,15 +167,6 @@ final class PartTables {
           "uncompressed_hash_of_compressed_files",
           sums.uncompressedHashOfCompressedFiles().numberHex());
     }
-    row.set("has_lightweight_delete", part.columns().containsKey("_row_exists"));
-    row.set(
-        "projections",
-        part.files().keySet().stream()
-            .filter(file -> file.endsWith(".proj"))
-            .map(file -> file.substring(0, file.length() - 5))
-            .toList());
-    ttl(part, row);
-    rows.add(row);
   }
 
   private static String codec(LoadedPart part) {
@@ -170,12 +210,7 @@ final class PartTables {
     }
     row.set("part_type", part.compact() ? "Compact" : "Wide");
     row.set("active", at.active());
-    row.set("marks", marks(part));
-    row.set("rows", part.rowCount());
-    row.set("bytes_on_disk", sizes.onDisk());
-    row.set("data_compressed_bytes", sizes.data().compressed());
-    row.set("data_uncompressed_bytes", sizes.data().uncompressed());
-    row.set("marks_bytes", sizes.marks());
+    sizes("", part, sizes, row);
     row.set("refcount", 1);
     row.set("partition_id", name.partition());
     row.set("min_block_number", name.minBlock());

@@ -153,7 +153,7 @@ final class SchemaTables {
   static String oneLine(String text) {
     return text.replaceAll("\\(\n +", "(")
         .replaceAll(",\n +", ", ")
-        .replace("\n)", ")")
+        .replaceAll("\n *\\)", ")")
         .replaceAll("\n *", " ");
   }
 

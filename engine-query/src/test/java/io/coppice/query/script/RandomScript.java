@@ -670,7 +670,7 @@ final class RandomScript {
                   + " "
                   + column.quotedName()
                   + " TYPE "
-                  + oneOf(List.of("minmax", "set(10)", "bloom_filter"))
+                  + indexKind(column.type())
                   + " GRANULARITY 1");
       case 8 ->
           add(
@@ -808,5 +808,14 @@ final class RandomScript {
     }
     List<String> samples = table.samples.getOrDefault("p", List.of());
     return samples.isEmpty() ? "ALL" : Identifiers.quoteString(oneOf(samples));
+  }
+
+  /**
+   * 26.7 takes a Bloom filter on some types and then refuses every row; here the ALTER is refused.
+   */
+  private String indexKind(String type) {
+    String kind = oneOf(List.of("minmax", "set(10)", "bloom_filter"));
+    boolean unhashed = type.startsWith("Array(Nullable(") || type.contains("BFloat16");
+    return kind.equals("bloom_filter") && unhashed ? "set(10)" : kind;
   }
 }

@@ -55,7 +55,9 @@ final class Cast {
         replica.sql(
             "CREATE TABLE "
                 + table
-                + " (p Int32, id Int32, v Int32, w Int32) ENGINE = ReplicatedMergeTree('/"
+                + " (p Int32, id Int32, v Int32, w Int32"
+                + (plot.has(Feature.PROJECTIONS) ? Projections.ELEMENTS : "")
+                + ") ENGINE = ReplicatedMergeTree('/"
                 + table
                 + "', '{replica}') PARTITION BY p ORDER BY id SETTINGS "
                 + settings);
@@ -73,6 +75,9 @@ final class Cast {
         new ArrayList<>(
             List.of(
                 "old_parts_lifetime = " + pick(0, 2, 20), "cleanup_delay_period = " + pick(2, 10)));
+    if (plot.has(Feature.PROJECTIONS)) {
+      settings.add("index_granularity = 2");
+    }
     if (plot.has(Feature.SHORT_LOG)) {
       settings.add(
           "min_replicated_logs_to_keep = 1, max_replicated_logs_to_keep = 2, finished_mutations_to_keep = 1");

@@ -120,6 +120,9 @@ final class Clients {
     if (plot.has(Feature.ALTERS) && plot.tables().size() == 1) {
       choices.addAll(Collections.nCopies(3, this::alter));
     }
+    if (plot.has(Feature.PROJECTIONS) && plot.tables().size() == 1) {
+      choices.addAll(Collections.nCopies(3, replica -> Projections.change(cast, replica)));
+    }
     Plot.pick(random, choices).accept(cast.any());
   }
 

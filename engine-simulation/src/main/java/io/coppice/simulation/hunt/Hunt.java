@@ -27,6 +27,9 @@ public final class Hunt {
   /** From here on, for a million seeds, one replica is a model of a ClickHouse server. */
   static final long FIRST_SERVER_SEED = 3_000_000;
 
+  /** From here on, for a million seeds, the tables have projections. */
+  static final long FIRST_PROJECTION_SEED = 5_000_000;
+
   private static final long SEEDS_OF_A_KIND = 1_000_000;
   private static final int SEEDS_PER_LINE = 1000;
 
@@ -123,6 +126,9 @@ public final class Hunt {
 
   /** What the story of a seed is about, by the first use of its chance. */
   static Plot plot(long seed, SplittableRandom random) {
+    if (among(seed, FIRST_PROJECTION_SEED)) {
+      return Plot.draw(random.split(), false).withProjections();
+    }
     return among(seed, FIRST_SERVER_SEED)
         ? Plot.draw(random.split(), false).besideServer()
         : Plot.draw(random.split(), seed >= FIRST_HARSH_SEED);

@@ -54,7 +54,9 @@ record Plot(
     /**
      * The first replica is a model of a ClickHouse server. Never drawn; see {@link #besideServer}.
      */
-    SERVER(0);
+    SERVER(0),
+    /** The tables have projections. Never drawn; see {@link #withProjections}. */
+    PROJECTIONS(0);
 
     private final double share;
 
@@ -67,8 +69,7 @@ record Plot(
   static Plot draw(RandomGenerator random, boolean harsh) {
     Set<Feature> features = EnumSet.allOf(Feature.class);
     features.removeIf(
-        feature ->
-            feature == Feature.SERVER || random.nextDouble() >= (harsh ? 2 : 1) * feature.share);
+        feature -> feature.share == 0 || random.nextDouble() >= (harsh ? 2 : 1) * feature.share);
     Weather weather =
         new Weather(
             pick(random, List.of(0.02, 0.05, 0.1, 0.3)),
@@ -89,9 +90,19 @@ record Plot(
     return among.get(random.nextInt(among.size()));
   }
 
-  /** The same beside a server, which is too new for the formats of 18.16. */
+  /** The same beside a server. */
   Plot besideServer() {
-    Set<Feature> more = EnumSet.of(Feature.SERVER);
+    return with(Feature.SERVER);
+  }
+
+  /** The same with projections. */
+  Plot withProjections() {
+    return with(Feature.PROJECTIONS);
+  }
+
+  /** The same with a feature that is too new for the formats of 18.16. */
+  private Plot with(Feature modern) {
+    Set<Feature> more = EnumSet.of(modern);
     features.stream().filter(feature -> feature != Feature.UPGRADE).forEach(more::add);
     return new Plot(length, Math.max(2, replicas), partitions, pace, weather, theme, more);
   }

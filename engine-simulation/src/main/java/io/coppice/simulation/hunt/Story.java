@@ -107,6 +107,9 @@ final class Story {
         plot.tables().stream()
             .map(table -> replica.sql("SELECT * FROM " + table).stream().sorted().toList())
             .toList();
+    if (plot.has(Feature.PROJECTIONS)) {
+      Projections.check(replica);
+    }
     cast.ledger.checkAtRest(tables.get(0), tables.size() > 1 ? tables.get(1) : List.of());
     return tables;
   }

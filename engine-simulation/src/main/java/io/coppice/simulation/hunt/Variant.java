@@ -1,5 +1,7 @@
 package io.coppice.simulation.hunt;
 
+import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.sim.FaultyDisk;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.ForwardingCoordinator;
 import io.coppice.coordination.MultiResult;
@@ -35,6 +37,8 @@ enum Variant {
   NO_FENCE,
   /** Parts are committed before their files are synced. */
   COMMITS_BEFORE_SYNC,
+  /** The files of projections are not synced. */
+  PROJECTIONS_NOT_SYNCED,
   /** A restored replica believes that it is the one to fill the table, whoever holds the claim. */
   RESTORES_UNCLAIMED,
   /** A restore does not record which parts it has added. */
@@ -48,12 +52,33 @@ enum Variant {
           .and(ops -> ops.stream().anyMatch(Variant::unlocks));
 
   EngineConfig configure(EngineConfig config) {
+    if (this == PROJECTIONS_NOT_SYNCED) {
+      return on(new FaultyDisk(config.disk()).skipSyncs(path -> path.contains(".proj/")), config);
+    }
     return this == COMMITS_BEFORE_SYNC ? config.withDurability(Durability.FAST) : config;
+  }
+
+  private static EngineConfig on(Disk disk, EngineConfig c) {
+    return new EngineConfig(
+        c.path(),
+        disk,
+        c.readOnly(),
+        c.durability(),
+        c.memoryBytes(),
+        c.threads(),
+        c.backgroundThreads(),
+        c.profile(),
+        c.time(),
+        c.uuids(),
+        c.loading(),
+        c.graphiteRollups(),
+        c.replication(),
+        c.distribution());
   }
 
   UnaryOperator<Coordinator> sessions() {
     return switch (this) {
-      case SOUND, COMMITS_BEFORE_SYNC -> session -> session;
+      case SOUND, COMMITS_BEFORE_SYNC, PROJECTIONS_NOT_SYNCED -> session -> session;
       case DECIDES_BY_CACHE -> Caching::new;
       case UNKNOWN_IS_FAILED -> Pessimistic::new;
       case UNLINKS_BEFORE_COMMIT -> Hasty::new;

@@ -53,6 +53,16 @@ class HuntTest {
   @Tag("sweep")
   @Tag("slow")
   @Test
+  void storiesWithProjectionsEndWell() {
+    assertThat(
+            new Hunt(Variant.SOUND)
+                .run(Hunt.FIRST_PROJECTION_SEED + FIRST, Sweep.size(2, 40), Optional.empty()))
+        .as("seeds that failed")
+        .isEmpty();
+  }
+
+  @Tag("sweep")
+  @Test
   void aSeedTellsTheSameStoryEachTime() {
     int seeds = Sweep.size(2, 15);
     Set<List<String>> stories = new HashSet<>();
@@ -75,7 +85,7 @@ class HuntTest {
       case DECIDES_BY_CACHE -> plot.theme() == Plot.Theme.DROPS;
       case UNKNOWN_IS_FAILED, NO_FENCE -> plot.weather().faults() > 0.01;
       case UNLINKS_BEFORE_COMMIT -> plot.partitions() == 1 && plot.has(Plot.Feature.MUTATIONS);
-      case COMMITS_BEFORE_SYNC -> plot.has(Plot.Feature.CRASHES);
+      case COMMITS_BEFORE_SYNC, PROJECTIONS_NOT_SYNCED -> plot.has(Plot.Feature.CRASHES);
     };
   }
 
@@ -94,6 +104,7 @@ class HuntTest {
           switch (variant) {
             case RESTORES_UNCLAIMED, RESTORES_WITHOUT_IDS -> Hunt.FIRST_RESTORE_SEED;
             case OVERLOOKS_SERVERS -> Hunt.FIRST_SERVER_SEED;
+            case PROJECTIONS_NOT_SYNCED -> Hunt.FIRST_PROJECTION_SEED;
             default -> 0;
           };
       long seed =

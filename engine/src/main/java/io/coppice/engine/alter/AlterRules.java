@@ -111,14 +111,13 @@ final class AlterRules {
   // Commands by themselves
 
   static void refuseUnserved(Command command) {
-    boolean projection = command instanceof Alter.AddProjection;
     boolean statistics =
         command instanceof Alter.SetStatistics
             || command instanceof Alter.DropElement drop
                 && drop.element() == Alter.Element.STATISTICS
             || command instanceof Alter.ClearElement clear
                 && clear.element() == Alter.Element.STATISTICS;
-    if (projection || statistics) {
+    if (statistics) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED, "%s is not supported yet", command.text());
     }
@@ -262,10 +261,10 @@ final class AlterRules {
   }
 
   /**
-   * Refuses to change a column that a projection may need. Their text is not understood, so any
-   * mention of the name counts, and a star in the place of a column.
+   * Refuses to change a column that an unsupported projection may need. Its text is not understood,
+   * so any mention of the name counts, and a star in the place of a column.
    */
-  static void checkProjections(Command command, Draft draft) {
+  static void checkProjections(Command command, List<CreateTable.Projection> unsupported) {
     String column;
     if (command instanceof Alter.RenameColumn rename) {
       column = rename.from();
@@ -277,7 +276,7 @@ final class AlterRules {
     } else {
       return;
     }
-    for (CreateTable.Projection projection : draft.projections) {
+    for (CreateTable.Projection projection : unsupported) {
       if (mentions(projection.select(), column)) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,

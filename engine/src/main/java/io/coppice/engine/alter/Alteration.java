@@ -11,6 +11,7 @@ import io.coppice.parts.create.CreateCheck;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings.Profile;
+import io.coppice.parts.write.Obstacles;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -58,6 +59,7 @@ public record Alteration(CreateTable create, List<Command> mutation) {
     TableDefinition before = TableDefinition.ofStored(create, profile);
     AlterRules rules = new AlterRules(create, before);
     Draft draft = new Draft(create);
+    ProjectionChanges projections = new ProjectionChanges(before);
     ColumnCommands columns = new ColumnCommands(draft, rules);
     OtherCommands others = new OtherCommands(draft, rules, profile);
     List<Command> mutation = new ArrayList<>();
@@ -65,7 +67,7 @@ public record Alteration(CreateTable create, List<Command> mutation) {
     for (Command command : commands) {
       rules.checkColumn(command, draft);
       if (mutates(command, draft)) {
-        AlterRules.checkProjections(command, draft);
+        projections.check(command, draft);
         mutation.add(command);
       }
       ttlChanges |= changesTtl(command, draft);
@@ -77,12 +79,15 @@ public record Alteration(CreateTable create, List<Command> mutation) {
     CreateTable after = draft.finish();
     rules.checkKeyTypes(TableDefinition.ofStored(allowing(after, settings), profile));
     check(create, after, profile, settings);
-    mutation.addAll(Recomputation.of(before, TableDefinition.ofStored(after, profile), commands));
+    TableDefinition altered = TableDefinition.ofStored(after, profile);
+    mutation.addAll(Recomputation.of(before, altered, commands));
+    mutation.addAll(projections.rebuilding(after, altered, commands));
+    Obstacles.refuseNew(before, altered);
     if (ttlChanges) {
       mutation.add(new Alter.MaterializeTtl(Optional.empty()));
     }
     if (commands.stream().anyMatch(Alter.MaterializeTtl.class::isInstance)
-        && TableDefinition.ofStored(after, profile).ttl().isEmpty()) {
+        && altered.ttl().isEmpty()) {
       throw EngineException.of(
           ErrorCode.INCORRECT_QUERY, "MATERIALIZE TTL: %s has no TTL", after.name().text());
     }

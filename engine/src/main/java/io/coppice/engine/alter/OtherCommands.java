@@ -28,6 +28,17 @@ final class OtherCommands {
   void apply(Command command) {
     if (command instanceof Alter.AddIndex add) {
       addIndex(add);
+    } else if (command instanceof Alter.AddProjection add) {
+      addProjection(add);
+    } else if (command instanceof Alter.ClearElement clear
+        && clear.element() == Alter.Element.PROJECTION) {
+      if (!clear.ifExists()
+          && at(draft.projections, CreateTable.Projection::name, clear.name()) < 0) {
+        throw EngineException.of(
+            ErrorCode.NO_SUCH_PROJECTION_IN_TABLE,
+            "there is no projection %s to clear",
+            clear.name());
+      }
     } else if (command instanceof Alter.AddConstraint add) {
       if (at(draft.constraints, CreateTable.Constraint::name, add.constraint().name()) < 0) {
         draft.constraints.add(add.constraint());
@@ -114,6 +125,23 @@ final class OtherCommands {
       }
     }
     draft.indexes.add(place, add.index());
+  }
+
+  private void addProjection(Alter.AddProjection add) {
+    String name = add.projection().name();
+    if (at(draft.projections, CreateTable.Projection::name, name) >= 0) {
+      if (add.ifNotExists()) {
+        return;
+      }
+      throw EngineException.of(
+          ErrorCode.ILLEGAL_PROJECTION, "can't add projection %s: it already exists", name);
+    }
+    int place = add.place().orElse(null) instanceof Place.First ? 0 : draft.projections.size();
+    if (add.place().orElse(null) instanceof Place.After after) {
+      int other = at(draft.projections, CreateTable.Projection::name, after.name());
+      place = other < 0 ? place : other + 1;
+    }
+    draft.projections.add(place, add.projection());
   }
 
   private void drop(Alter.DropElement drop) {

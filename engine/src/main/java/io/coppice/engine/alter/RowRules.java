@@ -9,6 +9,7 @@ import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.merge.mutate.MutationTask;
 import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.projection.Projection;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.scan.VirtualColumns;
 import io.coppice.parts.table.ColumnDefinition;
@@ -29,7 +30,9 @@ public final class RowRules {
   public static boolean serves(Command command) {
     return command instanceof Alter.Delete
         || command instanceof Alter.Update
-        || command instanceof Alter.MaterializeElement;
+        || command instanceof Alter.MaterializeElement
+        || command instanceof Alter.ApplyDeletedMask
+        || command instanceof Alter.ApplyPatches;
   }
 
   /**
@@ -123,6 +126,20 @@ public final class RowRules {
               ErrorCode.BAD_ARGUMENTS, "table %s has no index %s", table.name(), name);
         }
       }
+      case PROJECTION -> {
+        Optional<CreateTable.Projection> declared =
+            table.declaredProjections().all().stream()
+                .filter(one -> one.name().equals(name))
+                .findFirst();
+        if (declared.isEmpty() && !materialize.ifExists()) {
+          throw EngineException.of(
+              ErrorCode.NO_SUCH_PROJECTION_IN_TABLE,
+              "table %s has no projection %s",
+              table.name(),
+              name);
+        }
+        declared.ifPresent(one -> Projection.of(one, table));
+      }
       case COLUMN -> {
         ColumnDefinition column = table.column(name).orElseThrow(() -> missing(table, name));
         boolean sorting =
@@ -176,7 +193,8 @@ public final class RowRules {
         names.add(assignment.column());
         assignment.expression().collectNames(names);
       }
-    } else if (command instanceof Alter.MaterializeElement materialize) {
+    } else if (command instanceof Alter.MaterializeElement materialize
+        && materialize.element() != Alter.Element.PROJECTION) {
       names.add(materialize.name());
     }
   }

@@ -13,6 +13,7 @@ import java.nio.file.FileSystemException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.function.Predicate;
 
 /**
  * A disk that gives every operation a number, from 0, reads and closes included, and fails where it
@@ -55,6 +56,8 @@ public final class FaultyDisk implements Disk {
 
   @GuardedBy("lock")
   private long flippedBit;
+
+  private volatile Predicate<String> unsynced = path -> false;
 
   /** Borrows {@code disk}. */
   public FaultyDisk(Disk disk) {
@@ -105,6 +108,12 @@ public final class FaultyDisk implements Disk {
       flippedPath = DiskPath.checkBelow(path);
       flippedBit = bit;
     }
+    return this;
+  }
+
+  /** The sync of such files does nothing, as if the program had forgotten it. */
+  public FaultyDisk skipSyncs(Predicate<String> paths) {
+    unsynced = paths;
     return this;
   }
 
@@ -282,7 +291,9 @@ public final class FaultyDisk implements Disk {
     @Override
     public void sync() throws IOException {
       operation("sync " + path, false);
-      file.sync();
+      if (!unsynced.test(path)) {
+        file.sync();
+      }
     }
 
     @Override

@@ -1,0 +1,76 @@
+package io.coppice.parts.table;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.CreateTable;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/**
+ * The projections of a table as they were written, with the settings that say when parts get them.
+ * Internal. Immutable.
+ *
+ * @param afterFolding {@code deduplicate_merge_projection_mode}
+ * @param afterDelete {@code lightweight_mutation_projection_mode}
+ * @param onInsert {@code materialize_projections_on_insert}
+ * @param onMerge {@code materialize_projections_on_merge}
+ */
+public record DeclaredProjections(
+    List<CreateTable.Projection> all,
+    Mode afterFolding,
+    Mode afterDelete,
+    boolean onInsert,
+    boolean onMerge) {
+  /** The setting for merges that fold rows. */
+  public static final String FOLDING = "deduplicate_merge_projection_mode";
+
+  /** The setting for lightweight DELETE. */
+  public static final String DELETING = "lightweight_mutation_projection_mode";
+
+  /** Those of a table that has none. */
+  public static final DeclaredProjections NONE = of(List.of(), Map.of());
+
+  /** What becomes of projections when rows go. */
+  public enum Mode {
+    /** The statement is refused. */
+    THROW,
+    /** The part loses them. */
+    DROP,
+    /** They are built again. */
+    REBUILD,
+    /** ClickHouse merges them as if no row had gone, so they cannot be trusted. */
+    IGNORE
+  }
+
+  public DeclaredProjections {
+    all = List.copyOf(all);
+  }
+
+  /** Those of a table with these settings. */
+  public static DeclaredProjections of(
+      List<CreateTable.Projection> all, Map<String, Literal> settings) {
+    return new DeclaredProjections(
+        all,
+        mode(settings, FOLDING, List.of("throw", "drop", "rebuild", "ignore")),
+        mode(settings, DELETING, List.of("throw", "drop", "rebuild")),
+        flag(settings, "materialize_projections_on_insert", true),
+        flag(settings, "materialize_projections_on_merge", false));
+  }
+
+  private static boolean flag(Map<String, Literal> settings, String name, boolean otherwise) {
+    Literal value = settings.get(name);
+    return value == null ? otherwise : new SettingValue(name, value).flag();
+  }
+
+  private static Mode mode(Map<String, Literal> settings, String name, List<String> allowed) {
+    Literal value = settings.get(name);
+    String text = value == null ? "throw" : new SettingValue(name, value).text();
+    if (!allowed.contains(text)) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS, "setting %s = %s, expected one of %s", name, text, allowed);
+    }
+    return Mode.valueOf(text.toUpperCase(Locale.ROOT));
+  }
+}

@@ -1,0 +1,222 @@
+package io.coppice.query.script;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.engine.Durability;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.fixtures.peer.ChdbPeer;
+import io.coppice.parts.text.BatchWriter;
+import io.coppice.parts.text.DataFormat;
+import io.coppice.query.QueryResult;
+import io.coppice.query.Session;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * The same random scripts with projections in 26.7 and here. Answers by projections equal those
+ * that 26.7 gives without any, and the projections have the same bytes. Then each engine opens the
+ * other's directory, reads its projections and goes on.
+ */
+@Tag("peer")
+class ProjectionScriptPeerTest {
+  private static final long SEED = Long.getLong("coppice.seed", 20261226L);
+  private static final int SCRIPTS = Integer.getInteger("coppice.projection.scripts", 100);
+  private static final int FIRST = Integer.getInteger("coppice.first", 0);
+
+  /** Scripts that share a pair of directories: engines slow down with thousands of tables. */
+  private static final int TOGETHER = 100;
+
+  private static final String PLAIN = " SETTINGS optimize_use_projections = 0";
+  private static final String FORCED = " SETTINGS force_optimize_projection = 1";
+  private static final String NOT_USED = "error 584";
+
+  /** With room for the mutations of all parts at once: 26.7 sleeps when its pool is nearly full. */
+  private static final String CONFIG =
+      """
+      <clickhouse>
+        <background_pool_size>2</background_pool_size>
+        <background_merges_mutations_concurrency_ratio>500</background_merges_mutations_concurrency_ratio>
+      </clickhouse>
+      """;
+
+  @TempDir Path directory;
+
+  private final List<String> problems = new ArrayList<>();
+  private final List<String> story = new ArrayList<>();
+  private ChdbPeer peer;
+  private Engine engine;
+  private Session session;
+  private int usedHere;
+  private int usedByPeer;
+  private int equalBytes;
+
+  @Test
+  void scriptsHaveTheSameResultsAndBytes() throws IOException {
+    System.out.println("seed: -Dcoppice.seed=" + SEED + ", scripts: " + SCRIPTS);
+    for (int from = FIRST; from < FIRST + SCRIPTS; from += TOGETHER) {
+      List<ProjectionScript> scripts =
+          IntStream.range(from, Math.min(from + TOGETHER, FIRST + SCRIPTS))
+              .mapToObj(number -> new ProjectionScript(SEED, number))
+              .collect(Collectors.toCollection(ArrayList::new));
+      Path one = directory.resolve("one" + from);
+      Path other = directory.resolve("other" + from);
+      runAll(scripts, one, other, this::begin);
+      runAll(scripts, other, one, this::goOn);
+    }
+    System.out.printf(
+        "26.7: %d scripts; %d answers by projections here, %d by 26.7 from ours; %d equal projection parts%n",
+        SCRIPTS, usedHere, usedByPeer, equalBytes);
+    problems.stream().limit(Integer.getInteger("coppice.shown", 3)).forEach(System.out::println);
+    assertThat(problems.size()).as("problems; the first are printed above").isZero();
+    assertThat(usedHere).isGreaterThan(SCRIPTS * 3);
+    assertThat(usedByPeer).isGreaterThan(SCRIPTS / 2);
+    assertThat(equalBytes).isGreaterThan(SCRIPTS * 3);
+  }
+
+  private interface Act {
+    void of(ProjectionScript script) throws IOException;
+  }
+
+  /** A script that fails is left out from then on. */
+  private void runAll(List<ProjectionScript> scripts, Path theirs, Path ours, Act act)
+      throws IOException {
+    Path config = Files.writeString(directory.resolve("config.xml"), CONFIG);
+    try (ChdbPeer started = ChdbPeer.start(theirs, config);
+        Engine opened =
+            Engine.open(
+                EngineConfig.at(ours).withDurability(Durability.FAST).withBackgroundThreads(0))) {
+      peer = started;
+      engine = opened;
+      session = new Session(engine);
+      peer.run(
+          "SET alter_sync = 2, mutations_sync = 2, max_threads = 1, compile_aggregate_expressions = 0");
+      for (ProjectionScript script : List.copyOf(scripts)) {
+        story.clear();
+        script
+            .steps()
+            .forEach(step -> story.add("-- planned: " + step.sql().replaceAll(" \\(k, p.*", "")));
+        try {
+          act.of(script);
+        } catch (AssertionError e) {
+          problems.add(String.join(";\n", story) + "\n" + e.getMessage());
+          scripts.remove(script);
+        }
+      }
+      assertThat(engine.allocator().getAllocatedMemory()).isZero();
+    }
+  }
+
+  private void begin(ProjectionScript script) throws IOException {
+    story.clear();
+    boolean exact = true;
+    for (ProjectionScript.Step step : script.steps()) {
+      run(step.sql());
+      exact &= step.exact();
+      // What these leave is seen after the statement that follows.
+      if (!step.sql().matches("(?s)CREATE.*|INSERT.*|.*(MATERIALIZE PROJECTION|DETACH).*")) {
+        compareAnswers(script);
+        if (exact) {
+          compareBytes(script);
+        }
+      }
+    }
+  }
+
+  private void goOn(ProjectionScript script) throws IOException {
+    story.add("-- each engine has the other's directory");
+    askPeerOfOurs(script);
+    compareAnswers(script);
+    for (ProjectionScript.Step step : script.sequel()) {
+      run(step.sql());
+    }
+    compareAnswers(script);
+    run("CHECK TABLE " + script.table() + " SETTINGS check_query_single_value_result = 1");
+  }
+
+  private void run(String sql) throws IOException {
+    story.add(sql);
+    assertThat(ours(sql)).as(sql).isEqualTo(theirs(sql));
+  }
+
+  private void compareAnswers(ProjectionScript script) throws IOException {
+    for (String query : script.queries()) {
+      String found = ours(query + FORCED);
+      usedHere += found.equals(NOT_USED) ? 0 : 1;
+      assertThat(found.equals(NOT_USED) ? ours(query) : found)
+          .as(query)
+          .isEqualTo(theirs(query + PLAIN))
+          .doesNotStartWith("error");
+    }
+  }
+
+  private void askPeerOfOurs(ProjectionScript script) {
+    for (String query : script.queries()) {
+      String found = theirs(query + FORCED);
+      if (!found.equals(NOT_USED)) {
+        usedByPeer++;
+        assertThat(found).as("26.7 by our projections: %s", query).isEqualTo(theirs(query + PLAIN));
+      }
+    }
+  }
+
+  private void compareBytes(ProjectionScript script) throws IOException {
+    // A set is written in the order of its hash table, so of those only the size counts.
+    String sql =
+        "SELECT name, partition_id, part_type, rows, marks, data_uncompressed_bytes, if(name = 'p12', '', hash_of_all_files)"
+            + " FROM system.projection_parts WHERE active AND parent_rows > 0 AND table = '"
+            + script.table()
+            + "'";
+    String found = ours(sql);
+    assertThat(found).as("projection parts").isEqualTo(theirs(sql));
+    equalBytes += (int) found.lines().count();
+  }
+
+  private String theirs(String sql) {
+    ChdbPeer.Answer answer = peer.ask(sql, "TSV");
+    return answer.ok()
+        ? sorted(new String(answer.bytes(), StandardCharsets.UTF_8))
+        : "error " + answer.code();
+  }
+
+  private String ours(String sql) throws IOException {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    try (QueryResult result = session.execute(sql)) {
+      if (result.givesRows()) {
+        try (BatchWriter writer =
+            BatchWriter.open(
+                DataFormat.TSV, out, result.schema(), ZoneOffset.UTC, engine.allocator())) {
+          while (result.next()) {
+            writer.write(result.batch());
+          }
+        }
+      }
+      return sorted(out.toString(StandardCharsets.UTF_8));
+    } catch (EngineException e) {
+      String code =
+          e.getMessage().contains("force_optimize_projection")
+              ? NOT_USED
+              : "error " + e.code().number();
+      if (!code.equals(NOT_USED)) {
+        story.add("-- " + e.getMessage());
+      }
+      return code;
+    }
+  }
+
+  private static String sorted(String rows) {
+    return rows.lines().sorted().collect(Collectors.joining("\n"));
+  }
+}
