@@ -473,6 +473,7 @@ final class CoppiceConnection extends Unwrappable implements Connection {
                 failure = e;
               }
             }
+            session.dropTemporaryTables();
             if (failure != null) {
               throw failure;
             }

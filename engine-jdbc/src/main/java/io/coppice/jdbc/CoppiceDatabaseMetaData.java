@@ -158,7 +158,8 @@ final class CoppiceDatabaseMetaData extends Capabilities {
   @Override
   public ResultSet getTableTypes() throws SQLException {
     return listing(
-        "TABLE_TYPE", () -> Stream.of(row(ListedTable.SYSTEM), row(ListedTable.ORDINARY)));
+        "TABLE_TYPE",
+        () -> Stream.of(row(ListedTable.SYSTEM), row(ListedTable.ORDINARY), row(ListedTable.VIEW)));
   }
 
   @Override

@@ -28,6 +28,7 @@ record ListedTable(
     List<Expression> key) {
   static final String SYSTEM = "SYSTEM TABLE";
   static final String ORDINARY = "TABLE";
+  static final String VIEW = "VIEW";
 
   /** The tables of an engine and the system tables, by database and name. */
   static Stream<ListedTable> all(Engine engine) {
@@ -45,7 +46,7 @@ record ListedTable(
     return new ListedTable(
         table.name().database().orElseThrow(),
         table.name().table(),
-        ORDINARY,
+        table.create().view().isPresent() ? VIEW : ORDINARY,
         table.create().comment(),
         table.columns(),
         comments,

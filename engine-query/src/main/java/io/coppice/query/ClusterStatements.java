@@ -218,7 +218,18 @@ final class ClusterStatements {
           ErrorCode.BAD_ARGUMENTS,
           "below distributed_ddl_entry_format_version = 3 each host picks its own UUID, so the replicas would not find each other; give a path without {uuid}");
     }
-    return create.uuid().isEmpty() && version >= 3 ? create.withUuid(uuid()) : create;
+    if (version < 3) {
+      return create;
+    }
+    CreateTable named = create.uuid().isEmpty() ? create.withUuid(uuid()) : create;
+    return create
+        .view()
+        .filter(view -> view.hasInnerTable() && view.innerUuid().isEmpty())
+        .map(
+            view ->
+                named.from(
+                    Optional.of(view.withInnerUuidOf(UUID.fromString(named.uuid().orElseThrow())))))
+        .orElse(named);
   }
 
   private static boolean pathHasUuid(Definition engine) {

@@ -3,8 +3,10 @@ package io.coppice.query;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
+import io.coppice.engine.Storage;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
@@ -35,6 +37,7 @@ import org.apache.arrow.memory.BufferAllocator;
  * @param allocator of the statement
  * @param client the user of a server whose statement it is
  * @param distributedDepth how often the query has been passed on to a shard
+ * @param scope what names of tables mean beyond the catalog
  */
 record Context(
     Engine engine,
@@ -46,7 +49,28 @@ record Context(
     ReadProgress read,
     BufferAllocator allocator,
     Optional<Caller> client,
-    int distributedDepth) {
+    int distributedDepth,
+    TableScope scope) {
+  /** A temporary table, or one of the catalog. */
+  Storage storage(TableName name) {
+    return scope.temporary().find(name).orElseGet(() -> engine.storage(name.in(database)));
+  }
+
+  /** The context in which a view or a Merge table reads other tables. */
+  Context inside(TableName table) {
+    return new Context(
+        engine,
+        table.database().orElseThrow(),
+        settings,
+        Map.of(),
+        surroundings,
+        formats,
+        read,
+        allocator,
+        client,
+        distributedDepth,
+        scope.inside(table));
+  }
 
   /** Refuses files of this machine to who is not on it. */
   void requireFiles() {
@@ -76,7 +100,8 @@ record Context(
         read.limitedBy(own),
         allocator,
         client,
-        distributedDepth);
+        distributedDepth,
+        scope);
   }
 
   /** The context in which this engine, as a shard, runs its share of the statement. */
@@ -91,7 +116,8 @@ record Context(
         read,
         allocator,
         client,
-        distributedDepth + 1);
+        distributedDepth + 1,
+        TableScope.of(new TemporaryTables()));
   }
 
   /**

@@ -17,6 +17,7 @@ import io.coppice.language.statement.Detach;
 import io.coppice.language.statement.Drop;
 import io.coppice.language.statement.ExchangeTables;
 import io.coppice.language.statement.OptimizeTable;
+import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Rename;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
@@ -61,6 +62,7 @@ final class Definitions {
     } else if (statement instanceof Detach detach && detach.database()) {
       detachDatabase(detach);
     } else if (statement instanceof Detach detach) {
+      new ViewStatements(context).requireKind(detach.kind(), here(detach.name()));
       engine.detachTable(here(detach.name()), detach.ifExists(), detach.permanently());
     } else if (statement instanceof AttachTable attach && attach.from().isEmpty()) {
       engine.attachStorage(here(attach.table()), attach.ifNotExists());
@@ -103,6 +105,8 @@ final class Definitions {
     for (Alter.Command command : alter.commands()) {
       if (command instanceof Alter.ReplacePartition c) {
         commands.add(new Alter.ReplacePartition(c.partition(), here(c.from()), c.replace()));
+      } else if (command instanceof Alter.ModifyQuery c) {
+        commands.add(new Alter.ModifyQuery(new ViewStatements(context).stored(c.query())));
       } else if (command instanceof Alter.MovePartitionToTable c) {
         commands.add(new Alter.MovePartitionToTable(c.partition(), here(c.to())));
       } else {
@@ -147,10 +151,11 @@ final class Definitions {
             .toList());
   }
 
-  private CreateTable here(CreateTable create) {
+  /** A definition with the current database in its name and its engine. */
+  CreateTable here(CreateTable create) {
     return create
         .engine()
-        .filter(named -> named.name().equals("Distributed"))
+        .filter(named -> named.name().equals("Distributed") || named.name().equals("Merge"))
         .map(named -> create.with(here(named)))
         .orElse(create)
         .in(here(create.name()).database().orElseThrow())
@@ -164,27 +169,31 @@ final class Definitions {
     if (there && create.ifNotExists()) {
       return Optional.empty();
     }
-    List<Column> columns = new ArrayList<>(create.columns());
-    if (columns.isEmpty()) {
-      try (Rows rows = QueryPlanner.of(context).plan(source.body())) {
-        for (OutputColumn column : rows.columns()) {
-          columns.add(
-              new Column(
-                  column.name(),
-                  Optional.of(column.type()),
-                  Optional.empty(),
-                  Optional.empty(),
-                  List.of(),
-                  List.of(),
-                  Optional.empty(),
-                  Map.of()));
-        }
-      }
-    }
+    List<Column> columns = create.columns().isEmpty() ? columns(source.body()) : create.columns();
     return Optional.of(
         engine.createStorage(
             here(create).with(columns).from(Optional.empty()),
             Settings.allowing(context.settings())));
+  }
+
+  /** The columns of a table for the result of a query. */
+  List<Column> columns(Query.Body query) throws IOException {
+    List<Column> columns = new ArrayList<>();
+    try (Rows rows = QueryPlanner.of(context).plan(query)) {
+      for (OutputColumn column : rows.columns()) {
+        columns.add(
+            new Column(
+                column.name(),
+                Optional.of(column.type()),
+                Optional.empty(),
+                Optional.empty(),
+                List.of(),
+                List.of(),
+                Optional.empty(),
+                Map.of()));
+      }
+    }
+    return columns;
   }
 
   /** The parser takes such an alias, because stored definitions may have one. */
@@ -218,6 +227,7 @@ final class Definitions {
       if (drop.database()) {
         engine.dropDatabase(name.table(), drop.ifExists());
       } else {
+        new ViewStatements(context).requireKind(drop.kind(), here(name));
         engine.dropTable(here(name), drop.ifExists(), drop.ifEmpty());
       }
     }

@@ -3,18 +3,21 @@ package io.coppice.query;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Storage;
+import io.coppice.engine.ViewTable;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.Column;
+import io.coppice.language.statement.CreateTemporaryTable;
 import io.coppice.language.statement.Definition;
 import io.coppice.language.statement.DescribeTable;
 import io.coppice.language.statement.Exists;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.Show;
+import io.coppice.language.statement.TableKind;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.text.Identifiers;
 import io.coppice.language.type.PrettyType;
@@ -79,17 +82,10 @@ final class Descriptions {
         names.add(SystemTables.DATABASE);
         yield listed(names.stream().sorted().toList(), show);
       }
-      case CREATE_TABLE ->
+      case CREATE_TABLE, CREATE_VIEW, CREATE_TEMPORARY_TABLE ->
           FixedRows.texts(
-              List.of("statement"),
-              List.of(
-                  List.of(
-                      context
-                          .engine()
-                          .storage(show.name().orElseThrow().in(context.database()))
-                          .create()
-                          .text())),
-              context.allocator());
+              List.of("statement"), List.of(List.of(statement(show))), context.allocator());
+      case TEMPORARY_TABLES -> listed(context.scope().temporary().names(), show);
       case CREATE_DATABASE -> {
         String database = show.name().orElseThrow().table();
         requireDatabase(database);
@@ -119,6 +115,21 @@ final class Descriptions {
               "query",
               show.filter());
     };
+  }
+
+  private String statement(Show show) {
+    TableName name = show.name().orElseThrow();
+    Storage table =
+        show.kind() == Show.Kind.CREATE_TEMPORARY_TABLE
+            ? context.scope().temporary().require(name)
+            : context.storage(name);
+    if (show.kind() == Show.Kind.CREATE_VIEW && !(table instanceof ViewTable)) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS, "table %s is not a view", table.name().text());
+    }
+    return table.name().database().isEmpty()
+        ? new CreateTemporaryTable(table.create()).text()
+        : table.create().text();
   }
 
   private Rows columns(Show show) throws IOException {
@@ -230,7 +241,7 @@ final class Descriptions {
         && (!InformationSchema.holds(named.name())
             || context.engine().databases().contains(named.name().database().orElseThrow()))
         && !named.name().in(context.database()).database().get().equals(SystemTables.DATABASE)) {
-      Storage table = context.engine().storage(named.name().in(context.database()));
+      Storage table = context.storage(named.name());
       table.create().columns().forEach(column -> rows.add(described(column)));
     } else {
       try (Analysis analysis = new Analysis(false)) {
@@ -263,6 +274,11 @@ final class Descriptions {
       found =
           exists.name().table().equals(SystemTables.DATABASE)
               || context.engine().databases().contains(exists.name().table());
+    } else if (exists.kind() == TableKind.VIEW) {
+      found = new ViewStatements(context).find(exists.name()).orElse(null) instanceof ViewTable;
+    } else if (exists.kind() == TableKind.TEMPORARY_TABLE
+        || context.scope().temporary().find(exists.name()).isPresent()) {
+      found = context.scope().temporary().find(exists.name()).isPresent();
     } else {
       String database = exists.name().database().orElse(context.database());
       found =

@@ -49,7 +49,7 @@ public final class InsertBatch {
       throw new EngineException(
           ErrorCode.NOT_IMPLEMENTED, "VALUES with parameters can only be inserted into a table");
     }
-    Storage table = session.engine().storage(head.table().get().in(session.database()));
+    Storage table = session.storage(head.table().get());
     List<ColumnDefinition> all = Inserts.columns(table, head.columns());
     for (List<Template.Cell> row : cells) {
       if (row.size() != all.size()) {

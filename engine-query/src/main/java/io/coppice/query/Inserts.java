@@ -60,7 +60,7 @@ final class Inserts {
       return new InsertResult(
           intoFunction(insert, insert.function().get(), data), List.of(), 0, 0, 0);
     }
-    Storage table = context.engine().storage(insert.table().orElseThrow().in(context.database()));
+    Storage table = context.storage(insert.table().orElseThrow());
     List<ColumnDefinition> columns = columns(table, insert.columns());
     if (insert.source() instanceof Insert.Source.Rows rows) {
       return insert(table, columns, rows.query().body());
@@ -136,7 +136,7 @@ final class Inserts {
     }
     return table instanceof DistributedTable distributed
         ? distributed.insert(options, context.surroundings(), context.allocator())
-        : table.insert(settings);
+        : table.insert(settings).withOptions(options);
   }
 
   /** Whether the blocks are files of another server's spool, each with an id of its own. */

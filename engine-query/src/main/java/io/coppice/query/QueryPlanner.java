@@ -4,6 +4,7 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.DistributedTable;
+import io.coppice.engine.Storage;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -259,6 +260,10 @@ final class QueryPlanner {
             inside(name.table()).analyze(query, analysis),
             List.of(List.of(named.alias().orElse(name.table()))));
       }
+      Optional<Relation> scoped = PartlessRelations.inScope(context, named);
+      if (scoped.isPresent()) {
+        return scoped.get();
+      }
       InputTable input = name.database().isEmpty() ? context.inputs().get(name.table()) : null;
       if (input != null) {
         Optional<String> alias = named.alias().or(() -> Optional.of(name.table()));
@@ -274,8 +279,12 @@ final class QueryPlanner {
             of(context).analyze(InformationSchema.query(full), analysis),
             List.of(List.of(named.alias().orElse(name.table()))));
       }
-      if (context.engine().storage(full) instanceof DistributedTable distributed) {
+      Storage storage = context.engine().storage(full);
+      if (storage instanceof DistributedTable distributed) {
         return DistributedSource.of(distributed, named.alias());
+      }
+      if (storage.table().isEmpty()) {
+        return PartlessRelations.of(context, storage, named.alias(), analysis);
       }
       return new TableSource(context, context.engine().table(full), named.alias());
     }
@@ -343,6 +352,7 @@ final class QueryPlanner {
     return name.database().isEmpty()
             && (queries.containsKey(name.table()) || context.inputs().containsKey(name.table()))
         || full.database().orElseThrow().equals(SystemTables.DATABASE)
+        || context.scope().temporary().find(name).isPresent()
         || context.engine().findStorage(full).isPresent();
   }
 }

@@ -23,6 +23,7 @@ import io.coppice.language.statement.SetSettings;
 import io.coppice.language.statement.Show;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.SystemCommand;
+import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.UseDatabase;
 import io.coppice.language.text.ByteText;
 import io.coppice.parts.expression.Surroundings;
@@ -86,6 +87,7 @@ public final class Session {
   private volatile ReadProgress read = new ReadProgress(new Cancellation(), () -> {});
   private final SecureRandom random;
   private final Optional<Caller> client;
+  private TemporaryTables temporary = new TemporaryTables();
   private String database = "default";
   private boolean refusesChanges;
   private Optional<StagedSelect.Request> stage = Optional.empty();
@@ -102,9 +104,21 @@ public final class Session {
     this.random = random;
   }
 
-  /** A {@link #copy} for a server's client, to whom the files of this machine are refused. */
+  /**
+   * A {@link #copy} for a server's client, to whom the files of this machine are refused. It shares
+   * this session's temporary tables.
+   */
   public Session copyFor(Caller caller) {
-    return copyAs(Optional.of(caller));
+    Session copy = copyAs(Optional.of(caller));
+    copy.temporary = temporary;
+    return copy;
+  }
+
+  /**
+   * Frees the memory of the session's temporary tables, which otherwise last as the engine does.
+   */
+  public void dropTemporaryTables() {
+    temporary.dropAll();
   }
 
   /** Another session, which begins with the database and the settings that this one has now. */
@@ -362,7 +376,8 @@ public final class Session {
               sendsRows ? read : read.limitedBy(all),
               allocator,
               client,
-              client.map(Caller::distributedDepth).orElse(0));
+              client.map(Caller::distributedDepth).orElse(0),
+              TableScope.of(temporary));
       if (statement instanceof Query query && query.outfile().isPresent()
           || statement instanceof Insert insert && insert.infile().isPresent()) {
         context.requireFiles();
@@ -385,6 +400,11 @@ public final class Session {
         allocator.close();
       }
     }
+  }
+
+  /** A temporary table, or one of the catalog. */
+  Storage storage(TableName name) {
+    return temporary.find(name).orElseGet(() -> engine.storage(name.in(database)));
   }
 
   Engine engine() {
@@ -450,7 +470,14 @@ public final class Session {
   /** Carries out a statement that gives no rows; says what it wrote. */
   private QueryResult change(Statement statement, InsertData data, Context context)
       throws IOException {
+    Optional<QueryResult> ofTemporary = new TemporaryStatements(context).run(statement);
+    if (ofTemporary.isPresent()) {
+      return ofTemporary.get();
+    }
     new Safeguards(context).check(statement);
+    if (statement instanceof CreateTable create && create.view().isPresent()) {
+      return new ViewStatements(context).create(create);
+    }
     if (statement instanceof Insert insert) {
       return QueryResult.inserted(new Inserts(context).insert(insert, data));
     }

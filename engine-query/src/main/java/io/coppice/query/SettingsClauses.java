@@ -5,6 +5,7 @@ import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.CheckTable;
 import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.CreateTemporaryTable;
 import io.coppice.language.statement.DeleteRows;
 import io.coppice.language.statement.DescribeTable;
 import io.coppice.language.statement.Drop;
@@ -42,6 +43,9 @@ final class SettingsClauses {
     }
     if (statement instanceof OnCluster on) {
       return of(on.statement());
+    }
+    if (statement instanceof CreateTemporaryTable create) {
+      return of(create.table());
     }
     if (statement instanceof Explain explain) {
       return of(explain.statement());

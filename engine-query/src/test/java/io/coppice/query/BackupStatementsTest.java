@@ -373,7 +373,8 @@ class BackupStatementsTest {
     assertThat(sql("SELECT count() FROM e.`we ird/t`")).isEqualTo("5");
     assertThat(directory.resolve("again/metadata/f/v.sql"))
         .content()
-        .matches("CREATE VIEW f.v UUID '[-0-9a-f]+' \\(`k` UInt64\\) AS SELECT k FROM f.t");
+        .matches(
+            "CREATE VIEW f.v UUID '[-0-9a-f]+'\\s+\\(\\s*`k` UInt64\\s*\\)\\s+AS SELECT k\\s+FROM f.t");
   }
 
   @Test

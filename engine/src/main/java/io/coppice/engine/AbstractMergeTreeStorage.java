@@ -2,10 +2,10 @@ package io.coppice.engine;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.insert.InsertOptions;
 import io.coppice.engine.alter.Alteration;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.engine.alter.SessionZone;
-import io.coppice.engine.alter.ViewRules;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.language.expression.Literal;
@@ -122,6 +122,10 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
     return inserts;
   }
 
+  boolean feedsViews() {
+    return !context.tables().materializedViewsOf(name()).isEmpty();
+  }
+
   /** Makes the background pool look at this table soon. */
   void lookForWork() {
     context.resources().background().look(this);
@@ -166,6 +170,13 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
 
   @Override
   public TableInsert insert(InsertSettings settings) {
+    TableInsert insert = inserts.begin(settings);
+    ViewFeed.attach(insert, this, settings, context);
+    return insert;
+  }
+
+  @Override
+  public FeedingInsert insertAlone(InsertSettings settings, InsertOptions options) {
     return inserts.begin(settings);
   }
 
@@ -219,7 +230,7 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
   public void alter(Alter alter) throws IOException {
     table.refuseIfOpenedReadOnly("alter");
     TableProtection.checkAlter(table, alter);
-    ViewRules.check(name(), alter.commands(), context.tables().unserved());
+    context.tables().views().checkAlter(this, alter.commands());
     List<Alter.Command> definition = new ArrayList<>();
     List<Alter.Command> rows = new ArrayList<>();
     for (Alter.Command command : alter.commands()) {

@@ -91,7 +91,10 @@ final class AsyncInsertBatch {
   void write() {
     try {
       Optional<ReplicatedStorage> replica = key.table().storage().replicated();
-      if (key.deduplicate() && replica.isPresent() && replica.get().deduplicationWindow() > 0) {
+      if (key.deduplicate()
+          && replica.isPresent()
+          && replica.get().deduplicationWindow() > 0
+          && !replica.get().feedsViews()) {
         writeWithOwnIds(replica.get());
       } else if (key.deduplicate()) {
         entries.forEach(entry -> write(List.of(entry)));

@@ -74,7 +74,7 @@ final class BlockwiseInsert implements StorageInsert {
     if (table instanceof AbstractMergeTreeStorage mergeTree) {
       long window = mergeTree.deduplicationWindow();
       if (window == 0) {
-        return table.insert(settings);
+        return table.insert(settings).withOptions(options);
       }
       if (ids.tokens().size() > Math.max(1, window / WINDOW_SHARE)) {
         throw EngineException.of(
@@ -120,10 +120,32 @@ final class BlockwiseInsert implements StorageInsert {
   private void write() throws IOException {
     if (table instanceof DistributedTable next) {
       passOn(next);
+    } else if (!(table instanceof AbstractMergeTreeStorage mergeTree) || mergeTree.feedsViews()) {
+      insertEach();
     } else if (!blocks.isEmpty()) {
       commit(table.table().orElseThrow());
     }
     heldBytes = 0;
+  }
+
+  /** Views are deduplicated by the blocks of their source, so these share no parts. */
+  private void insertEach() throws IOException {
+    try {
+      for (AsyncInsertBatch.Entry entry : blocks) {
+        try (StorageInsert insert =
+            table.insert(settings).withOptions(options).ofColumns(columns)) {
+          entry.token().ifPresent(insert::withToken);
+          for (VectorSchemaRoot batch : entry.batches()) {
+            insert.add(batch, false);
+          }
+          InsertResult result = insert.finish();
+          rows += result.rows();
+          duplicateRows += result.duplicateRows();
+        }
+      }
+    } finally {
+      close();
+    }
   }
 
   private void commit(Table into) {

@@ -37,8 +37,15 @@ record CatalogListing(Catalog catalog, TableRegistry registry) implements Select
     catalog.requireDatabase(database);
     Set<String> unavailable =
         registry.unserved().stream().map(Unserved::name).collect(Collectors.toSet());
+    // The rows of an inner table are stored as those of its view.
+    Set<TableName> inner =
+        catalog.tables(database).stream()
+            .flatMap(table -> ViewStorage.innerName(table).stream())
+            .collect(Collectors.toSet());
     return Stream.concat(
-            catalog.tables(database).stream().map(TableEntry::name),
+            catalog.tables(database).stream()
+                .map(TableEntry::name)
+                .filter(name -> !inner.contains(name)),
             catalog.unservedTableNames().stream())
         .filter(name -> name.database().orElseThrow().equals(database))
         .filter(name -> registry.find(name).isPresent() || unavailable.contains(name.text()))

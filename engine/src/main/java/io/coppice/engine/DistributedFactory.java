@@ -49,9 +49,11 @@ final class DistributedFactory implements StorageFactory {
             .with(tableSettings(whole));
     DistributedDefinition definition = DistributedDefinition.of(complete, true);
     if (!create.attach()) {
+      Map<String, Literal> settings = new LinkedHashMap<>(allowing);
+      settings.remove(MergeTreeFactory.RESTORED);
       CreateCheck.check(
           TableDefinition.of(
-              DistributedDefinition.asMergeTree(complete).with(allowing), Profile.MODERN));
+              DistributedDefinition.asMergeTree(complete).with(settings), Profile.MODERN));
       definition.checkKey();
       refuseLoop(
           name, definition, context.resources().distribution().cluster(definition.cluster()));
@@ -59,7 +61,7 @@ final class DistributedFactory implements StorageFactory {
     return complete;
   }
 
-  private static void refuseMergeTreeClauses(CreateTable create) {
+  static void refuseMergeTreeClauses(CreateTable create) {
     if (create.orderBy().isPresent()
         || create.primaryKey().isPresent()
         || create.partitionBy().isPresent()
@@ -70,14 +72,14 @@ final class DistributedFactory implements StorageFactory {
         || create.columns().stream().anyMatch(column -> column.ttl().isPresent())) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "table %s: a Distributed table has no ORDER BY, PRIMARY KEY, PARTITION BY, SAMPLE BY, TTL,"
-              + " index or projection; they belong to the table on the shards",
-          create.table());
+          "table %s: engine %s has no ORDER BY, PRIMARY KEY, PARTITION BY, SAMPLE BY, TTL, index or projection; they belong to a MergeTree table",
+          create.table(),
+          create.engineName());
     }
   }
 
   /** Without what AS has copied from a MergeTree table. */
-  private static CreateTable withoutMergeTreeClauses(CreateTable create) {
+  static CreateTable withoutMergeTreeClauses(CreateTable create) {
     return new CreateTable(
         create.attach(),
         create.orReplace(),
@@ -85,7 +87,7 @@ final class DistributedFactory implements StorageFactory {
         create.database(),
         create.table(),
         create.uuid(),
-        create.columns().stream().map(DistributedFactory::withoutTtl).toList(),
+        create.columns().stream().map(Column::withoutTtl).toList(),
         List.of(),
         List.of(),
         create.constraints(),
@@ -98,18 +100,6 @@ final class DistributedFactory implements StorageFactory {
         create.settings(),
         create.comment(),
         Optional.empty());
-  }
-
-  private static Column withoutTtl(Column column) {
-    return new Column(
-        column.name(),
-        column.type(),
-        column.defaults(),
-        column.comment(),
-        column.codecs(),
-        column.statistics(),
-        Optional.empty(),
-        column.settings());
   }
 
   /** The SETTINGS clause may also hold settings of the statement, which are not stored. */

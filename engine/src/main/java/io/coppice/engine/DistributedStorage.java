@@ -11,7 +11,6 @@ import io.coppice.distributed.send.QueueStatus;
 import io.coppice.distributed.send.SendErrors;
 import io.coppice.distributed.send.Spool;
 import io.coppice.distributed.spool.SpoolDirectory;
-import io.coppice.engine.alter.ViewRules;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
@@ -24,6 +23,7 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings.Profile;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -144,6 +144,38 @@ final class DistributedStorage implements ManagedStorage, DistributedTable {
   @Override
   public StorageInsert insert(
       InsertOptions options, Surroundings surroundings, BufferAllocator allocator) {
+    if (context.tables().materializedViewsOf(name()).isEmpty()) {
+      return spooled(options, surroundings, allocator);
+    }
+    InsertSettings settings = ShardSettings.of(options.settings());
+    FeedingInsert insert =
+        new ForwardingInsert(
+            spooled(options, surroundings, allocator),
+            definition(),
+            settings,
+            surroundings,
+            allocator);
+    ViewFeed.attach(insert, this, settings, context);
+    options.token().ifPresent(insert::withToken);
+    return (options.deduplicates() ? insert : insert.withoutDeduplication()).withOptions(options);
+  }
+
+  @Override
+  public FeedingInsert insertAlone(InsertSettings settings, InsertOptions options) {
+    Map<String, Literal> all = new HashMap<>(ShardSettings.named(settings));
+    all.putAll(options.settings());
+    Surroundings surroundings = Surroundings.system().atThisMoment();
+    BufferAllocator allocator = context.resources().allocator();
+    return new ForwardingInsert(
+        spooled(new InsertOptions(all, options.user(), options.depth()), surroundings, allocator),
+        definition(),
+        settings,
+        surroundings,
+        allocator);
+  }
+
+  private StorageInsert spooled(
+      InsertOptions options, Surroundings surroundings, BufferAllocator allocator) {
     requireWritable("insert into");
     if (!ShardSettings.of(options.settings()).withoutViews()) {
       InsertPipeline.refuseViews(name(), context.tables());
@@ -203,7 +235,7 @@ final class DistributedStorage implements ManagedStorage, DistributedTable {
         throw unsupported(command.text());
       }
     }
-    ViewRules.check(name(), alter.commands(), context.tables().unserved());
+    context.tables().views().checkAlter(this, alter.commands());
     context
         .catalog()
         .change(

@@ -89,7 +89,7 @@ public final class Engine implements AutoCloseable {
     boolean opened = false;
     try {
       scratches = new ScratchDirectories(resources.disk(), config.readOnly());
-      registry = new TableRegistry(resources);
+      registry = new TableRegistry(this, resources);
       backups = new Backups(new EngineBackupHost(this, resources, registry));
       opened = true;
     } finally {
@@ -289,7 +289,7 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * A MergeTree table.
+   * A MergeTree table, or the inner table of a materialized view.
    *
    * @throws EngineException as {@link #storage} does; NOT_IMPLEMENTED if it has another engine
    */
@@ -303,7 +303,7 @@ public final class Engine implements AutoCloseable {
 
   /** A MergeTree table, if there is an open one of this name. */
   public Optional<Table> findTable(TableName name) {
-    return findStorage(name).flatMap(Storage::table);
+    return registry.find(name).map(TableRegistry::holder).flatMap(Storage::table);
   }
 
   /**
@@ -395,7 +395,7 @@ public final class Engine implements AutoCloseable {
    *     {@code allow_suspicious_codecs}
    */
   public Table createTable(CreateTable create, Map<String, Literal> allowing) {
-    if (registry.isDistributed(create)) {
+    if (!registry.hasParts(create)) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_STORAGE,
           "table %s would be no MergeTree table; create it with createStorage",
@@ -404,7 +404,7 @@ public final class Engine implements AutoCloseable {
     return table(created(create, allowing));
   }
 
-  /** Makes a table of any engine from the text of a CREATE TABLE. */
+  /** Makes a table of any engine, or a view, from the text of its CREATE statement. */
   public Storage createStorage(String createTable) {
     return createStorage(parsed(createTable), Map.of());
   }
@@ -416,9 +416,17 @@ public final class Engine implements AutoCloseable {
 
   private ManagedStorage created(CreateTable create, Map<String, Literal> allowing) {
     refuseIfReadOnly("create table " + inDefault(create.name()).text());
+    if (create.view().isPresent()) {
+      return registry.create(registry.views().complete(create), allowing);
+    }
     return create.source().orElse(null) instanceof CreateTable.Source.Like like && like.withRows()
         ? TableClone.create(this, registry, create, like.table(), allowing)
         : registry.create(create, allowing);
+  }
+
+  /** Makes a table of a session, which the caller closes. Internal. */
+  public TemporaryTable createTemporary(CreateTable create, Map<String, Literal> allowing) {
+    return registry.createTemporary(create, allowing);
   }
 
   /**

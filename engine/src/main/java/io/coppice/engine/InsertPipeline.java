@@ -101,17 +101,18 @@ final class InsertPipeline {
     }
   }
 
-  /** Throws if materialized views are to get the rows of a table. */
+  /** Throws if materialized views that cannot run here are to get the rows of a table. */
   static void refuseViews(TableName table, TableRegistry tables) {
     List<String> views = tables.viewsFedBy(table);
     if (!views.isEmpty()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "insert into %s: its rows must also go into %s, a materialized view, which is not supported"
-              + " here; insert through ClickHouse, or leave the view without them by"
-              + " materialized_views_ignore_errors = 1",
+          "insert into %s: its rows must also go into %s, a materialized view, which cannot run here; %s, or leave the view without them by materialized_views_ignore_errors = 1",
           table.text(),
-          String.join(", ", views));
+          String.join(", ", views),
+          tables.views().runnable()
+              ? "insert through ClickHouse"
+              : "put engine-query on the class path");
     }
   }
 

@@ -12,8 +12,8 @@ import java.util.OptionalLong;
  * @param partitions of how many partitions the rows of a block may be
  * @param partsToDelay {@code parts_to_delay_insert}, instead of the table's
  * @param partsToThrow {@code parts_to_throw_insert}, instead of the table's
- * @param withoutViews whether rows go into a table although materialized views are to get them too,
- *     which they do not here: {@code materialized_views_ignore_errors}
+ * @param withoutViews whether rows go into a table although one of its materialized views fails or
+ *     cannot run here: {@code materialized_views_ignore_errors}
  * @param folding whether rows with equal keys are folded at once as merges of the table would do
  *     it: {@code optimize_on_insert}
  * @param replicated the quorum and the kind of ids, if the table is replicated
@@ -61,7 +61,7 @@ public record InsertSettings(
         blocks, partitions, toDelay, toThrow, withoutViews, folding, replicated);
   }
 
-  /** Whether rows go into a table although materialized views are to get them too. */
+  /** Whether rows go into a table although one of its materialized views does not get them. */
   public InsertSettings withoutViews(boolean without) {
     return new InsertSettings(
         blocks, partitions, partsToDelay, partsToThrow, without, folding, replicated);

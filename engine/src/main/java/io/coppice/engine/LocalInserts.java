@@ -21,6 +21,9 @@ final class LocalInserts {
   /** One insert of so many writes all its files, so that a damaged file breaks few parts. */
   private static final int MOST_SHARERS = 64;
 
+  /** How many blocks of materialized views a table remembers that deduplicates nothing else. */
+  static final long VIEW_WINDOW = 10_000;
+
   private final TableState table;
   private final PartSet parts;
   private final Runnable afterCommit;
@@ -37,7 +40,12 @@ final class LocalInserts {
     this.table = table;
     this.parts = table.partSet();
     this.afterCommit = afterCommit;
-    this.deduplication = new DeduplicationLog(table.directory(), deduplicationWindow());
+    this.deduplication = new DeduplicationLog(table.directory(), remembered());
+  }
+
+  private long remembered() {
+    long window = deduplicationWindow();
+    return window > 0 ? window : VIEW_WINDOW;
   }
 
   long deduplicationWindow() {
@@ -51,18 +59,20 @@ final class LocalInserts {
    * @param known the last mutation when the rows' definition was taken: what has changed the
    *     definition since changes them too
    */
-  List<PartName> commit(
+  TableInsert.Committed commit(
       String temporary, List<WrittenPart> written, List<String> blocks, long known)
       throws IOException {
     if (blocks.isEmpty()) {
-      return commit(temporary, written, List.of(), known, false);
+      return new TableInsert.Committed(
+          commit(temporary, written, List.of(), known, false), List.of(), 0);
     }
     synchronized (deduplication) {
-      deduplication.window(deduplicationWindow());
+      deduplication.window(remembered());
+      List<Optional<PartName>> earlier = blocks.stream().map(deduplication::find).toList();
       List<WrittenPart> fresh = new ArrayList<>();
       List<String> freshBlocks = new ArrayList<>();
       for (int i = 0; i < written.size(); i++) {
-        if (deduplication.find(blocks.get(i)).isPresent() || freshBlocks.contains(blocks.get(i))) {
+        if (earlier.get(i).isPresent() || freshBlocks.contains(blocks.get(i))) {
           table.nextBlock(); // as ClickHouse, which finds out with a number in its hand
         } else {
           fresh.add(written.get(i));
@@ -71,12 +81,17 @@ final class LocalInserts {
       }
       List<PartName> names = commit(temporary, fresh, freshBlocks, known, true);
       List<PartName> all = new ArrayList<>();
+      List<String> holders = new ArrayList<>();
       int next = 0;
       for (WrittenPart part : written) {
         boolean taken = next < fresh.size() && fresh.get(next).equals(part);
+        holders.add(
+            taken
+                ? names.get(next).text()
+                : earlier.get(all.size()).map(PartName::text).orElse(""));
         all.add(taken ? names.get(next++) : null);
       }
-      return all;
+      return new TableInsert.Committed(all, holders, 0);
     }
   }
 

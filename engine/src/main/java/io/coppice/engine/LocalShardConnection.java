@@ -65,7 +65,7 @@ final class LocalShardConnection implements ShardConnection {
     BufferAllocator allocator = distribution.services().allocator();
     return (table instanceof DistributedTable next
             ? next.insert(options, Surroundings.system().atThisMoment(), allocator)
-            : table.insert(settings))
+            : table.insert(settings).withOptions(options))
         .withoutDeduplication();
   }
 

@@ -2,6 +2,7 @@ package io.coppice.engine;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.insert.InsertOptions;
 import io.coppice.engine.background.WorkSource;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.language.expression.Literal;
@@ -22,6 +23,11 @@ import java.util.Optional;
 interface ManagedStorage extends Storage, WorkSource {
 
   // Statements. The engine has checked that it may write. No lock is held.
+
+  /** Begins an insert that feeds no view yet; {@link ViewFeed} adds them. */
+  default FeedingInsert insertAlone(InsertSettings settings, InsertOptions options) {
+    throw unsupported("INSERT");
+  }
 
   void alter(Alter alter) throws IOException;
 
@@ -46,7 +52,7 @@ interface ManagedStorage extends Storage, WorkSource {
         ErrorCode.NOT_IMPLEMENTED,
         "table %s has engine %s, which does not support %s",
         name().text(),
-        create().engine().orElseThrow().name(),
+        create().engineName(),
         what);
   }
 

@@ -9,8 +9,8 @@ import io.coppice.engine.store.Mutations.Mutation;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
-import io.coppice.parts.name.PartName;
 import io.coppice.parts.write.PartBuilder;
+import io.coppice.parts.write.WrittenPart;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -74,15 +74,29 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
   @Override
   public TableInsert.Commit commit(
       String temporary, TableState.Present begun, InsertSettings settings) {
-    return (written, blocks) -> {
-      List<PartName> names =
-          localInserts.commit(temporary, written, blocks.ids(), begun.lastMutation());
-      if (inserts().underWay() > 1
-          && blocks.ownFiles()
-          && begun.definition().settings().fsyncAfterInsert()) {
-        localInserts.offer(names, begun.lastMutation());
+    return new TableInsert.Commit() {
+      @Override
+      public TableInsert.Committed run(List<WrittenPart> written, TableInsert.Blocks blocks)
+          throws IOException {
+        TableInsert.Committed committed =
+            localInserts.commit(temporary, written, blocks.ids(), begun.lastMutation());
+        if (inserts().underWay() > 1
+            && blocks.ownFiles()
+            && begun.definition().settings().fsyncAfterInsert()) {
+          localInserts.offer(committed.parts(), begun.lastMutation());
+        }
+        return committed;
       }
-      return new TableInsert.Committed(names, 0);
+
+      @Override
+      public Optional<JointCommits.Staged> staged(List<WrittenPart> written) {
+        return Optional.of(
+            new JointCommits.Staged(
+                table.uuid(),
+                begun.lastMutation(),
+                LocalInserts.prefix(temporary),
+                written.stream().map(WrittenPart::name).toList()));
+      }
     };
   }
 

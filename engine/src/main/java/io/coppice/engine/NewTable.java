@@ -94,7 +94,7 @@ final class NewTable {
   }
 
   /** The columns with their types, a Nested as the arrays that it is stored as. */
-  private static List<Column> columns(CreateTable create) {
+  static List<Column> columns(CreateTable create) {
     Map<String, DataType> schema = types(create);
     List<Column> columns = new ArrayList<>();
     for (Column column : create.columns()) {

@@ -56,13 +56,25 @@ public final class PartImport implements AutoCloseable {
   private boolean ended;
 
   PartImport(AbstractMergeTreeStorage storage, InsertSettings settings) {
-    storage.inserts().admit(settings);
+    admit(storage, settings);
     storage.inserts().waitForParts(settings);
     this.storage = storage;
     this.table = storage.state();
     this.begun = table.present();
     this.settings = settings;
     this.temporary = table.temporary();
+  }
+
+  private static void admit(AbstractMergeTreeStorage storage, InsertSettings settings) {
+    storage.inserts().admit(settings);
+    List<ViewStorage> views = storage.context.tables().materializedViewsOf(storage.name());
+    if (!views.isEmpty() && !settings.withoutViews()) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "can't import parts into %s: the materialized view %s would not get their rows; insert the rows instead",
+          storage.name().text(),
+          views.get(0).name().text());
+    }
   }
 
   /** How the parts are to be built, so that the table and all its replicas read them. */
@@ -227,7 +239,7 @@ public final class PartImport implements AutoCloseable {
   private void end() {
     Check.argument(!ended, "the import has ended");
     ended = true;
-    storage.inserts().admit(settings);
+    admit(storage, settings);
     if (!table.entry().create().equals(begun.entry().create())) {
       throw EngineException.of(
           ErrorCode.ABORTED,
@@ -249,7 +261,7 @@ public final class PartImport implements AutoCloseable {
       local.deleteDropped();
     }
     local.start();
-    return result(new TableInsert.Committed(names, 0));
+    return result(new TableInsert.Committed(names, List.of(), 0));
   }
 
   private InsertResult replicate(Optional<String> token) throws IOException {

@@ -215,6 +215,14 @@ final class ReplicatedStorage extends AbstractMergeTreeStorage implements Replic
     InsertCommit.Result result = new InsertCommit(protocol.tenures(), asked).run(parts);
     return new TableInsert.Committed(
         result.outcomes().stream().map(outcome -> outcome.part().orElse(null)).toList(),
+        result.outcomes().stream()
+            .map(
+                outcome ->
+                    outcome
+                        .part()
+                        .map(PartName::text)
+                        .orElseGet(() -> outcome.known().values().stream().findFirst().orElse("")))
+            .toList(),
         result.roundTrips());
   }
 

@@ -1,5 +1,6 @@
 package io.coppice.engine;
 
+import io.coppice.distributed.insert.InsertOptions;
 import java.io.IOException;
 import java.util.List;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -28,6 +29,11 @@ public interface StorageInsert extends AutoCloseable {
 
   /** Accepts rows that the table has accepted before. Call it before the first batch. */
   StorageInsert withoutDeduplication();
+
+  /** Tells what a statement asks of the Distributed tables that views lead to. Internal. */
+  default StorageInsert withOptions(InsertOptions options) {
+    return this;
+  }
 
   /** Commits all rows. */
   InsertResult finish() throws IOException;

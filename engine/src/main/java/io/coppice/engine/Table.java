@@ -149,8 +149,9 @@ public final class Table {
    * Begins an insert of any number of batches, which the caller closes. It waits first when the
    * table has many parts.
    *
-   * @throws EngineException TOO_MANY_PARTS when it has too many; NOT_IMPLEMENTED when materialized
-   *     views are to get its rows, and the settings do not say to leave them without
+   * @throws EngineException TOO_MANY_PARTS when it has too many; NOT_IMPLEMENTED when it feeds a
+   *     materialized view that cannot run here, and the settings do not say to leave that without
+   *     rows
    */
   public TableInsert insert(InsertSettings settings) {
     return storage.insert(settings);

@@ -10,9 +10,11 @@ import io.coppice.coordination.Znode;
 import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.DatabaseEntry;
 import io.coppice.engine.catalog.Layout;
+import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.CreateDatabase;
+import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.name.PartName;
@@ -39,6 +41,7 @@ record TableBackups(TableRegistry registry, EngineResources resources) implement
             () ->
                 select(elements).tables().stream()
                     .flatMap(item -> registry.find(item.name()).stream())
+                    .map(TableRegistry::holder)
                     .toList());
   }
 
@@ -106,6 +109,7 @@ record TableBackups(TableRegistry registry, EngineResources resources) implement
     private final Map<String, CreateDatabase> databases = new HashMap<>();
     private final Map<TableName, TableSnapshot> tables = new LinkedHashMap<>();
     private final Map<TableName, TableCopy> definitions = new HashMap<>();
+    private final Map<TableName, TableEntry> owners = new HashMap<>();
     private final Map<TableName, String> places = new HashMap<>();
     private Optional<String> unsynced = Optional.empty();
     private Selection selection;
@@ -134,6 +138,19 @@ record TableBackups(TableRegistry registry, EngineResources resources) implement
         Optional<String> text = catalog.unservedText(item.name());
         Optional<ManagedStorage> storage =
             text.isPresent() ? Optional.empty() : Optional.of(registry.storage(item.name()));
+        if (storage.orElse(null) instanceof ViewStorage view
+            && ViewStorage.innerName(view.entry()).isPresent()) {
+          owners.put(item.name(), view.entry());
+          storage = Optional.of(registry.storage(view.target().orElseThrow()));
+        }
+        if (withData
+            && storage.orElse(null) instanceof MemoryStorage memory
+            && memory.rowCount() > 0) {
+          throw EngineException.of(
+              ErrorCode.CANNOT_BACKUP_TABLE,
+              "the rows of the Memory table %s cannot be backed up; leave it out with EXCEPT TABLES",
+              item.name().text());
+        }
         if (storage.flatMap(Storage::table).isPresent()) {
           takeParts(item, TableRegistry.mergeTree(storage.get()), withData);
         } else if (item.partitions().isEmpty()) {
@@ -237,9 +254,23 @@ record TableBackups(TableRegistry registry, EngineResources resources) implement
 
     @Override
     public TableCopy table(TableName name) throws IOException {
-      return tables.containsKey(name)
-          ? tables.get(name).copy(places.getOrDefault(name, ""))
-          : definitions.get(name);
+      TableCopy copy =
+          tables.containsKey(name)
+              ? tables.get(name).copy(places.getOrDefault(name, ""))
+              : definitions.get(name);
+      TableEntry view = owners.get(name);
+      if (view == null) {
+        return copy;
+      }
+      // The inner table's own definition is the one that its parts match.
+      CreateTable create =
+          copy.create()
+              .orElseThrow()
+              .named(false, name, view.create().uuid())
+              .withComment(view.create().comment())
+              .from(view.create().source());
+      return new TableCopy(
+          Optional.of(create), "", copy.replicaOf(), copy.parts(), copy.mutations());
     }
 
     @Override

@@ -4,13 +4,16 @@ import io.coppice.base.disk.Disk;
 import io.coppice.base.hash.Hash128;
 import io.coppice.base.hash.SipHash;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.write.GatheredBlock;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.WrittenPart;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.dictionary.DictionaryProvider;
 
@@ -22,7 +25,7 @@ import org.apache.arrow.vector.dictionary.DictionaryProvider;
  * <p>Confined to one thread; whoever began it closes it. Closing without {@link #finish} leaves
  * nothing behind.
  */
-public final class TableInsert implements StorageInsert {
+public final class TableInsert extends FeedingInsert implements StorageInsert {
   private final Disk directory;
   private final String temporary;
   private final Commit commit;
@@ -31,11 +34,19 @@ public final class TableInsert implements StorageInsert {
   private final EngineStatistics statistics;
   private boolean deduplicated;
   private Optional<String> token = Optional.empty();
+  private Map<String, String> sourceHolders = Map.of();
+  private List<String> holders = List.of();
+  private boolean built;
   private boolean closed;
 
   /** Puts parts that were written into the table. */
   interface Commit {
     Committed run(List<WrittenPart> written, Blocks blocks) throws IOException;
+
+    /** Where parts lie that the commit only has to rename; empty for a replicated table. */
+    default Optional<JointCommits.Staged> staged(List<WrittenPart> written) {
+      return Optional.empty();
+    }
   }
 
   /**
@@ -52,8 +63,10 @@ public final class TableInsert implements StorageInsert {
    * What became of parts.
    *
    * @param parts how each is called in the table, null for a duplicate
+   * @param holders for each, the part that has its rows, now or since an earlier insert; none if
+   *     the insert does not deduplicate
    */
-  record Committed(List<PartName> parts, int roundTrips) {
+  record Committed(List<PartName> parts, List<String> holders, int roundTrips) {
     /** Sums up what became of these parts, and adds it to the statistics. */
     InsertResult counted(List<WrittenPart> written, EngineStatistics statistics) {
       List<PartName> taken = new ArrayList<>();
@@ -131,13 +144,71 @@ public final class TableInsert implements StorageInsert {
     return commit();
   }
 
-  /** Writes the last parts; nothing of the insert is in the table when this fails. */
-  void prepare() throws IOException {
-    builder.finish();
+  @Override
+  void observe(GatheredBlock.Observer observer) {
+    builder.observing(observer);
   }
 
-  /** Puts what is prepared into the table. */
-  InsertResult commit() throws IOException {
+  @Override
+  Repeat repeat() {
+    return deduplicated ? Repeat.DROPPED : Repeat.TAKEN;
+  }
+
+  @Override
+  Optional<String> token() {
+    return token;
+  }
+
+  @Override
+  void identify(String text) {
+    deduplicated = true;
+    builder.hashingBlocks(List.of()); // for the numbers of the blocks
+    token = Optional.of(text);
+  }
+
+  @Override
+  void identify(Map<String, String> given) {
+    sourceHolders = given;
+  }
+
+  @Override
+  Map<String, String> holders(long block) {
+    Map<String, String> byPartition = new TreeMap<>();
+    List<WrittenPart> written = builder.written();
+    List<PartBuilder.Block> blocks = builder.blocks();
+    for (int i = 0; i < holders.size(); i++) {
+      if (blocks.get(i).number() == block) {
+        byPartition.put(written.get(i).name().partition(), holders.get(i));
+      }
+    }
+    return byPartition;
+  }
+
+  @Override
+  boolean local() {
+    return !deduplicated && commit.staged(List.of()).isPresent();
+  }
+
+  @Override
+  Optional<JointCommits.Staged> staged() {
+    return commit.staged(builder.written()).filter(staged -> !staged.parts().isEmpty());
+  }
+
+  @Override
+  void prepareOwn() throws IOException {
+    builder.finish();
+    closeBuilder();
+  }
+
+  private void closeBuilder() {
+    if (!built) {
+      built = true;
+      builder.close();
+    }
+  }
+
+  @Override
+  InsertResult commitOwn() throws IOException {
     List<WrittenPart> written = builder.written();
     Committed committed =
         commit.run(
@@ -145,8 +216,9 @@ public final class TableInsert implements StorageInsert {
             new Blocks(
                 deduplicated ? blockIds(written) : List.of(),
                 builder.blocks(),
-                token,
+                token.map(text -> sourceHolders.isEmpty() ? text : text + sourceHolders),
                 !builder.reuses()));
+    holders = deduplicated ? committed.holders() : List.of();
     return committed.counted(written, statistics);
   }
 
@@ -154,9 +226,21 @@ public final class TableInsert implements StorageInsert {
   private List<String> blockIds(List<WrittenPart> written) {
     List<String> ids = new ArrayList<>();
     for (int i = 0; i < written.size(); i++) {
-      ids.add(blockId(written.get(i).name().partition(), builder.blocks().get(i), token));
+      String partition = written.get(i).name().partition();
+      ids.add(
+          blockId(partition, builder.blocks().get(i), token.map(text -> text + origin(partition))));
     }
     return ids;
+  }
+
+  /**
+   * The parts that a view's rows have come from. Where the source has the same partition, only its
+   * part counts, so that inserting a block again refills a partition that was dropped from both.
+   */
+  private String origin(String partition) {
+    return sourceHolders.isEmpty()
+        ? ""
+        : sourceHolders.getOrDefault(partition, sourceHolders.toString());
   }
 
   /** The id of the rows that a block has for a partition. */
@@ -204,8 +288,13 @@ public final class TableInsert implements StorageInsert {
       return;
     }
     closed = true;
+    closeAll();
+  }
+
+  @Override
+  void closeOwn() throws IOException {
     try {
-      builder.close();
+      closeBuilder();
       builder.deleteStaged();
       directory.deleteRecursively(temporary);
     } finally {

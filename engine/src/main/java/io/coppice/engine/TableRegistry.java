@@ -12,16 +12,21 @@ import io.coppice.engine.catalog.Unserved;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.Definition;
 import io.coppice.language.statement.TableName;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 /**
  * The open tables of an engine, and the statements that create, drop, attach and rename databases
@@ -33,6 +38,9 @@ final class TableRegistry {
   private final Disk disk;
   private final CatalogLock lock;
   private final StorageContext context;
+  private final ViewDefinitions views;
+  private final JointCommits jointCommits;
+  private final Set<MemoryStorage> temporary = ConcurrentHashMap.newKeySet();
 
   /** The first one that supports an engine is used. */
   private final List<StorageFactory> factories;
@@ -50,11 +58,13 @@ final class TableRegistry {
    *
    * @param databases in the order of their names
    * @param tables that are served, by database and name
+   * @param fed the materialized views of each source
    */
   private record View(
       List<DatabaseEntry> databases,
       Map<TableName, ManagedStorage> tables,
-      List<Unserved> unserved) {
+      List<Unserved> unserved,
+      Map<TableName, List<ViewStorage>> fed) {
 
     boolean has(String database) {
       return databases.stream().anyMatch(entry -> entry.name().equals(database));
@@ -66,17 +76,27 @@ final class TableRegistry {
   }
 
   /** Reads the catalog and opens the tables. Their background work begins with {@link #start}. */
-  TableRegistry(EngineResources resources) throws IOException {
+  TableRegistry(Engine engine, EngineResources resources) throws IOException {
     EngineConfig config = resources.config();
     disk = resources.disk();
-    factories = List.of(new ReplicatedFactory(), new MergeTreeFactory(), new DistributedFactory());
+    factories =
+        List.of(
+            new ReplicatedFactory(),
+            new MergeTreeFactory(),
+            new DistributedFactory(),
+            new PartlessFactory());
     catalog =
         Catalog.load(
             disk,
             config.path().map(Links::below).orElse(Links.NONE),
             config.uuids(),
             config.readOnly(),
-            engine -> factory(engine).isPresent());
+            name -> factory(name).isPresent());
+    views = new ViewDefinitions(engine, this);
+    jointCommits = new JointCommits(disk, config.durability() == Durability.DURABLE);
+    if (!config.readOnly()) {
+      jointCommits.recover();
+    }
     lock = new CatalogLock(catalog, this::publish);
     context = new StorageContext(resources, lock, this);
     catalog.databases().forEach(this::openTables);
@@ -92,6 +112,14 @@ final class TableRegistry {
     return lock;
   }
 
+  ViewDefinitions views() {
+    return views;
+  }
+
+  JointCommits jointCommits() {
+    return jointCommits;
+  }
+
   private Optional<StorageFactory> factory(String engine) {
     return factories.stream().filter(factory -> factory.supports(engine)).findFirst();
   }
@@ -100,7 +128,10 @@ final class TableRegistry {
    * For a missing or unknown engine it is the MergeTree factory, which has the default and the
    * error.
    */
-  private StorageFactory factory(CreateTable create) {
+  StorageFactory factory(CreateTable create) {
+    if (create.view().isPresent()) {
+      return new PartlessFactory();
+    }
     return create
         .engine()
         .or(
@@ -112,8 +143,9 @@ final class TableRegistry {
         .orElseGet(MergeTreeFactory::new);
   }
 
-  boolean isDistributed(CreateTable create) {
-    return factory(create) instanceof DistributedFactory;
+  /** Whether a new table would be a MergeTree table. */
+  boolean hasParts(CreateTable create) {
+    return factory(create) instanceof MergeTreeFactory;
   }
 
   private void openTables(DatabaseEntry database) {
@@ -143,10 +175,10 @@ final class TableRegistry {
     return factory(entry.create()).open(entry, disk.within(Layout.store(entry.uuid())), context);
   }
 
-  /** Registers an open table; returns the one that had its name, or null. */
-  private ManagedStorage serve(TableName name, ManagedStorage table) {
+  /** Registers an open table. */
+  private void serve(TableName name, ManagedStorage table) {
     lock.afterwards(table::awaitStart);
-    return tables.put(name, table);
+    tables.put(name, table);
   }
 
   /** Closes a table whose files stay. */
@@ -196,17 +228,45 @@ final class TableRegistry {
       }
     }
     List<Unserved> unserved = new ArrayList<>(catalog.unserved());
-    broken.forEach((name, reason) -> unserved.add(new Unserved(name.text(), reason)));
+    broken.forEach((name, reason) -> unserved.add(broken(name, reason)));
+    Map<TableName, List<ViewStorage>> fed = new HashMap<>();
+    for (ManagedStorage table : served.values()) {
+      if (table instanceof ViewStorage one && one.source().isPresent()) {
+        fed.computeIfAbsent(one.source().get(), any -> new ArrayList<>()).add(one);
+      }
+    }
     view =
         new View(
-            databases, Collections.unmodifiableMap(served), Collections.unmodifiableList(unserved));
+            databases,
+            Collections.unmodifiableMap(served),
+            Collections.unmodifiableList(unserved),
+            fed);
+  }
+
+  private Unserved broken(TableName name, String reason) {
+    Optional<TableEntry> entry = catalog.table(name);
+    return new Unserved(
+        name.text(),
+        reason,
+        entry.flatMap(ViewStorage::sourceOf),
+        entry.flatMap(one -> one.create().view()).map(one -> one.body().text(0)).orElse(""));
+  }
+
+  /** The open materialized views whose source is a table, by name. */
+  List<ViewStorage> materializedViewsOf(TableName table) {
+    View now = view;
+    return now == null ? List.of() : now.fed().getOrDefault(table, List.of());
   }
 
   /** The materialized views that are to get the new rows of a table, and do not here. */
   List<String> viewsFedBy(TableName table) {
-    return now().unserved().stream()
-        .filter(each -> each.fedBy().equals(Optional.of(table)))
-        .map(Unserved::name)
+    return Stream.concat(
+            now().unserved().stream()
+                .filter(each -> each.fedBy().equals(Optional.of(table)))
+                .map(Unserved::name),
+            materializedViewsOf(table).stream()
+                .filter(any -> !views.runnable())
+                .map(each -> each.name().text()))
         .toList();
   }
 
@@ -245,13 +305,23 @@ final class TableRegistry {
     return Optional.ofNullable(now.tables().get(full));
   }
 
+  /** As {@link #find}, but the database need not exist. */
+  Optional<ManagedStorage> findAnywhere(TableName name) {
+    return Optional.ofNullable(now().tables().get(inDefault(name)));
+  }
+
+  /** The table that holds the rows of a name: itself, or the inner table of a view. */
+  static ManagedStorage holder(ManagedStorage storage) {
+    return storage instanceof ViewStorage view ? view.inner().orElse(storage) : storage;
+  }
+
   /** A table that must be of a MergeTree engine. */
   AbstractMergeTreeStorage mergeTree(TableName name) {
     return mergeTree(storage(name));
   }
 
   static AbstractMergeTreeStorage mergeTree(ManagedStorage storage) {
-    return storage
+    return holder(storage)
         .table()
         .orElseThrow(() -> storage.unsupported("this operation: it needs a MergeTree table"))
         .storage();
@@ -359,15 +429,44 @@ final class TableRegistry {
     if (planned.isEmpty()) {
       return storage(name);
     }
-    TableEntry entry = planned.get();
-    CreateTable complete =
-        create.attach() ? entry.create() : factory(entry.create()).register(entry, context);
+    List<TableEntry> entries = new ArrayList<>();
+    if (!create.attach()) {
+      ViewStorage.innerTable(planned.get()).ifPresent(entries::add);
+    }
+    entries.add(planned.get());
+    if (!create.attach()) {
+      entries.replaceAll(
+          entry ->
+              new TableEntry(
+                  entry.name(),
+                  entry.uuid(),
+                  factory(entry.create()).register(entry, context),
+                  false));
+    }
     return lock.changed(
-        what,
-        () ->
-            wanted(create, name)
-                ? made(name, entry.uuid(), complete, create.attach())
-                : storage(name));
+        what, () -> wanted(create, name) ? made(name, entries, create.attach()) : storage(name));
+  }
+
+  /** Creates a Memory table outside the catalog. */
+  TemporaryTable createTemporary(CreateTable create, Map<String, Literal> allowing) {
+    Definition engine = create.engine().orElse(new Definition(PartlessFactory.MEMORY, List.of()));
+    if (!engine.name().equals(PartlessFactory.MEMORY)) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "temporary table %s: engine %s is not supported, only Memory",
+          create.table(),
+          engine.name());
+    }
+    TableName name = TableName.of(create.table());
+    CreateTable complete =
+        new PartlessFactory().define(create.with(engine), name, allowing, context);
+    MemoryStorage made =
+        new MemoryStorage(
+            new TableEntry(name, context.resources().config().uuids().get(), complete, false),
+            context);
+    temporary.add(made);
+    requireOpen();
+    return new TemporaryTable(made, () -> temporary.remove(made));
   }
 
   /** Whether a table is to be made; false if it is there and may be. */
@@ -408,28 +507,57 @@ final class TableRegistry {
           name.text());
     }
     return new TableEntry(
-        name, create.uuid().map(UUID::fromString).orElseGet(catalog::newUuid), complete, false);
+        name,
+        create.uuid().or(complete::uuid).map(UUID::fromString).orElseGet(catalog::newUuid),
+        complete,
+        false);
   }
 
-  private ManagedStorage made(TableName name, UUID uuid, CreateTable complete, boolean attach)
+  /** Opens and stores a table, or a view after its inner table, in place of what has the name. */
+  private ManagedStorage made(TableName name, List<TableEntry> entries, boolean attach)
       throws IOException {
-    Optional<TableEntry> old = catalog.table(name);
-    boolean fresh = catalog.prepareTable(uuid, attach);
-    ManagedStorage made;
+    List<TableEntry> old = catalog.table(name).map(this::withInner).orElse(List.of());
+    List<ManagedStorage> made = new ArrayList<>();
+    List<UUID> fresh = new ArrayList<>();
     try {
-      made = opened(new TableEntry(name, uuid, complete, false));
+      for (TableEntry entry : entries) {
+        if (!entry.name().equals(name) && catalog.table(entry.name()).isPresent()) {
+          throw EngineException.of(
+              ErrorCode.TABLE_ALREADY_EXISTS, "table %s already exists", entry.name().text());
+        }
+        if (catalog.prepareTable(entry.uuid(), attach)) {
+          fresh.add(entry.uuid());
+        }
+        made.add(opened(entry));
+      }
     } catch (Throwable e) {
-      if (fresh) {
+      made.forEach(table -> detach(table, "could not be created"));
+      for (UUID uuid : fresh) {
         disk.deleteRecursively(Layout.store(uuid));
       }
       throw e;
     }
-    made.become(catalog.createTable(name, uuid, complete));
-    ManagedStorage replaced = serve(name, made);
-    if (old.isPresent()) {
-      retire(replaced, old.get(), "was replaced");
+    catalog.change(old, entries);
+    List<ManagedStorage> replaced = new ArrayList<>();
+    for (TableEntry entry : old) {
+      broken.remove(entry.name());
+      replaced.add(tables.remove(entry.name()));
     }
-    return made;
+    for (int i = 0; i < entries.size(); i++) {
+      made.get(i).become(catalog.table(entries.get(i).name()).orElseThrow());
+      serve(entries.get(i).name(), made.get(i));
+    }
+    for (int i = 0; i < old.size(); i++) {
+      retire(replaced.get(i), old.get(i), "was replaced");
+    }
+    return tables.get(name);
+  }
+
+  /** A table, or a view and its inner table. */
+  private List<TableEntry> withInner(TableEntry entry) {
+    return Stream.concat(
+            Stream.of(entry), ViewStorage.innerName(entry).flatMap(catalog::table).stream())
+        .toList();
   }
 
   void dropTable(TableName name, boolean ifExists, boolean ifEmpty) {
@@ -464,8 +592,11 @@ final class TableRegistry {
   }
 
   private void drop(TableEntry entry) throws IOException {
-    catalog.dropTable(entry);
-    forget(entry);
+    List<TableEntry> all = withInner(entry);
+    catalog.change(all, List.of());
+    for (TableEntry one : all) {
+      forget(one);
+    }
   }
 
   private void forget(TableEntry entry) throws IOException {
@@ -537,11 +668,28 @@ final class TableRegistry {
         });
   }
 
-  void move(List<Catalog.Move> moves) {
-    List<TableName> sources = moves.stream().map(Catalog.Move::from).toList();
+  /** Inner tables follow their views into another database. */
+  private List<Catalog.Move> withInnerTables(List<Catalog.Move> asked) {
+    List<Catalog.Move> moves = new ArrayList<>(asked);
+    for (Catalog.Move move : asked) {
+      catalog
+          .table(move.from())
+          .flatMap(ViewStorage::innerName)
+          .filter(inner -> !inner.database().equals(move.to().database()))
+          .ifPresent(
+              inner ->
+                  moves.add(
+                      new Catalog.Move(inner, new TableName(move.to().database(), inner.table()))));
+    }
+    return moves;
+  }
+
+  void move(List<Catalog.Move> asked) {
     lock.change(
-        "rename table " + sources.get(0).text(),
+        "rename table " + asked.get(0).from().text(),
         () -> {
+          List<Catalog.Move> moves = withInnerTables(asked);
+          List<TableName> sources = moves.stream().map(Catalog.Move::from).toList();
           for (Catalog.Move move : moves) {
             known(move.from(), false);
             storage(move.from());
@@ -580,6 +728,7 @@ final class TableRegistry {
             () -> {
               view = null;
               retired.addAll(tables.values());
+              retired.addAll(temporary);
               retired.forEach(table -> table.retire("belongs to a closed engine", () -> {}));
               tables.clear();
             });

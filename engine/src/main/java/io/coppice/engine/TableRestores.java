@@ -57,7 +57,10 @@ record TableRestores(Engine engine, TableRegistry registry) implements RestoreTa
   }
 
   private Optional<ReplicatedStorage> replicated(TableName name) {
-    return find(name).flatMap(Storage::table).flatMap(table -> table.storage().replicated());
+    return find(name)
+        .map(TableRegistry::holder)
+        .flatMap(Storage::table)
+        .flatMap(table -> table.storage().replicated());
   }
 
   @Override
@@ -78,18 +81,26 @@ record TableRestores(Engine engine, TableRegistry registry) implements RestoreTa
 
   @Override
   public Optional<UUID> replicatedUuid(TableName name) {
-    return replicated(name).map(Storage::uuid);
+    return replicated(name).flatMap(any -> find(name)).map(Storage::uuid);
   }
 
   @Override
   public Predicate<PartName> inPartitions(CreateTable create, List<PartitionId> partitions) {
-    if (registry.isDistributed(create)) {
+    if (!registry.hasParts(ofRows(create))) {
       throw TableSnapshot.noPartitions(create.name());
     }
     return PartitionIds.anyOf(
-        TableDefinition.ofStored(create, Replication.profile(create, engine.config().profile())),
+        TableDefinition.ofStored(
+            ofRows(create), Replication.profile(create, engine.config().profile())),
         partitions,
         engine.allocator());
+  }
+
+  /** The definition of the table that holds the rows: itself, or a view's inner table. */
+  private static CreateTable ofRows(CreateTable create) {
+    return create.view().filter(CreateTable.Source.View::hasInnerTable).isPresent()
+        ? create.from(Optional.empty())
+        : create;
   }
 
   @Override
@@ -97,6 +108,14 @@ record TableRestores(Engine engine, TableRegistry registry) implements RestoreTa
     CreateTable create = wanted.create();
     if (has(create.name())) {
       ManagedStorage storage = registry.storage(create.name());
+      if (!storage
+          .create()
+          .view()
+          .map(CreateTable.Source.View::body)
+          .equals(create.view().map(CreateTable.Source.View::body))) {
+        throw unlike(storage.create(), create);
+      }
+      storage = TableRegistry.holder(storage);
       requireAlike(storage.create(), create);
       if (storage.table().isPresent()) {
         AbstractMergeTreeStorage table = TableRegistry.mergeTree(storage);
@@ -111,7 +130,7 @@ record TableRestores(Engine engine, TableRegistry registry) implements RestoreTa
     if (!Replication.of(create)) {
       return Optional.empty();
     }
-    Replication.Place place = place(planned);
+    Replication.Place place = place(ViewStorage.innerTable(planned).orElse(planned));
     if (wanted.mustBeEmpty()) {
       requireNoRows(place, wanted.key());
     }
@@ -157,12 +176,16 @@ record TableRestores(Engine engine, TableRegistry registry) implements RestoreTa
 
   private static void requireAlike(CreateTable existing, CreateTable inBackup) {
     if (!structure(existing).equals(structure(inBackup))) {
-      throw EngineException.of(
-          ErrorCode.CANNOT_RESTORE_TABLE,
-          "can't restore into %s: the backup has %s; use AS and another name",
-          existing.text(),
-          inBackup.named(false, inBackup.name(), Optional.empty()).text());
+      throw unlike(existing, inBackup);
     }
+  }
+
+  private static EngineException unlike(CreateTable existing, CreateTable inBackup) {
+    return EngineException.of(
+        ErrorCode.CANNOT_RESTORE_TABLE,
+        "can't restore into %s: the backup has %s; use AS and another name",
+        existing.text(),
+        inBackup.named(false, inBackup.name(), Optional.empty()).text());
   }
 
   private static void requireEmpty(AbstractMergeTreeStorage storage) throws IOException {
@@ -206,7 +229,7 @@ record TableRestores(Engine engine, TableRegistry registry) implements RestoreTa
   public void createTable(CreateTable create) {
     for (int attempt = 1; find(create.name()).isEmpty(); attempt++) {
       try {
-        engine.createStorage(create, ALLOWING);
+        registry.create(create, ALLOWING); // the tables of a view may come later, or never
       } catch (SessionLostException e) {
         if (attempt == CREATE_ATTEMPTS) {
           throw e;
@@ -303,7 +326,8 @@ record TableRestores(Engine engine, TableRegistry registry) implements RestoreTa
 
   @Override
   public void finish(Wanted wanted) throws IOException {
-    Optional<Table> table = find(wanted.create().name()).flatMap(Storage::table);
+    Optional<Table> table =
+        find(wanted.create().name()).map(TableRegistry::holder).flatMap(Storage::table);
     if (table.isPresent()) {
       table.get().storage().restored(wanted.key()).forget();
     }

@@ -32,7 +32,7 @@ class EnginePeerTest {
       peer.run("DROP TABLE d.gone");
       peer.run("CREATE TABLE d.apart (a Int64) ENGINE = MergeTree ORDER BY a");
       peer.run("DETACH TABLE d.apart PERMANENTLY");
-      peer.run("CREATE TABLE d.memory (a Int64) ENGINE = Memory");
+      peer.run("CREATE TABLE d.log (a Int64) ENGINE = Log");
       peer.run("CREATE VIEW d.view AS SELECT 1");
       shown =
           new String(peer.query("SHOW CREATE TABLE t", "TSVRaw"), StandardCharsets.UTF_8).strip();
@@ -42,7 +42,7 @@ class EnginePeerTest {
       assertThat(engine.tables())
           .extracting(table -> table.name().text())
           .containsExactly("d.`we ird/t`", "default.t");
-      assertThat(engine.unserved()).extracting(u -> u.name()).containsExactly("d.memory", "d.view");
+      assertThat(engine.unserved()).extracting(u -> u.name()).containsExactly("d.log");
       assertThat(engine.table("t").create().text()).isEqualTo(shown);
       assertThat(EngineTest.read(engine.table("t"), engine.allocator(), "b"))
           .containsExactly(2L, 6L);

@@ -195,7 +195,7 @@ class EngineTest {
     Files.writeString(
         store.resolve("m.sql"),
         "ATTACH TABLE _ UUID '04351c85-e1ba-433c-8fe1-12ca2bb95974'\n(\n    `a` UInt8\n)\n"
-            + "ENGINE = Memory\n");
+            + "ENGINE = Log\n");
     Files.writeString(store.resolve("v.sql"), "ATTACH VIEW _ UUID 'x' AS SELECT 1\n");
     Files.writeString(
         directory.resolve("metadata/lazy.sql"), "ATTACH DATABASE lazy\nENGINE = Memory\n");
@@ -204,7 +204,7 @@ class EngineTest {
       assertThat(engine.unserved())
           .extracting(u -> u.name())
           .containsExactly("lazy", "default.m", "default.v");
-      assertThatThrownBy(() -> engine.table("m")).hasMessageContaining("engine Memory");
+      assertThatThrownBy(() -> engine.table("m")).hasMessageContaining("engine Log");
     }
   }
 

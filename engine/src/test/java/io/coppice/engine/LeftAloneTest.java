@@ -32,8 +32,7 @@ class LeftAloneTest {
           "log",
           "ATTACH TABLE _ UUID '00000000-0000-4000-8000-000000000001' (`x` String) ENGINE = Log",
           "view",
-          "ATTACH VIEW _ UUID '00000000-0000-4000-8000-000000000002' (`a` Int64) AS SELECT a FROM"
-              + " default.t",
+          "ATTACH VIEW _ UUID '00000000-0000-4000-8000-000000000002' AS SELECT a FROM default.t WHERE a = {a:Int64}",
           "fed",
           """
           ATTACH MATERIALIZED VIEW _ UUID '00000000-0000-4000-8000-000000000003' TO default.log
@@ -42,7 +41,7 @@ class LeftAloneTest {
           )
           AS SELECT toString(a) AS x
           FROM default.t
-          WHERE a > 1\
+          WHERE a > 1 ORDER BY a WITH FILL\
           """,
           "dictionary",
           "ATTACH DICTIONARY _ UUID '00000000-0000-4000-8000-000000000004' (`a` Int64) PRIMARY KEY"

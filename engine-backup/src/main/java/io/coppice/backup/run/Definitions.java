@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.parse.QueryTables;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
 import io.coppice.language.statement.TableName;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -66,12 +68,33 @@ public final class Definitions {
     return Optional.ofNullable(head(text).group("uuid")).map(UUID::fromString);
   }
 
-  /** Whether a definition is that of a MergeTree or Distributed table, which Coppice runs. */
+  /**
+   * Whether a definition is that of a MergeTree or Distributed table, or of a view that has one.
+   */
   static boolean isOfTable(String text) {
     Matcher engine = ENGINE.matcher(outline(text));
-    return head(text).group("kind").equals("TABLE")
+    return head(text).group("kind").matches("TABLE|MATERIALIZED VIEW")
         && engine.find()
         && engine.group(1).matches("\\w*MergeTree|Distributed");
+  }
+
+  /** A view, or a table of engine Null, Memory or Merge, if its text is understood. */
+  static Optional<CreateTable> partless(String text) {
+    try {
+      return Optional.of(Parser.createTable(text))
+          .filter(
+              create ->
+                  (create.view().isPresent()
+                          && !create.columns().isEmpty()
+                          && create.engine().isEmpty())
+                      || create
+                              .engine()
+                              .filter(engine -> engine.name().matches("Null|Memory|Merge"))
+                              .isPresent()
+                          && create.settings().isEmpty());
+    } catch (EngineException e) {
+      return Optional.empty();
+    }
   }
 
   /** Whether it is a materialized view that keeps its rows in a table of its own. */
@@ -81,11 +104,27 @@ public final class Definitions {
         && !outline(head.group("rest")).matches("(?s)[^(]*\\bTO\\s+(?!INNER UUID).*");
   }
 
-  /** A table under its new name. A Distributed table follows the table that it points to. */
+  /** A table under its new name. Views, Distributed and Merge tables follow what they point to. */
   static CreateTable renamed(CreateTable create, TableName source, Selection.Renaming renaming) {
     CreateTable named = create.named(false, renaming.of(source), create.uuid());
-    Definition engine = create.engine().orElseThrow();
+    if (named.view().isPresent()) {
+      CreateTable.Source.View view = named.view().get();
+      UnaryOperator<TableName> to = name -> renaming.of(name.in(source.database().orElseThrow()));
+      named =
+          named.from(
+              Optional.of(view.with(QueryTables.of(view.body()).renamed(to), view.to().map(to))));
+    }
+    if (create.engine().isEmpty()) {
+      return named;
+    }
+    Definition engine = create.engine().get();
     List<Expression> arguments = new ArrayList<>(engine.arguments());
+    if (engine.name().equals("Merge")
+        && !arguments.isEmpty()
+        && arguments.get(0) instanceof Literal.StringLiteral database) {
+      arguments.set(0, new Literal.StringLiteral(renaming.of(database.value())));
+      return named.with(new Definition(engine.name(), arguments));
+    }
     if (engine.name().equals("Distributed")
         && arguments.size() > 2
         && arguments.get(1) instanceof Literal.StringLiteral database
@@ -104,6 +143,9 @@ public final class Definitions {
    * join the original. The path depends only on the name, so all replicas choose the same.
    */
   static CreateTable withOwnPath(CreateTable create) {
+    if (create.engine().isEmpty()) {
+      return create;
+    }
     Definition engine = create.engine().orElseThrow();
     List<Expression> arguments = new ArrayList<>(engine.arguments());
     if (engine.name().startsWith("Replicated")

@@ -34,7 +34,7 @@ final class RestorePlan {
   final List<CreateDatabase> databases = new ArrayList<>();
   final List<TablePlan> tables = new ArrayList<>();
 
-  /** The ATTACH statements of views. */
+  /** The ATTACH statements of what the engine does not run. */
   final Map<TableName, String> others = new LinkedHashMap<>();
 
   /**
@@ -138,7 +138,9 @@ final class RestorePlan {
     String text = backup.definition(source);
     UUID uuid =
         agreed.apply(name.text()).map(UUID::fromString).orElseGet(() -> newUuid(name.text()));
-    if (!Definitions.isOfTable(text)) {
+    boolean partless =
+        Definitions.partless(text).isPresent() && !(settings.withData() && backup.hasData(source));
+    if (!Definitions.isOfTable(text) && !partless) {
       if (Definitions.hasInnerTable(text) || (settings.withData() && backup.hasData(source))) {
         throw new EngineException(
             ErrorCode.NOT_IMPLEMENTED,
@@ -152,9 +154,8 @@ final class RestorePlan {
       return;
     }
     CreateTable create =
-        Definitions.renamed(Parser.createTable(text), source, selection.renaming())
-            .from(Optional.empty())
-            .withUuid(uuid);
+        Definitions.renamed(Parser.createTable(text), source, selection.renaming()).withUuid(uuid);
+    create = create.from(create.view().map(view -> view.withInnerUuidOf(uuid)));
     if (!name.equals(source) && !settings.keepReplicaPath()) {
       create = Definitions.withOwnPath(create);
     }

@@ -3,6 +3,7 @@ package io.coppice.distributed.ddl;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.QueryTables;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.AttachTable;
 import io.coppice.language.statement.Backup;
@@ -48,6 +49,7 @@ public final class DdlStatements {
           Alter.ModifySetting.class,
           Alter.ResetSetting.class,
           Alter.ModifyComment.class,
+          Alter.ModifyQuery.class,
           Alter.FreezePartition.class,
           Alter.UnfreezePartition.class);
 
@@ -60,7 +62,9 @@ public final class DdlStatements {
         : renamed(statement, name -> name.in(database));
   }
 
-  /** The tables that a statement names, its subject first. Those of subqueries are not included. */
+  /**
+   * The tables that a statement names, its subject first. Of queries, only those of a view count.
+   */
   public static List<TableName> tables(Statement statement) {
     List<TableName> names = new ArrayList<>();
     renamed(
@@ -80,6 +84,11 @@ public final class DdlStatements {
             "CLONE AS is not supported ON CLUSTER; use AS, then ATTACH PARTITION ALL FROM once a shard");
       }
       CreateTable create = to.apply(s.name()).database().map(s::in).orElse(s);
+      if (s.view().isPresent()) {
+        CreateTable.Source.View view = s.view().get();
+        return create.from(
+            Optional.of(view.with(QueryTables.of(view.body()).renamed(to), view.to().map(to))));
+      }
       return s.source().orElse(null) instanceof CreateTable.Source.Like like
           ? create.from(Optional.of(new CreateTable.Source.Like(to.apply(like.table()))))
           : create;
@@ -91,16 +100,11 @@ public final class DdlStatements {
           s.settings());
     }
     if (statement instanceof Drop s && !s.database()) {
-      return new Drop(
-          false,
-          s.names().stream().map(to).toList(),
-          s.ifExists(),
-          s.ifEmpty(),
-          s.sync(),
-          s.settings());
+      return s.of(s.names().stream().map(to).toList());
     }
     if (statement instanceof Detach s && !s.database()) {
-      return new Detach(false, to.apply(s.name()), s.ifExists(), s.permanently(), s.sync());
+      return new Detach(
+          false, to.apply(s.name()), s.ifExists(), s.permanently(), s.sync(), s.kind());
     }
     if (statement instanceof AttachTable s) {
       return new AttachTable(to.apply(s.table()), s.ifNotExists(), s.from());
@@ -146,6 +150,9 @@ public final class DdlStatements {
   }
 
   private static Alter.Command renamed(Alter.Command command, UnaryOperator<TableName> to) {
+    if (command instanceof Alter.ModifyQuery c) {
+      return new Alter.ModifyQuery(QueryTables.of(c.query()).renamed(to));
+    }
     if (command instanceof Alter.ReplacePartition c) {
       return new Alter.ReplacePartition(c.partition(), to.apply(c.from()), c.replace());
     }
@@ -168,17 +175,7 @@ public final class DdlStatements {
     if (statement instanceof Rename s) {
       s.pairs().forEach(pair -> steps.add(new Rename(s.database(), List.of(pair))));
     } else if (statement instanceof Drop s) {
-      s.names()
-          .forEach(
-              name ->
-                  steps.add(
-                      new Drop(
-                          s.database(),
-                          List.of(name),
-                          s.ifExists(),
-                          s.ifEmpty(),
-                          s.sync(),
-                          s.settings())));
+      s.names().forEach(name -> steps.add(s.of(List.of(name))));
     } else if (statement instanceof Alter s) {
       groups(s, replicated, onRows).stream()
           .filter(group -> !group.isEmpty())
@@ -244,7 +241,10 @@ public final class DdlStatements {
               .getOrDefault("lightweight_delete_mode", settings.get("lightweight_delete_mode"));
       return mode != null && mode.text().contains("lightweight_update");
     }
-    return step instanceof UpdateRows || hasQuery(step);
+    return step instanceof UpdateRows
+        || hasQuery(step)
+        || (step instanceof CreateTable create
+            && create.view().filter(CreateTable.Source.View::populate).isPresent());
   }
 
   /**

@@ -81,11 +81,13 @@ public record InsertOptions(Map<String, Literal> settings, String user, long dep
         || (minBytes > 0 && bytes >= minBytes);
   }
 
-  boolean deduplicates() {
+  /** Whether the shards are to drop rows that come again. */
+  public boolean deduplicates() {
     return RemoteSettings.deduplicate(travelling());
   }
 
-  Optional<String> token() {
+  /** The {@code insert_deduplication_token}. */
+  public Optional<String> token() {
     return text(RemoteSettings.TOKEN).filter(token -> !token.isEmpty());
   }
 

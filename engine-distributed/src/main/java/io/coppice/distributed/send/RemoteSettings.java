@@ -44,7 +44,7 @@ public final class RemoteSettings {
 
   /** The groups of other settings that may matter to a ClickHouse shard, or to its views. */
   private static final Set<String> GROUPS =
-      Set.of("bytes", "feature", "limit", "permits", "projections", "result", "sync");
+      Set.of("bytes", "feature", "limit", "permits", "projections", "result", "sync", "views");
 
   private RemoteSettings() {}
 

@@ -26,7 +26,7 @@ options {
 
 singleExpression: expression (AS identifier)? EOF;
 
-singleCreateTable: createTable ';'? EOF;
+singleCreateTable: (createTable | createView) ';'? EOF;
 
 singleTableName: tableName EOF;
 
@@ -40,6 +40,7 @@ statement
   : query
   | explain
   | createTable
+  | createView
   | databaseStatement
   | tableStatement
   | renameStatement
@@ -105,6 +106,7 @@ alias
   | OPTIMIZE | OUTER | OUTFILE | PART | PARTITION | PERMANENTLY | PIPELINE | PLAN | RECOMPRESS | REMOVE
   | RENAME | RESET | ROLLUP | SETTING | SHOW | SYNC | SYNTAX | SYSTEM | TABLE | TABLES | TEST
   | TIES | TIMESTAMP | TOTALS | TRUE | TRUNCATE | UNFREEZE | UPDATE | USE | UUID | VOLUME
+  | TEMPORARY | VIEW
   ;
 
 source
@@ -177,13 +179,27 @@ insertColumn: columnName | '*' columnsModifier*;
 // CREATE TABLE
 
 createTable
-  : (CREATE (OR REPLACE)? | REPLACE | ATTACH) TABLE (IF NOT EXISTS)? tableName (UUID STRING)?
-    onCluster? (FROM STRING)?
+  : (CREATE (OR REPLACE)? | REPLACE | ATTACH) TEMPORARY? TABLE (IF NOT EXISTS)? tableName
+    (UUID STRING)? onCluster? (FROM STRING)?
     ('(' tableElement (',' tableElement)* ','? ')')?
     (({nextIs("CLONE")}? cloning=ID)? AS tableName)?
     tableClause*
     (EMPTY? AS (selectUnion | tableName))?
   ;
+
+// The table before a UUID is the word INNER.
+createView
+  : (CREATE (OR REPLACE)? | ATTACH) MATERIALIZED? VIEW (IF NOT EXISTS)? name=tableName
+    (UUID uuid=STRING)? onCluster? (TO target=tableName (UUID inner=STRING)?)?
+    ('(' tableElement (',' tableElement)* ','? ')')?
+    (tableClause | viewOption)*
+    AS selectUnion (COMMENT comment=STRING)?
+  ;
+
+// A word of POPULATE, DEFINER = user, or SQL SECURITY kind.
+viewOption: ID ('=' (identifier | STRING))?;
+
+tableKind: TEMPORARY? TABLE | VIEW;
 
 onCluster: ON CLUSTER (identifier | STRING);
 
@@ -200,9 +216,9 @@ databaseStatement
   ;
 
 tableStatement
-  : DROP TABLE (IF EXISTS)? (IF EMPTY)? tableName (',' tableName)* onCluster? (SYNC | NO DELAY)?
+  : DROP tableKind (IF EXISTS)? (IF EMPTY)? tableName (',' tableName)* onCluster? (SYNC | NO DELAY)?
     (SETTINGS setting (',' setting)*)?                                         # dropTable
-  | DETACH TABLE (IF EXISTS)? tableName onCluster? PERMANENTLY? (SYNC | NO DELAY)?
+  | DETACH (TABLE | VIEW) (IF EXISTS)? tableName onCluster? PERMANENTLY? (SYNC | NO DELAY)?
                                                                                # detachTable
   | TRUNCATE TABLE? (IF EXISTS)? tableName onCluster? (SYNC | NO DELAY)?
     (SETTINGS setting (',' setting)*)?                                         # truncateTable
@@ -253,6 +269,7 @@ alterCommand
   | MODIFY SETTING setting (',' setting)*                                      # modifySetting
   | RESET SETTING identifier (',' identifier)*                                 # resetSetting
   | MODIFY COMMENT STRING                                                      # modifyComment
+  | MODIFY ID selectUnion                                                      # modifyQuery
   | DELETE (IN PARTITION partition)? WHERE expression                          # deleteMutation
   | UPDATE assignment (',' assignment)* (IN PARTITION partition)? WHERE expression
                                                                                # updateMutation
@@ -283,7 +300,8 @@ columnChange
 partition: ALL | ID_WORD STRING | expression;
 
 showStatement
-  : SHOW CREATE (TABLE | DATABASE)? tableName (FORMAT formatName)?             # showCreate
+  : SHOW CREATE (tableKind | DATABASE)? tableName (FORMAT formatName)?         # showCreate
+  | SHOW TEMPORARY TABLES showFilter (FORMAT formatName)?                      # showTemporary
   | SHOW FULL? TABLES ((FROM | IN) identifier)? showFilter (FORMAT formatName)?
                                                                                # showTables
   | SHOW DATABASES showFilter (FORMAT formatName)?                             # showDatabases
@@ -298,7 +316,7 @@ showFilter: (NOT? kind=(LIKE | ILIKE) STRING)? (WHERE expression)? (LIMIT NUMBER
 describeStatement
   : (DESCRIBE | DESC) TABLE? (tableName | tableFunction | '(' selectUnion ')')
     (SETTINGS setting (',' setting)*)? (FORMAT formatName)?                    # describeTable
-  | EXISTS kind=(TABLE | DATABASE)? tableName (FORMAT formatName)?             # existsTable
+  | EXISTS (tableKind | DATABASE)? tableName (FORMAT formatName)?              # existsTable
   ;
 
 otherStatement
@@ -317,9 +335,9 @@ otherStatement
   | RESTORE backupElement (',' backupElement)* onCluster? FROM backupPlace     # backup
   ;
 
-// The names are VIEW or DICTIONARY, and PARTITIONS.
+// The names are DICTIONARY and PARTITIONS.
 backupElement
-  : (TABLE | kind=ID) tableName (AS tableName)?
+  : (TABLE | VIEW | kind=ID) tableName (AS tableName)?
     ((PARTITION | plural=ID) partition (',' partition)*)?                      # backupOfTable
   | DATABASE identifier (AS identifier)? exceptTables?                         # backupOfDatabase
   | ALL (EXCEPT (DATABASE | DATABASES) identifier (',' identifier)*)?
@@ -372,7 +390,7 @@ columnClause
   ;
 
 tableClause
-  : ENGINE '='? function                                                       # engineClause
+  : ENGINE '='? (function | NULL ('(' ')')?)                                   # engineClause
   | PARTITION BY expression                                                    # partitionClause
   | PRIMARY KEY expression                                                     # primaryKeyClause
   | ORDER BY direction                                                         # orderClause
@@ -498,6 +516,7 @@ anyName
   | REPLACE | RESET | ROLLUP | SAMPLE | SET | SETTING | SETTINGS | SHOW | SYNC | SYNTAX | SYSTEM
   | TABLE | TABLES | TEST | THEN | TIES | TIMESTAMP | TO | TOTALS | TRUE | TRUNCATE | TTL | TYPE
   | UNFREEZE | UNION | UPDATE | USE | UUID | VALUES | VOLUME | WHEN | WHERE
+  | TEMPORARY | VIEW
   | ANTI | ANY | ARRAY | ASOF | CROSS | INNER | JOIN | LEFT | OUTER | OVER | QUALIFY | RIGHT
   | SEMI | USING | WINDOW
   ;
@@ -654,6 +673,7 @@ SYNTAX: 'SYNTAX';
 SYSTEM: 'SYSTEM';
 TABLE: 'TABLE';
 TABLES: 'TABLES';
+TEMPORARY: 'TEMPORARY';
 TEST: 'TEST';
 THEN: 'THEN';
 TIES: 'TIES';
@@ -673,6 +693,7 @@ USE: 'USE';
 USING: 'USING';
 UUID: 'UUID';
 VALUES: 'VALUES';
+VIEW: 'VIEW';
 VOLUME: 'VOLUME';
 WHEN: 'WHEN';
 WHERE: 'WHERE';

@@ -50,27 +50,15 @@ final class CreateTableBuilder {
 
   CreateTable build(ClickHouseParser.CreateTableContext tree) {
     attaching = tree.ATTACH() != null;
-    tree.tableElement().forEach(this::element);
-    if (!keyColumns.isEmpty()) {
-      once(primaryKey, "PRIMARY KEY");
-      Expression[] names = keyColumns.stream().map(Identifier::of).toArray(Expression[]::new);
-      primaryKey = Optional.of(FunctionCall.operator("tuple", names));
-    }
-    tree.tableClause().forEach(this::clause);
-    if (orderBy.isEmpty() && primaryKey.isPresent()) {
-      Expression key = primaryKey.get();
-      orderBy =
-          Optional.of(
-              new CreateTable.SortingKey(
-                  key, Collections.nCopies(key.keyElements().size(), false)));
-    }
+    read(tree.tableElement(), tree.tableClause());
     if (tree.FROM() != null) {
       throw SyntaxErrors.error(
           tree.FROM().getSymbol(), "no FROM together with a column list; ATTACH TABLE name FROM");
     }
     TableName name = QueryBuilder.tableName(tree.tableName(0));
     Optional<CreateTable.Source> source = source(tree);
-    if (columns.isEmpty() && source.isEmpty()) {
+    boolean inferred = engine.filter(named -> named.name().equals("Merge")).isPresent();
+    if (columns.isEmpty() && source.isEmpty() && !inferred) {
       throw SyntaxErrors.error(tree.getStop(), "the columns in brackets, or AS and what has them");
     }
     return new CreateTable(
@@ -96,6 +84,51 @@ final class CreateTableBuilder {
         comment,
         source,
         tree.REPLACE() != null && tree.CREATE() == null);
+  }
+
+  CreateTable build(ClickHouseParser.CreateViewContext tree) {
+    attaching = tree.ATTACH() != null;
+    read(tree.tableElement(), tree.tableClause());
+    TableName name = QueryBuilder.tableName(tree.name);
+    return new CreateTable(
+        attaching,
+        tree.REPLACE() != null,
+        tree.EXISTS() != null,
+        name.database(),
+        name.table(),
+        Optional.ofNullable(tree.uuid).map(TreeBuilder::string),
+        columns,
+        indexes,
+        projections,
+        constraints,
+        engine,
+        partitionBy,
+        primaryKey,
+        orderBy,
+        sampleBy,
+        ttl,
+        settings,
+        Optional.ofNullable(tree.comment).map(TreeBuilder::string).or(() -> comment),
+        Optional.of(ViewBuilder.view(tree, expressions)));
+  }
+
+  private void read(
+      List<ClickHouseParser.TableElementContext> elements,
+      List<ClickHouseParser.TableClauseContext> clauses) {
+    elements.forEach(this::element);
+    if (!keyColumns.isEmpty()) {
+      once(primaryKey, "PRIMARY KEY");
+      Expression[] names = keyColumns.stream().map(Identifier::of).toArray(Expression[]::new);
+      primaryKey = Optional.of(FunctionCall.operator("tuple", names));
+    }
+    clauses.forEach(this::clause);
+    if (orderBy.isEmpty() && primaryKey.isPresent()) {
+      Expression key = primaryKey.get();
+      orderBy =
+          Optional.of(
+              new CreateTable.SortingKey(
+                  key, Collections.nCopies(key.keyElements().size(), false)));
+    }
   }
 
   private Optional<CreateTable.Source> source(ClickHouseParser.CreateTableContext tree) {
@@ -329,7 +362,11 @@ final class CreateTableBuilder {
   private void clause(ClickHouseParser.TableClauseContext node) {
     if (node instanceof ClickHouseParser.EngineClauseContext clause) {
       once(engine, "ENGINE");
-      engine = Optional.of(definition(clause.function()));
+      engine =
+          Optional.of(
+              clause.NULL() != null
+                  ? new Definition("Null", List.of())
+                  : definition(clause.function()));
     } else if (node instanceof ClickHouseParser.PartitionClauseContext clause) {
       once(partitionBy, "PARTITION BY");
       partitionBy = Optional.of(expressions.expression(clause.expression()));

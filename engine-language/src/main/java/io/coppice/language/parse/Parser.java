@@ -43,12 +43,15 @@ public final class Parser {
         (tree, builder) -> builder.singleExpression(tree));
   }
 
-  /** The statement that {@code text} is: {@code CREATE TABLE} or {@code ATTACH TABLE}. */
+  /** The statement that {@code text} is: {@code CREATE} or {@code ATTACH} of a table or view. */
   public static CreateTable createTable(String text) {
     return parse(
         text,
         ClickHouseParser::singleCreateTable,
-        (tree, builder) -> builder.createTable(tree.createTable()));
+        (tree, builder) ->
+            tree.createView() != null
+                ? new CreateTableBuilder(builder).build(tree.createView())
+                : builder.createTable(tree.createTable()));
   }
 
   /**

@@ -7,6 +7,7 @@ import io.coppice.language.statement.AttachTable;
 import io.coppice.language.statement.CheckTable;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.CreateTemporaryTable;
 import io.coppice.language.statement.DeleteRows;
 import io.coppice.language.statement.DescribeTable;
 import io.coppice.language.statement.Detach;
@@ -28,6 +29,7 @@ import io.coppice.language.statement.Show;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.SyncReplica;
 import io.coppice.language.statement.SystemCommand;
+import io.coppice.language.statement.TableKind;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.TruncateTable;
 import io.coppice.language.statement.UpdateRows;
@@ -93,6 +95,11 @@ final class StatementBuilder {
     if (node.createTable() != null) {
       return createTable(node.createTable());
     }
+    if (node.createView() != null) {
+      return on(
+          node.createView().onCluster(),
+          new CreateTableBuilder(expressions).build(node.createView()));
+    }
     if (node.databaseStatement() != null) {
       return database(node.databaseStatement());
     }
@@ -137,7 +144,26 @@ final class StatementBuilder {
         statement(node.statement()));
   }
 
+  private static TableKind kind(ClickHouseParser.TableKindContext node) {
+    return node == null || (node.TEMPORARY() == null && node.VIEW() == null)
+        ? TableKind.TABLE
+        : node.VIEW() != null ? TableKind.VIEW : TableKind.TEMPORARY_TABLE;
+  }
+
+  private static void refuseCluster(ClickHouseParser.OnClusterContext cluster) {
+    if (cluster != null) {
+      throw SyntaxErrors.error(cluster.getStart(), "no ON CLUSTER for a temporary table");
+    }
+  }
+
   private Statement createTable(ClickHouseParser.CreateTableContext node) {
+    if (node.TEMPORARY() != null) {
+      refuseCluster(node.onCluster());
+      if (node.ATTACH() != null) {
+        throw SyntaxErrors.error(node.getStart(), "CREATE before TEMPORARY");
+      }
+      return new CreateTemporaryTable(new CreateTableBuilder(expressions).build(node));
+    }
     boolean known =
         node.tableElement().isEmpty()
             && node.tableClause().isEmpty()
@@ -199,6 +225,9 @@ final class StatementBuilder {
 
   private Statement table(ClickHouseParser.TableStatementContext node) {
     if (node instanceof ClickHouseParser.DropTableContext drop) {
+      if (drop.tableKind().TEMPORARY() != null) {
+        refuseCluster(drop.onCluster());
+      }
       return on(
           drop.onCluster(),
           new Drop(
@@ -207,7 +236,8 @@ final class StatementBuilder {
               drop.EXISTS() != null,
               drop.EMPTY() != null,
               drop.SYNC() != null || drop.DELAY() != null,
-              expressions.settings(drop.setting())));
+              expressions.settings(drop.setting()),
+              kind(drop.tableKind())));
     }
     if (node instanceof ClickHouseParser.DetachTableContext detach) {
       return on(
@@ -217,7 +247,8 @@ final class StatementBuilder {
               QueryBuilder.tableName(detach.tableName()),
               detach.EXISTS() != null,
               detach.PERMANENTLY() != null,
-              detach.SYNC() != null || detach.DELAY() != null));
+              detach.SYNC() != null || detach.DELAY() != null,
+              detach.VIEW() != null ? TableKind.VIEW : TableKind.TABLE));
     }
     if (node instanceof ClickHouseParser.TruncateTableContext truncate) {
       return on(
@@ -421,6 +452,10 @@ final class StatementBuilder {
     if (node instanceof ClickHouseParser.ResetSettingContext setting) {
       return new Alter.ResetSetting(names(setting.identifier()));
     }
+    if (node instanceof ClickHouseParser.ModifyQueryContext query) {
+      word(query.ID(), "QUERY");
+      return new Alter.ModifyQuery(queries.union(query.selectUnion()));
+    }
     if (node instanceof ClickHouseParser.ModifyCommentContext comment) {
       return new Alter.ModifyComment(TreeBuilder.string(comment.STRING().getSymbol()));
     }
@@ -577,11 +612,21 @@ final class StatementBuilder {
     if (node instanceof ClickHouseParser.ShowCreateContext create) {
       boolean database = create.DATABASE() != null;
       return new Show(
-          database ? Show.Kind.CREATE_DATABASE : Show.Kind.CREATE_TABLE,
+          database
+              ? Show.Kind.CREATE_DATABASE
+              : Show.Kind.valueOf("CREATE_" + kind(create.tableKind()).name()),
           false,
           Optional.of(QueryBuilder.tableName(create.tableName())),
           Show.Filter.ALL,
           format(create.formatName()));
+    }
+    if (node instanceof ClickHouseParser.ShowTemporaryContext tables) {
+      return new Show(
+          Show.Kind.TEMPORARY_TABLES,
+          false,
+          Optional.empty(),
+          filter(tables.showFilter()),
+          format(tables.formatName()));
     }
     if (node instanceof ClickHouseParser.ShowTablesContext tables) {
       boolean from = tables.FROM() != null || tables.IN() != null;
@@ -658,7 +703,8 @@ final class StatementBuilder {
       return new Exists(
           exists.DATABASE() != null,
           QueryBuilder.tableName(exists.tableName()),
-          format(exists.formatName()));
+          format(exists.formatName()),
+          kind(exists.tableKind()));
     }
     ClickHouseParser.DescribeTableContext describe = (ClickHouseParser.DescribeTableContext) node;
     Select.Source source;

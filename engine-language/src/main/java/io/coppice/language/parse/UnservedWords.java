@@ -20,7 +20,6 @@ final class UnservedWords {
       Set.of("=", "==", "!=", "<>", "<", "<=", ">", ">=");
   private static final Set<String> OBJECTS =
       Set.of(
-          "VIEW",
           "DICTIONARY",
           "FUNCTION",
           "USER",
@@ -92,6 +91,8 @@ final class UnservedWords {
         return given(next.equals("FIRST") || next.equals("NEXT"), "FETCH; LIMIT is");
       case "ROW", "ROWS":
         return given(word(i - 2).equals("OFFSET"), "OFFSET … ROWS; without ROWS it is");
+      case "REFRESH":
+        return given(next.equals("EVERY") || next.equals("AFTER"), "a refreshable view");
       case "FILL":
         return given(word(i - 1).equals("WITH"), "WITH FILL");
       case "RECURSIVE":
@@ -116,11 +117,11 @@ final class UnservedWords {
       if (word(k).equals("TABLE") || word(k).equals("DATABASE")) {
         return Optional.empty();
       }
+      if (word(k).equals("VIEW")) {
+        return given(word(k - 1).matches("LIVE|WINDOW"), "this kind of view");
+      }
       if (OBJECTS.contains(word(k))) {
-        return Optional.of(
-            word(k).equals("VIEW") && word(k - 1).equals("MATERIALIZED")
-                ? "a materialized view"
-                : "a " + word(k).toLowerCase(Locale.ROOT));
+        return Optional.of("a " + word(k).toLowerCase(Locale.ROOT));
       }
     }
     return Optional.empty();

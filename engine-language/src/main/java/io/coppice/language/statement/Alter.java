@@ -177,6 +177,9 @@ public record Alter(TableName table, List<Command> commands, Map<String, Literal
   /** {@code MODIFY COMMENT}. */
   public record ModifyComment(String comment) implements Command {}
 
+  /** {@code MODIFY QUERY} of a materialized view. */
+  public record ModifyQuery(Query.Body query) implements Command {}
+
   /** {@code DELETE WHERE}: a mutation. */
   public record Delete(Optional<PartitionId> partition, Expression where) implements Command {}
 

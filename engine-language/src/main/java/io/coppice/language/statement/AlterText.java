@@ -140,6 +140,9 @@ final class AlterText {
     if (command instanceof Alter.ResetSetting c) {
       return "RESET SETTING " + names(c.names());
     }
+    if (command instanceof Alter.ModifyQuery c) {
+      return "MODIFY QUERY\n    " + c.query().text(4);
+    }
     if (command instanceof Alter.ModifyComment c) {
       return "MODIFY COMMENT " + StatementText.quoted(c.comment());
     }

@@ -52,6 +52,12 @@ public record Column(
     return defaults.map(Default::kind).orElse(DefaultKind.DEFAULT);
   }
 
+  /** The same without a TTL. */
+  public Column withoutTtl() {
+    return new Column(
+        name, type, defaults, comment, codecs, statistics, Optional.empty(), settings);
+  }
+
   /** The same with another type. */
   public Column with(DataType newType) {
     return new Column(

@@ -2,6 +2,7 @@ package io.coppice.language.statement;
 
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -10,8 +11,9 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * {@code CREATE TABLE} and {@code ATTACH TABLE}, as written: nothing is checked against what an
- * engine or a type allows. {@link #text()} prints what {@code SHOW CREATE TABLE} of 26.7 does.
+ * {@code CREATE} and {@code ATTACH} of a table or a {@linkplain #view view}, as written: nothing is
+ * checked against what an engine or a type allows. {@link #text()} prints what {@code SHOW CREATE
+ * TABLE} of 26.7 does.
  *
  * @param attach whether it is {@code ATTACH TABLE}, as in metadata files
  * @param uuid the text after UUID
@@ -131,7 +133,45 @@ public record CreateTable(
         ttl,
         settings,
         comment,
-        Optional.empty());
+        view().map(view -> newUuid.isPresent() ? view : view.withInnerUuid(Optional.empty())));
+  }
+
+  /** What makes this a view, if it is one. */
+  public Optional<Source.View> view() {
+    return source.filter(Source.View.class::isInstance).map(Source.View.class::cast);
+  }
+
+  /** The engine as {@code system.tables} names it, a view's too; empty text if none is given. */
+  public String engineName() {
+    return view()
+        .map(view -> view.materialized() ? "MaterializedView" : "View")
+        .or(() -> engine.map(Definition::name))
+        .orElse("");
+  }
+
+  /** The same with another comment, or none. */
+  public CreateTable withComment(Optional<String> newComment) {
+    return new CreateTable(
+        attach,
+        orReplace,
+        ifNotExists,
+        database,
+        table,
+        uuid,
+        columns,
+        indexes,
+        projections,
+        constraints,
+        engine,
+        partitionBy,
+        primaryKey,
+        orderBy,
+        sampleBy,
+        ttl,
+        settings,
+        newComment,
+        source,
+        mustExist);
   }
 
   /** The same with a UUID. */
@@ -233,6 +273,54 @@ public record CreateTable(
      * @param empty whether the rows are left out
      */
     record Rows(Query.Body body, boolean empty) implements Source {}
+
+    /**
+     * The query of {@code CREATE VIEW} or {@code CREATE MATERIALIZED VIEW}. The statement's engine
+     * and keys are those of the view's inner table.
+     *
+     * @param to the table that gets the rows of a materialized view, instead of an inner one
+     * @param innerUuid the text after {@code TO INNER UUID}
+     * @param populate whether the view is to get the rows that its source has already
+     * @param security the clauses DEFINER and SQL SECURITY; empty text if there are none
+     */
+    record View(
+        Query.Body body,
+        boolean materialized,
+        Optional<TableName> to,
+        Optional<String> innerUuid,
+        boolean populate,
+        String security)
+        implements Source {
+      /** Whether it keeps its rows in a table of its own. */
+      public boolean hasInnerTable() {
+        return materialized && to.isEmpty();
+      }
+
+      /** The same with another query and target. */
+      public View with(Query.Body newBody, Optional<TableName> newTo) {
+        return new View(newBody, materialized, newTo, innerUuid, populate, security);
+      }
+
+      /** The same with another UUID for its inner table, or none. */
+      public View withInnerUuid(Optional<String> uuid) {
+        return new View(body, materialized, to, uuid, populate, security);
+      }
+
+      /**
+       * The same with a UUID for its inner table, if it has one. It follows from the view's own, so
+       * hosts that agree on that agree on the path of a replicated inner table too.
+       */
+      public View withInnerUuidOf(UUID view) {
+        byte[] name = ("inner table of " + view).getBytes(StandardCharsets.UTF_8);
+        return withInnerUuid(
+            Optional.of(UUID.nameUUIDFromBytes(name).toString()).filter(any -> hasInnerTable()));
+      }
+
+      /** The same without POPULATE. */
+      public View unpopulated() {
+        return new View(body, materialized, to, innerUuid, false, security);
+      }
+    }
   }
 
   /** {@code INDEX name expression TYPE type GRANULARITY granularity}. */

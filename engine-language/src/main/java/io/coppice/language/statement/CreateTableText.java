@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** The canonical text of CREATE TABLE. */
@@ -28,16 +29,22 @@ final class CreateTableText {
     StringBuilder out = new StringBuilder();
     out.append(
         table.attach()
-            ? "ATTACH TABLE "
+            ? "ATTACH "
             : table.mustExist()
-                ? "REPLACE TABLE "
-                : table.orReplace() ? "CREATE OR REPLACE TABLE " : "CREATE TABLE ");
+                ? "REPLACE "
+                : table.orReplace() ? "CREATE OR REPLACE " : "CREATE ");
+    Optional<CreateTable.Source.View> view = table.view();
+    out.append(
+        view.map(one -> one.materialized() ? "MATERIALIZED VIEW " : "VIEW ").orElse("TABLE "));
     if (table.ifNotExists()) {
       out.append("IF NOT EXISTS ");
     }
     table.database().ifPresent(name -> out.append(Identifiers.backQuoteIfNeeded(name)).append('.'));
     out.append(Identifiers.backQuoteIfNeeded(table.table()));
     table.uuid().ifPresent(uuid -> out.append(" UUID ").append(Identifiers.quoteString(uuid)));
+    view.flatMap(CreateTable.Source.View::to).ifPresent(to -> out.append(" TO ").append(to.text()));
+    view.flatMap(CreateTable.Source.View::innerUuid)
+        .ifPresent(uuid -> out.append(" TO INNER UUID ").append(Identifiers.quoteString(uuid)));
     if (!elements.isEmpty()) {
       out.append(
           elements.stream()
@@ -61,12 +68,17 @@ final class CreateTableText {
     if (!table.settings().isEmpty()) {
       out.append("\nSETTINGS ").append(settings(table.settings()));
     }
+    view.ifPresent(
+        one ->
+            out.append(one.populate() ? " POPULATE" : "")
+                .append(one.security().isEmpty() ? "" : "\n" + one.security()));
     table
         .comment()
         .ifPresent(text -> out.append("\nCOMMENT ").append(Identifiers.quoteString(text)));
     if (table.source().orElse(null) instanceof CreateTable.Source.Rows rows) {
       out.append(rows.empty() ? " EMPTY\nAS " : "\nAS ").append(rows.body().text(0));
     }
+    view.ifPresent(one -> out.append("\nAS ").append(one.body().text(0)));
     return out.toString();
   }
 

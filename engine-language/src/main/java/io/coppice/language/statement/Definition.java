@@ -18,7 +18,8 @@ public record Definition(String name, List<Expression> arguments) {
 
   /** {@code name} or {@code name(arguments)}. */
   public String text() {
-    String plain = Identifiers.functionName(name);
+    String plain =
+        name.equals("Null") ? Identifiers.backQuote(name) : Identifiers.functionName(name);
     return arguments.isEmpty()
         ? plain
         : arguments.stream()

@@ -7,11 +7,22 @@ package io.coppice.language.statement;
  * @param permanently whether it stays detached after a restart
  */
 public record Detach(
-    boolean database, TableName name, boolean ifExists, boolean permanently, boolean sync)
+    boolean database,
+    TableName name,
+    boolean ifExists,
+    boolean permanently,
+    boolean sync,
+    TableKind kind)
     implements Statement {
+  /** A statement that says TABLE or DATABASE. */
+  public Detach(
+      boolean database, TableName name, boolean ifExists, boolean permanently, boolean sync) {
+    this(database, name, ifExists, permanently, sync, TableKind.TABLE);
+  }
+
   @Override
   public String text() {
-    return (database ? "DETACH DATABASE " : "DETACH TABLE ")
+    return (database ? "DETACH DATABASE " : "DETACH " + kind.text() + " ")
         + (ifExists ? "IF EXISTS " : "")
         + name.text()
         + (permanently ? " PERMANENTLY" : "")

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * {@code DROP TABLE} and {@code DROP DATABASE}.
+ * {@code DROP TABLE}, {@code DROP VIEW} and {@code DROP DATABASE}.
  *
  * @param names one or more; a database stands as a table without database
  * @param ifEmpty only a table without rows
@@ -17,11 +17,28 @@ public record Drop(
     boolean ifExists,
     boolean ifEmpty,
     boolean sync,
-    Map<String, Literal> settings)
+    Map<String, Literal> settings,
+    TableKind kind)
     implements Statement {
   public Drop {
     names = List.copyOf(names);
     settings = StatementText.ordered(settings);
+  }
+
+  /** A statement that says TABLE or DATABASE. */
+  public Drop(
+      boolean database,
+      List<TableName> names,
+      boolean ifExists,
+      boolean ifEmpty,
+      boolean sync,
+      Map<String, Literal> settings) {
+    this(database, names, ifExists, ifEmpty, sync, settings, TableKind.TABLE);
+  }
+
+  /** The same for other names. */
+  public Drop of(List<TableName> others) {
+    return new Drop(database, others, ifExists, ifEmpty, sync, settings, kind);
   }
 
   /** A statement without settings. */
@@ -32,7 +49,7 @@ public record Drop(
 
   @Override
   public String text() {
-    return (database ? "DROP DATABASE " : "DROP TABLE ")
+    return (database ? "DROP DATABASE " : "DROP " + kind.text() + " ")
         + (ifExists ? "IF EXISTS " : "")
         + (ifEmpty ? "IF EMPTY " : "")
         + names.stream().map(TableName::text).collect(Collectors.joining(", "))

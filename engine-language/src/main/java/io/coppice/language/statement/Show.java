@@ -23,7 +23,10 @@ public record Show(
     CHANGED_SETTINGS("CHANGED SETTINGS"),
     ENGINES("ENGINES"),
     FUNCTIONS("FUNCTIONS"),
-    PROCESSLIST("PROCESSLIST");
+    PROCESSLIST("PROCESSLIST"),
+    CREATE_VIEW("CREATE VIEW"),
+    CREATE_TEMPORARY_TABLE("CREATE TEMPORARY TABLE"),
+    TEMPORARY_TABLES("TEMPORARY TABLES");
 
     private final String text;
 
@@ -57,7 +60,8 @@ public record Show(
     }
     out.append(kind.text());
     switch (kind) {
-      case CREATE_TABLE, CREATE_DATABASE -> name.ifPresent(n -> out.append(' ').append(n.text()));
+      case CREATE_TABLE, CREATE_VIEW, CREATE_TEMPORARY_TABLE, CREATE_DATABASE ->
+          name.ifPresent(n -> out.append(' ').append(n.text()));
       case TABLES -> name.ifPresent(n -> out.append(" FROM ").append(n.text()));
       case COLUMNS ->
           name.ifPresent(

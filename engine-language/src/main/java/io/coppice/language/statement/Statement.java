@@ -15,6 +15,7 @@ public sealed interface Statement
         CheckTable,
         CreateDatabase,
         CreateTable,
+        CreateTemporaryTable,
         DeleteRows,
         DescribeTable,
         Detach,

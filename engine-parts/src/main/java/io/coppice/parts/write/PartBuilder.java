@@ -79,6 +79,7 @@ public final class PartBuilder implements AutoCloseable {
   private List<String> hashed = List.of();
   private long blockCount;
   private Optional<BiConsumer<Hash128, Map<String, Integer>>> survey = Optional.empty();
+  private Optional<GatheredBlock.Observer> observer = Optional.empty();
   private Optional<Hash128> blockHash = Optional.empty();
   private final List<Block> blocks = new ArrayList<>();
 
@@ -273,6 +274,12 @@ public final class PartBuilder implements AutoCloseable {
     return this;
   }
 
+  /** Shows each block to an observer, who may ask for its hash after {@link #hashingBlocks}. */
+  public PartBuilder observing(GatheredBlock.Observer given) {
+    observer = Optional.of(given);
+    return this;
+  }
+
   /** For each part that was written, the block that it is of; none unless asked for before. */
   public List<Block> blocks() {
     return List.copyOf(blocks);
@@ -356,6 +363,9 @@ public final class PartBuilder implements AutoCloseable {
       writer.staging(staging);
       writer.reusing(synced);
       writer.write(block, rows, nextBlock, partitions, this::keep);
+    }
+    if (observer.isPresent()) {
+      observer.get().observe(GatheredBlock.of(block, rows, blockCount, blockHash::orElseThrow));
     }
     blockCount++;
   }

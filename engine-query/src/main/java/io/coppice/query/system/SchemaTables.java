@@ -2,14 +2,17 @@ package io.coppice.query.system;
 
 import io.coppice.engine.DistributedTable;
 import io.coppice.engine.Engine;
+import io.coppice.engine.MemoryTable;
 import io.coppice.engine.Storage;
 import io.coppice.engine.Table;
+import io.coppice.engine.ViewTable;
 import io.coppice.engine.catalog.DatabaseEntry;
 import io.coppice.engine.catalog.Layout;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
+import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DateTime64Type;
 import io.coppice.language.type.DataType.DateTimeType;
@@ -65,8 +68,14 @@ final class SchemaTables {
   }
 
   private static List<SystemRow> tables(Engine engine) throws IOException {
+    Map<TableName, List<TableName>> views = new HashMap<>();
+    for (Storage table : engine.storages()) {
+      if (table instanceof ViewTable view && view.source().isPresent()) {
+        views.computeIfAbsent(view.source().get(), any -> new ArrayList<>()).add(view.name());
+      }
+    }
     List<SystemRow> rows =
-        ServedTables.rows(engine.storages(), (table, to) -> to.add(table(engine, table)));
+        ServedTables.rows(engine.storages(), (table, to) -> to.add(table(engine, table, views)));
     for (SystemTables.SystemTable table : SystemTables.all()) {
       rows.add(
           new SystemRow()
@@ -85,21 +94,41 @@ final class SchemaTables {
     return camel.toString();
   }
 
-  private static SystemRow table(Engine engine, Storage table) {
+  private static SystemRow table(
+      Engine engine, Storage table, Map<TableName, List<TableName>> views) {
     CreateTable create = table.create();
     SystemRow row = new SystemRow();
     row.set("database", table.name().database());
     row.set("name", table.name().table());
     row.set("uuid", table.uuid());
-    row.set("engine", create.engine().map(Definition::name));
-    row.set(
-        "data_paths", List.of(engine.config().disk().describe(Layout.store(table.uuid())) + "/"));
+    row.set("engine", create.engineName());
+    boolean onDisk = table.table().isPresent() || table instanceof DistributedTable;
+    if (onDisk) {
+      row.set(
+          "data_paths", List.of(engine.config().disk().describe(Layout.store(table.uuid())) + "/"));
+      row.set("storage_policy", "default");
+    }
     String text = oneLine(create.text());
     row.set("create_table_query", text);
-    row.set("engine_full", engineFull(create, text));
-    row.set("storage_policy", "default");
+    row.set("engine_full", create.view().isPresent() ? "" : engineFull(create, text));
     row.set("comment", create.comment().orElse(""));
-    row.set("has_own_data", true);
+    row.set("has_own_data", onDisk);
+    List<TableName> fed = views.getOrDefault(table.name(), List.of());
+    row.set(
+        "dependencies_database", fed.stream().map(name -> name.database().orElseThrow()).toList());
+    row.set("dependencies_table", fed.stream().map(TableName::table).toList());
+    if (table instanceof ViewTable view) {
+      row.set("as_select", oneLine(view.query().text(0)));
+      engine.findTable(view.name()).ifPresent(inner -> row.set("total_rows", inner.rowCount()));
+      view.target()
+          .ifPresent(
+              target ->
+                  row.set("target_database", target.database())
+                      .set("target_table", target.table()));
+    }
+    if (table instanceof MemoryTable memory) {
+      row.set("total_rows", memory.rowCount()).set("total_bytes", memory.sizeBytes());
+    }
     table.table().ifPresent(mergeTree -> addParts(mergeTree, row));
     if (table instanceof DistributedTable distributed) {
       row.set(

@@ -115,6 +115,9 @@ final class StaticTables {
             .set("name", "Distributed")
             .set("supports_settings", true)
             .set("supports_parallel_insert", true));
+    for (String name : List.of("MaterializedView", "Memory", "Merge", "Null", "View")) {
+      rows.add(new SystemRow().set("name", name));
+    }
     return rows;
   }
 

@@ -8,6 +8,7 @@ import io.coppice.query.Session;
 import io.coppice.server.admission.Admission;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -47,7 +48,7 @@ final class Sessions {
     Session first = admission.session(asked.user());
     Optional<String> id = asked.parameter("session_id");
     if (id.isEmpty()) {
-      return new Lease(first, () -> {});
+      return new Lease(first, first::dropTemporaryTables);
     }
     String seconds = asked.parameter("session_timeout").orElse("60");
     if (!seconds.matches("[0-9]{1,4}") || Integer.parseInt(seconds) > LONGEST_SECONDS) {
@@ -57,8 +58,7 @@ final class Sessions {
           seconds,
           LONGEST_SECONDS);
     }
-    long now = time.monotonicNanos();
-    kept.values().removeIf(one -> !one.used() && now - one.untilNanos() >= 0);
+    endExpired();
     List<String> key = List.of(asked.user().name(), User.hash(id.get()));
     Kept known = kept.get(key);
     if (known == null && (asked.flag("session_check") || kept.size() == MOST)) {
@@ -80,7 +80,21 @@ final class Sessions {
     return new Lease(session, () -> release(key, session, timeout));
   }
 
+  private synchronized void endExpired() {
+    long now = time.monotonicNanos();
+    for (Iterator<Kept> all = kept.values().iterator(); all.hasNext(); ) {
+      Kept one = all.next();
+      if (!one.used() && now - one.untilNanos() >= 0) {
+        one.session().dropTemporaryTables();
+        all.remove();
+      }
+    }
+  }
+
   private synchronized void release(List<String> key, Session session, Duration timeout) {
     kept.put(key, new Kept(session, false, time.monotonicNanos() + timeout.toNanos()));
+    if (timeout.isZero()) {
+      endExpired();
+    }
   }
 }

@@ -123,7 +123,12 @@ final class ClientConnection implements AutoCloseable {
   void serve() {
     try {
       try {
-        answer(login());
+        Client client = login();
+        try {
+          answer(client);
+        } finally {
+          client.session().dropTemporaryTables();
+        }
       } catch (RuntimeException | StackOverflowError | OutOfMemoryError e) {
         connection.whileWaiting(() -> {});
         connection.timeouts(Timeouts.of(LOGIN_TIME));

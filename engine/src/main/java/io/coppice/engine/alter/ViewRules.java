@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Keeps the columns that a materialized view of ClickHouse reads: without them ClickHouse can
- * insert into the table no more. The view's query is not parsed, so any mention of the name counts,
- * and a star in the place of a column. Internal; stateless.
+ * Keeps the columns that a materialized view reads which cannot run here: without them ClickHouse
+ * can insert into the table no more. The view's query is not parsed, so any mention of the name
+ * counts, and a star in the place of a column. Internal; stateless.
  */
 public final class ViewRules {
   private ViewRules() {}
@@ -42,7 +42,13 @@ public final class ViewRules {
     }
   }
 
-  private static Optional<String> removed(Command command) {
+  /** Whether the text of a query may name a column. */
+  public static boolean mentions(String query, String column) {
+    return AlterRules.mentions(query, column);
+  }
+
+  /** The column that a command drops or renames. */
+  public static Optional<String> removed(Command command) {
     if (command instanceof Alter.RenameColumn rename) {
       return Optional.of(rename.from());
     }

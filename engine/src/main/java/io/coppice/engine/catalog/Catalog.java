@@ -7,6 +7,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.ddl.Receipts;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.parse.QueryTables;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
@@ -175,7 +176,7 @@ public final class Catalog {
   private void load(TableName name, String path, String text) throws IOException {
     String database = name.database().orElseThrow();
     Optional<String> other = OtherKinds.of(text);
-    if (other.isPresent()) {
+    if (other.isPresent() && !isView(name, path, text)) {
       Optional<TableName> source = OtherKinds.fedBy(text, database);
       unservedTables.put(
           name,
@@ -190,9 +191,22 @@ public final class Catalog {
     }
   }
 
+  /** Whether a text is that of a view which can be opened. */
+  private boolean isView(TableName name, String path, String text) throws IOException {
+    try {
+      return tableOf(name, path, text)
+          .create()
+          .view()
+          .map(view -> QueryTables.of(view.body()))
+          .isPresent();
+    } catch (EngineException e) {
+      return false;
+    }
+  }
+
   private TableEntry tableOf(TableName name, String path, String text) throws IOException {
     CreateTable create = Parser.createTable(text);
-    String engine = create.engine().map(Definition::name).orElse("none");
+    String engine = create.engineName().isEmpty() ? "none" : create.engineName();
     if (!supported.test(engine)) {
       throw EngineException.of(ErrorCode.UNKNOWN_STORAGE, "engine %s is not supported", engine);
     }
@@ -536,13 +550,32 @@ public final class Catalog {
    * the caller deletes its data afterwards with {@link #finishDrop}.
    */
   public TableEntry createTable(TableName name, UUID uuid, CreateTable create) throws IOException {
-    TableEntry entry = new TableEntry(name, uuid, named(create, name, uuid), false);
+    change(table(name).stream().toList(), List.of(new TableEntry(name, uuid, create, false)));
+    return table(name).orElseThrow();
+  }
+
+  /**
+   * Forgets some tables and makes others, all at once. The caller deletes the data of the former
+   * with {@link #finishDrop}.
+   */
+  public void change(List<TableEntry> dropped, List<TableEntry> created) throws IOException {
+    List<TableEntry> made = created.stream().map(one -> under(one, one.name())).toList();
+    List<TableEntry> gone =
+        dropped.stream()
+            .filter(old -> made.stream().noneMatch(one -> one.name().equals(old.name())))
+            .toList();
     List<Journal.Change> changes = new ArrayList<>();
-    table(name).ifPresent(old -> changes.add(toDropped(old)));
-    changes.add(Journal.Change.write(file(name), text(entry)));
+    dropped.forEach(old -> changes.add(toDropped(old)));
+    gone.forEach(old -> changes.add(Journal.Change.delete(file(old.name()))));
+    made.forEach(one -> changes.add(Journal.Change.write(file(one.name()), text(one))));
     apply(changes);
-    put(entry);
-    return entry;
+    for (TableEntry old : gone) {
+      forget(old);
+      deleteFlag(old);
+    }
+    for (TableEntry one : made) {
+      put(one);
+    }
   }
 
   /**
@@ -585,9 +618,7 @@ public final class Catalog {
 
   /** Forgets a table; {@link #finishDrop} then deletes its data. A crash between is made good. */
   public void dropTable(TableEntry table) throws IOException {
-    apply(List.of(toDropped(table), Journal.Change.delete(file(table.name()))));
-    forget(table);
-    deleteFlag(table);
+    change(List.of(table), List.of());
   }
 
   /** Deletes the data of a table that was dropped. */

@@ -16,8 +16,13 @@ public final class BatchCopy {
 
   /** A copy, which the caller closes. */
   public static VectorSchemaRoot of(VectorSchemaRoot batch, BufferAllocator allocator) {
+    return of(batch, 0, batch.getRowCount(), allocator);
+  }
+
+  /** A copy of so many rows from one on, which the caller closes. */
+  public static VectorSchemaRoot of(
+      VectorSchemaRoot batch, int from, int rows, BufferAllocator allocator) {
     List<FieldVector> vectors = new ArrayList<>();
-    int rows = batch.getRowCount();
     boolean done = false;
     try {
       for (FieldVector vector : batch.getFieldVectors()) {
@@ -25,7 +30,7 @@ public final class BatchCopy {
         String name = batch.getSchema().getFields().get(vectors.size()).getName();
         FieldVector copy = Vectors.emptyLike(vector, name, allocator);
         vectors.add(copy);
-        Gather.appendRange(vector, 0, rows, copy, 0);
+        Gather.appendRange(vector, from, rows, copy, 0);
         Vectors.finish(copy, rows);
       }
       done = true;

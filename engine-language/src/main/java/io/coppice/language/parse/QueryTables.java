@@ -1,0 +1,182 @@
+package io.coppice.language.parse;
+
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.TableName;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import org.antlr.v4.runtime.CharStreams;
+import org.antlr.v4.runtime.CommonTokenStream;
+import org.antlr.v4.runtime.ParserRuleContext;
+import org.antlr.v4.runtime.tree.ParseTree;
+import org.antlr.v4.runtime.tree.TerminalNode;
+
+/**
+ * The tables that a query names. It works on the parse tree of the query's text, so it finds them
+ * in every clause. Names that WITH gives are no tables. Immutable.
+ */
+public final class QueryTables {
+  private final String text;
+  private final ClickHouseParser.SelectUnionContext root;
+
+  private QueryTables(String text) {
+    this.text = text;
+    ClickHouseLexer lexer = new ClickHouseLexer(CharStreams.fromString(text));
+    lexer.removeErrorListeners();
+    this.root =
+        Parser.tree(new CommonTokenStream(new QueryWords(lexer)), ClickHouseParser::oneStatement)
+            .statement()
+            .query()
+            .selectUnion();
+  }
+
+  /** Those of a query. */
+  public static QueryTables of(Query.Body query) {
+    return new QueryTables(query.text(0));
+  }
+
+  /** The table that the outermost FROM reads first, through subqueries and names of WITH. */
+  public Optional<TableName> first() {
+    return first(root);
+  }
+
+  private static Optional<TableName> first(ClickHouseParser.SelectUnionContext union) {
+    ClickHouseParser.SelectOperandContext operand = union.selectOperand(0);
+    if (operand.select() == null) {
+      return first(operand.selectUnion());
+    }
+    ClickHouseParser.SourceContext source = operand.select().source();
+    if (source == null || source.tableFunction() != null) {
+      return Optional.empty();
+    }
+    if (source.selectUnion() != null) {
+      return first(source.selectUnion());
+    }
+    TableName name = QueryBuilder.tableName(source.tableName());
+    Optional<ClickHouseParser.WithQueryContext> named = named(name, source);
+    return named.isPresent() ? first(named.get().selectUnion()) : Optional.of(name);
+  }
+
+  /** The element of a WITH that a name means at a place. */
+  private static Optional<ClickHouseParser.WithQueryContext> named(
+      TableName name, ParserRuleContext place) {
+    if (name.database().isPresent()) {
+      return Optional.empty();
+    }
+    for (ParserRuleContext around = place; around != null; around = around.getParent()) {
+      // The WITH of a union's first SELECT holds for the others too.
+      ClickHouseParser.SelectContext select =
+          around instanceof ClickHouseParser.SelectUnionContext union
+              ? union.selectOperand(0).select()
+              : around instanceof ClickHouseParser.SelectContext one
+                  ? one
+                  : around.getRuleContext(ClickHouseParser.SelectContext.class, 0);
+      if (select == null) {
+        continue;
+      }
+      for (ClickHouseParser.WithElementContext element : select.withElement()) {
+        if (element instanceof ClickHouseParser.WithQueryContext query
+            && TreeBuilder.name(query.identifier()).equals(name.table())
+            && query.getStop().getTokenIndex() < place.getStart().getTokenIndex()) {
+          return Optional.of(query);
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** All tables after FROM and JOIN, and those after IN that are named with their database. */
+  public Set<TableName> all() {
+    Set<TableName> names = new LinkedHashSet<>();
+    rewritten(
+        name -> {
+          names.add(name);
+          return name;
+        },
+        name -> name.database().isPresent());
+    return names;
+  }
+
+  /** The query with other names for {@link #all} tables. */
+  public Query.Body renamed(UnaryOperator<TableName> to) {
+    return rewritten(to, name -> name.database().isPresent());
+  }
+
+  /**
+   * The query as a view stores it: each table has its database.
+   *
+   * @param exists tells a table after IN from a column or an alias
+   */
+  public Query.Body in(String database, Predicate<TableName> exists) {
+    return rewritten(name -> name.in(database), name -> exists.test(name.in(database)));
+  }
+
+  private Query.Body rewritten(UnaryOperator<TableName> to, Predicate<TableName> afterIn) {
+    int[] points = text.codePoints().toArray(); // tokens count code points
+    StringBuilder out = new StringBuilder();
+    int copied = 0;
+    Deque<ParserRuleContext> open = new ArrayDeque<>(List.of(root));
+    while (!open.isEmpty()) {
+      ParserRuleContext node = open.pop();
+      Optional<String> other =
+          table(node, afterIn)
+              .filter(name -> named(name, node).isEmpty())
+              .map(name -> to.apply(name).text());
+      if (other.isPresent()) {
+        out.append(new String(points, copied, node.getStart().getStartIndex() - copied));
+        out.append(other.get());
+        copied = node.getStop().getStopIndex() + 1;
+        continue;
+      }
+      for (int i = node.getChildCount() - 1; i >= 0; i--) {
+        if (node.getChild(i) instanceof ParserRuleContext child) {
+          open.push(child);
+        }
+      }
+    }
+    out.append(new String(points, copied, points.length - copied));
+    return ((Query) Parser.statement(out.toString())).body();
+  }
+
+  private static Optional<TableName> table(ParserRuleContext node, Predicate<TableName> afterIn) {
+    if (node instanceof ClickHouseParser.TableNameContext name) {
+      return Optional.of(QueryBuilder.tableName(name));
+    }
+    if (!(node instanceof ClickHouseParser.CompoundNameContext name)
+        || name.identifier().size() > 1
+        || !followsIn(name)) {
+      return Optional.empty();
+    }
+    String first = TreeBuilder.named(name.getStart());
+    return Optional.of(
+            name.identifier().isEmpty()
+                ? TableName.of(first)
+                : TableName.of(first, TreeBuilder.name(name.identifier(0))))
+        .filter(afterIn);
+  }
+
+  /** Whether a name is all of the right side of IN, but for brackets. */
+  private static boolean followsIn(ParserRuleContext name) {
+    ParserRuleContext node = name;
+    while (node.getParent() != null) {
+      ParserRuleContext parent = node.getParent();
+      if (parent instanceof ClickHouseParser.InValueContext in) {
+        return in.value(1) == node;
+      }
+      for (ParseTree child : parent.children) {
+        boolean bracket =
+            parent instanceof ClickHouseParser.TuplePrimaryContext && child instanceof TerminalNode;
+        if (child != node && !bracket) {
+          return false;
+        }
+      }
+      node = parent;
+    }
+    return false;
+  }
+}

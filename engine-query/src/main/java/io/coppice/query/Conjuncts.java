@@ -1,0 +1,47 @@
+package io.coppice.query;
+
+import io.coppice.language.expression.Expression;
+import io.coppice.parts.expression.ExpressionCompiler;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** The parts of a condition that may be checked early, and again later. Stateless. */
+final class Conjuncts {
+  private Conjuncts() {}
+
+  /** The operands of the outermost ANDs, with the statement's time written out. */
+  static List<Expression> of(Context context, Optional<Expression> condition) {
+    List<Expression> all = new ArrayList<>();
+    condition.ifPresent(one -> split(context.surroundings().fixed(one), all));
+    return all;
+  }
+
+  private static void split(Expression condition, List<Expression> to) {
+    if (condition instanceof Expression.FunctionCall call && call.name().equals("and")) {
+      call.arguments().forEach(argument -> split(argument, to));
+    } else {
+      to.add(condition);
+    }
+  }
+
+  /** Whether an expression has the same value each time, and binds no names. */
+  static boolean movable(Expression expression) {
+    return !(expression instanceof Expression.Lambda)
+        && !(expression instanceof Expression.FunctionCall call
+            && !ExpressionCompiler.deterministic(call.name()))
+        && expression.children().stream().allMatch(Conjuncts::movable);
+  }
+
+  static Set<String> names(Expression expression) {
+    Set<String> names = new HashSet<>();
+    expression.collectNames(names);
+    return names;
+  }
+
+  static Optional<Expression> joined(List<Expression> conditions) {
+    return conditions.stream().reduce((a, b) -> Expression.FunctionCall.of("and", a, b));
+  }
+}

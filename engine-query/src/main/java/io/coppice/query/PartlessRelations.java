@@ -1,0 +1,87 @@
+package io.coppice.query;
+
+import io.coppice.engine.MemoryTable;
+import io.coppice.engine.MergeTable;
+import io.coppice.engine.Storage;
+import io.coppice.engine.ViewQueries;
+import io.coppice.engine.ViewTable;
+import io.coppice.language.statement.Select;
+import io.coppice.language.statement.TableName;
+import io.coppice.query.plan.Relation;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import org.apache.arrow.vector.VectorSchemaRoot;
+
+/** What FROM reads for a view, a temporary table, and the engines Null, Memory and Merge. */
+final class PartlessRelations {
+  private PartlessRelations() {}
+
+  /** The relation of a name that the statement's {@link TableScope} knows. */
+  static Optional<Relation> inScope(Context context, Select.Source.Table named) {
+    TableName full = named.name().in(context.database());
+    Optional<ViewQueries.NewRows> rows =
+        context.scope().newRows().filter(some -> some.source().equals(full));
+    if (rows.isPresent()) {
+      return Optional.of(
+          new BatchSource(
+              context,
+              new DeclaredColumns(full, named.alias(), rows.get().columns()),
+              rows.get().held(),
+              () -> borrowed(rows.get().batches())));
+    }
+    return context
+        .scope()
+        .temporary()
+        .find(named.name())
+        .map(table -> inMemory(context, table, named.alias()));
+  }
+
+  private static MemoryTable.Snapshot borrowed(List<VectorSchemaRoot> batches) {
+    return new MemoryTable.Snapshot() {
+      @Override
+      public List<VectorSchemaRoot> batches() {
+        return batches;
+      }
+
+      @Override
+      public void close() {}
+    };
+  }
+
+  private static Relation inMemory(Context context, Storage table, Optional<String> alias) {
+    return new BatchSource(
+        context,
+        new DeclaredColumns(table.name(), alias, table.columns()),
+        table.columns(),
+        table instanceof MemoryTable memory ? memory::snapshot : () -> borrowed(List.of()));
+  }
+
+  /** The relation of a table that is neither a MergeTree nor a Distributed table. */
+  static Relation of(Context context, Storage table, Optional<String> alias, Analysis analysis)
+      throws IOException {
+    DeclaredColumns columns = new DeclaredColumns(table.name(), alias, table.columns());
+    if (table instanceof MergeTable merge) {
+      return new MergeTableSource(
+          context.inside(table.name()),
+          columns,
+          merge.members().stream().map(Storage::name).toList());
+    }
+    if (!(table instanceof ViewTable view)) {
+      return inMemory(context, table, alias);
+    }
+    Context inside = context.inside(view.name());
+    if (view.target().isEmpty()) {
+      return new ViewSource(inside, columns, view.query());
+    }
+    Relation target =
+        QueryPlanner.of(inside)
+            .relation(
+                new Select.Source.Table(
+                    view.target().get(), alias.or(() -> Optional.of(view.name().table()))),
+                analysis);
+    return target.visible().equals(columns.visible())
+        ? target
+        : new MergeTableSource(inside, columns, List.of(view.target().get()));
+  }
+}

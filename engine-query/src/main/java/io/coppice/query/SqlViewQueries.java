@@ -1,0 +1,174 @@
+package io.coppice.query;
+
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.EngineException;
+import io.coppice.engine.Engine;
+import io.coppice.engine.ViewQueries;
+import io.coppice.engine.catalog.Catalog;
+import io.coppice.language.statement.Query;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.column.Gather;
+import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.stream.DirectMemory;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.query.exec.Batches;
+import io.coppice.query.exec.FixedRows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.ProjectRows;
+import io.coppice.query.exec.ReadProgress;
+import io.coppice.query.exec.Rows;
+import io.coppice.query.settings.Settings;
+import java.io.IOException;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.memory.OutOfMemoryException;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.Schema;
+import org.apache.arrow.vector.util.OversizedAllocationException;
+
+/**
+ * Runs the queries of views for the engine. They have the default settings and their own SETTINGS
+ * clause, so their results do not depend on who inserts, or how. Internal. Stateless.
+ */
+public final class SqlViewQueries implements ViewQueries {
+  /** For {@link java.util.ServiceLoader}. */
+  public SqlViewQueries() {}
+
+  private interface Work<T> {
+    T run(Context context) throws IOException;
+  }
+
+  private static <T> T with(Engine engine, Optional<NewRows> rows, Work<T> work)
+      throws IOException {
+    Surroundings system = Surroundings.system();
+    try (BufferAllocator allocator =
+        engine.allocator().newChildAllocator("view", 0, Long.MAX_VALUE)) {
+      return work.run(
+          new Context(
+              engine,
+              rows.flatMap(some -> some.source().database()).orElse(Catalog.DEFAULT_DATABASE),
+              Map.of(),
+              Map.of(),
+              new Surroundings(engine.config().time(), system.random(), ZoneOffset.UTC)
+                  .atThisMoment(),
+              Settings.formats(Map.of()),
+              new ReadProgress(Cancellation.current(), () -> {}),
+              allocator,
+              Optional.empty(),
+              0,
+              new TableScope(new TemporaryTables(), rows, List.of())));
+    } catch (OutOfMemoryException | OversizedAllocationException e) {
+      throw DirectMemory.lacking(e, "the query of a view");
+    }
+  }
+
+  /** A planner that honours the query's own SETTINGS. */
+  private static QueryPlanner planner(Context context) {
+    return QueryPlanner.of(context).with(List.of());
+  }
+
+  @Override
+  public List<ColumnDefinition> columns(
+      Engine engine, Query.Body query, Optional<NewRows> rows, List<ColumnDefinition> target)
+      throws IOException {
+    return with(
+        engine,
+        rows,
+        context -> {
+          List<OutputColumn> columns;
+          try (Analysis analysis = new Analysis(false)) {
+            columns = planner(context).optimized(query, analysis).columns();
+          }
+          try (Rows none = FixedRows.empty(columns, context.allocator())) {
+            converted(context, none, target);
+          }
+          return columns.stream().map(c -> ColumnDefinition.of(c.name(), c.type())).toList();
+        });
+  }
+
+  @Override
+  public void run(
+      Engine engine, Query.Body query, NewRows rows, List<ColumnDefinition> target, Receiver to)
+      throws IOException {
+    with(
+        engine,
+        Optional.of(rows),
+        context -> {
+          try (Rows result = planner(context).plan(query)) {
+            pass(context, result, target, to);
+          }
+          return Optional.empty();
+        });
+  }
+
+  /** The columns of some rows that a table has, with its types. It holds nothing before a batch. */
+  private static Rows converted(Context context, Rows rows, List<ColumnDefinition> target) {
+    Map<String, DataType> given = rows.types();
+    List<OutputColumn> columns = new ArrayList<>();
+    List<TypedExpression> values = new ArrayList<>();
+    for (ColumnDefinition column : target) {
+      if (given.containsKey(column.name())) {
+        columns.add(new OutputColumn(column.name(), column.type()));
+        try {
+          values.add(context.compiler(given).compile(ColumnSupply.converted(column, given)));
+        } catch (EngineException e) {
+          throw e.within("column " + column.name());
+        }
+      }
+    }
+    return new ProjectRows(rows, columns, values, context.allocator());
+  }
+
+  /** Gives a receiver the rows as a table with these columns takes them. The caller closes them. */
+  static void pass(Context context, Rows rows, List<ColumnDefinition> target, Receiver to)
+      throws IOException {
+    try (Rows converted = converted(context, new UnownedRows(rows), target)) {
+      Schema schema = Batches.schema(converted.columns());
+      while (converted.next()) {
+        VectorSchemaRoot batch = converted.batch();
+        int count = batch.getRowCount();
+        // A vector of a result is named after its expression, and an insert goes by its field.
+        List<FieldVector> named = Batches.vectors(converted.columns(), context.allocator());
+        try {
+          for (int i = 0; i < named.size(); i++) {
+            Gather.appendRange(batch.getVector(i), 0, count, named.get(i), 0);
+            Vectors.finish(named.get(i), count);
+          }
+          if (count > 0) {
+            to.add(Batches.of(schema, named, count));
+          }
+        } finally {
+          Vectors.close(named);
+        }
+      }
+    }
+  }
+
+  /** Rows that their owner closes. */
+  private record UnownedRows(Rows from) implements Rows {
+    @Override
+    public List<OutputColumn> columns() {
+      return from.columns();
+    }
+
+    @Override
+    public boolean next() throws IOException {
+      return from.next();
+    }
+
+    @Override
+    public VectorSchemaRoot batch() {
+      return from.batch();
+    }
+
+    @Override
+    public void close() {}
+  }
+}

@@ -1,0 +1,40 @@
+package io.coppice.query;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.ViewQueries;
+import io.coppice.language.statement.TableName;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * What the names of tables mean beyond the catalog.
+ *
+ * @param temporary the tables of the session, which hide those of the current database
+ * @param newRows what a materialized view reads in place of its source
+ * @param within the views and Merge tables that are being read, the outermost first
+ */
+record TableScope(
+    TemporaryTables temporary, Optional<ViewQueries.NewRows> newRows, List<TableName> within) {
+  private static final int MOST_NESTED = 100;
+
+  /** That of a session's statement. */
+  static TableScope of(TemporaryTables temporary) {
+    return new TableScope(temporary, Optional.empty(), List.of());
+  }
+
+  /** That of a stored query, to which nothing of the session is visible. */
+  TableScope inside(TableName table) {
+    List<TableName> path = Stream.concat(within.stream(), Stream.of(table)).toList();
+    if (within.contains(table) || within.size() >= MOST_NESTED) {
+      throw EngineException.of(
+          ErrorCode.TOO_DEEP_RECURSION,
+          "views or Merge tables form a cycle, or are nested more than %d deep: %s",
+          MOST_NESTED,
+          path.stream().map(TableName::text).collect(Collectors.joining(" -> ")));
+    }
+    return new TableScope(new TemporaryTables(), Optional.empty(), path);
+  }
+}

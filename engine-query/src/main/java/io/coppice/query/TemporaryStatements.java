@@ -1,0 +1,135 @@
+package io.coppice.query;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.ddl.DdlStatements;
+import io.coppice.engine.MemoryTable;
+import io.coppice.engine.TemporaryTable;
+import io.coppice.language.statement.AttachTable;
+import io.coppice.language.statement.Column;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.CreateTemporaryTable;
+import io.coppice.language.statement.Drop;
+import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.TableKind;
+import io.coppice.language.statement.TableName;
+import io.coppice.language.statement.TruncateTable;
+import io.coppice.query.settings.Settings;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/** The statements that create, empty and drop the temporary tables of a session. */
+final class TemporaryStatements {
+  private final Context context;
+  private final TemporaryTables tables;
+
+  TemporaryStatements(Context context) {
+    this.context = context;
+    this.tables = context.scope().temporary();
+  }
+
+  /** Carries out a statement if it is about temporary tables. */
+  Optional<QueryResult> run(Statement statement) throws IOException {
+    if (statement instanceof CreateTemporaryTable create) {
+      return Optional.of(create(create.table()));
+    }
+    if (statement instanceof TruncateTable truncate && tables.find(truncate.table()).isPresent()) {
+      tables.truncate(truncate.table());
+    } else if (statement instanceof Drop drop && concerns(drop)) {
+      drop.names().forEach(name -> drop(drop, name));
+    } else {
+      refuseOthers(statement);
+      return Optional.empty();
+    }
+    return Optional.of(QueryResult.written(0));
+  }
+
+  private boolean concerns(Drop drop) {
+    return drop.kind() == TableKind.TEMPORARY_TABLE
+        || (!drop.database()
+            && drop.kind() == TableKind.TABLE
+            && drop.names().stream().anyMatch(name -> tables.find(name).isPresent()));
+  }
+
+  private void drop(Drop drop, TableName name) {
+    if (tables.find(name).isEmpty() && drop.kind() == TableKind.TABLE) {
+      Drop one = drop.of(List.of(name));
+      new Safeguards(context).check(one);
+      new Definitions(context).run(one);
+    } else if (tables.find(name).isPresent() || !drop.ifExists()) {
+      if (((MemoryTable) tables.require(name)).rowCount() > 0 && drop.ifEmpty()) {
+        throw EngineException.of(
+            ErrorCode.TABLE_NOT_EMPTY, "table %s has rows and IF EMPTY was given", name.text());
+      }
+      tables.drop(name.table());
+    }
+  }
+
+  /** Such a statement would reach the table that the temporary one hides. */
+  private void refuseOthers(Statement statement) {
+    boolean creates = statement instanceof CreateTable || statement instanceof AttachTable;
+    for (TableName name : creates ? List.<TableName>of() : DdlStatements.tables(statement)) {
+      if (tables.find(name).isPresent()) {
+        throw EngineException.of(
+            ErrorCode.NOT_IMPLEMENTED,
+            "temporary table %s supports only INSERT, SELECT, TRUNCATE and DROP",
+            name.text());
+      }
+    }
+  }
+
+  private QueryResult create(CreateTable create) throws IOException {
+    if (create.database().isPresent()) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "temporary table %s cannot be in a database",
+          create.name().text());
+    }
+    if (tables.find(create.name()).isPresent() && !create.orReplace()) {
+      if (create.ifNotExists()) {
+        return QueryResult.written(0);
+      }
+      throw EngineException.of(
+          ErrorCode.TABLE_ALREADY_EXISTS, "temporary table %s already exists", create.table());
+    }
+    if (create.source().orElse(null) instanceof CreateTable.Source.Like like && like.withRows()) {
+      throw new EngineException(
+          ErrorCode.NOT_IMPLEMENTED,
+          "CLONE AS is not supported for a temporary table; use AS SELECT");
+    }
+    if (create.mustExist()) {
+      tables.require(create.name());
+    }
+    TemporaryTable made =
+        context
+            .engine()
+            .createTemporary(withColumns(create), Settings.allowing(context.settings()));
+    try {
+      QueryResult result =
+          create.source().orElse(null) instanceof CreateTable.Source.Rows rows && !rows.empty()
+              ? QueryResult.inserted(new Inserts(context).insert(made.table(), rows.body()))
+              : QueryResult.written(0);
+      tables.put(made);
+      return result;
+    } catch (IOException | RuntimeException | Error e) {
+      made.close();
+      throw e;
+    }
+  }
+
+  private CreateTable withColumns(CreateTable create) throws IOException {
+    CreateTable plain = create.from(Optional.empty());
+    if (!create.columns().isEmpty()) {
+      return plain;
+    }
+    return create.source().orElse(null) instanceof CreateTable.Source.Like like
+        ? plain.with(
+            context.storage(like.table()).create().columns().stream()
+                .map(Column::withoutTtl)
+                .toList())
+        : plain.with(
+            new Definitions(context)
+                .columns(((CreateTable.Source.Rows) create.source().orElseThrow()).body()));
+  }
+}

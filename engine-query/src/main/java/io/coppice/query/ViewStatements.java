@@ -1,0 +1,95 @@
+package io.coppice.query;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.Engine;
+import io.coppice.engine.InsertResult;
+import io.coppice.engine.Storage;
+import io.coppice.engine.StorageInsert;
+import io.coppice.engine.ViewTable;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.QueryTables;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.TableKind;
+import io.coppice.language.statement.TableName;
+import io.coppice.query.exec.Rows;
+import io.coppice.query.settings.InsertSetting;
+import io.coppice.query.settings.Settings;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** CREATE VIEW and CREATE MATERIALIZED VIEW, and the checks of statements that say VIEW. */
+final class ViewStatements {
+  private final Context context;
+  private final Engine engine;
+
+  ViewStatements(Context context) {
+    this.context = context;
+    this.engine = context.engine();
+  }
+
+  /** A query as a view stores it, with the current database in its names. */
+  Query.Body stored(Query.Body query) {
+    return QueryTables.of(query).in(context.database(), this::exists);
+  }
+
+  private boolean exists(TableName name) {
+    return find(name).isPresent();
+  }
+
+  /** A table or view, whose database need not exist. */
+  Optional<Storage> find(TableName name) {
+    TableName full = name.in(context.database());
+    return engine.databases().contains(full.database().orElseThrow())
+        ? engine.findStorage(full)
+        : Optional.empty();
+  }
+
+  /** Refuses a table where a statement says VIEW. */
+  void requireKind(TableKind kind, TableName name) {
+    if (kind == TableKind.VIEW
+        && engine.findStorage(name).filter(table -> !(table instanceof ViewTable)).isPresent()) {
+      throw EngineException.of(ErrorCode.INCORRECT_QUERY, "table %s is not a view", name.text());
+    }
+  }
+
+  QueryResult create(CreateTable given) throws IOException {
+    TableName name = given.name().in(context.database());
+    CreateTable.Source.View written = given.view().orElseThrow();
+    CreateTable.Source.View view =
+        written
+            .with(stored(written.body()), written.to().map(to -> to.in(context.database())))
+            .unpopulated();
+    CreateTable create = new Definitions(context).here(given).from(Optional.of(view));
+    Map<String, Literal> allowing = Settings.allowing(context.settings());
+    if (!written.populate() || (given.ifNotExists() && exists(name))) {
+      engine.createStorage(create, allowing);
+      return QueryResult.written(0);
+    }
+    // The source is opened before the view exists, so no row of a concurrent insert comes twice.
+    try (Rows rows = QueryPlanner.of(context.inside(name)).with(List.of()).plan(view.body())) {
+      Storage made = engine.createStorage(create, allowing);
+      try {
+        return QueryResult.inserted(populate(made, rows));
+      } catch (IOException | RuntimeException e) {
+        try {
+          engine.dropTable(name, true);
+        } catch (RuntimeException again) {
+          e.addSuppressed(again);
+        }
+        throw e;
+      }
+    }
+  }
+
+  private InsertResult populate(Storage view, Rows rows) throws IOException {
+    try (StorageInsert into =
+        view.insert(InsertSetting.insert(context.settings())).withoutDeduplication()) {
+      SqlViewQueries.pass(context, rows, view.columns(), into::add);
+      return into.finish();
+    }
+  }
+}

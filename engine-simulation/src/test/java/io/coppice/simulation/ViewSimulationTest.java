@@ -1,0 +1,152 @@
+package io.coppice.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.ForwardingCoordinator;
+import io.coppice.coordination.MultiResult;
+import io.coppice.coordination.Op;
+import io.coppice.fixtures.Sweep;
+import java.time.Duration;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Clients retry inserts on any replica while replies are lost and machines lose power. Afterwards a
+ * replicated source and its views must each have every row once.
+ */
+@Tag("simulation")
+@Tag("sweep")
+class ViewSimulationTest {
+  private static final long FIRST_SEED = Long.getLong("coppice.seed", 0);
+  private static final int CLIENTS = 2;
+  private static final int INSERTS = 3;
+  private static final String REPLICATED = " ENGINE = Replicated%sMergeTree('/%s', '{replica}') ";
+  private static final List<String> SCHEMA =
+      List.of(
+          "CREATE TABLE front (id Int64) ENGINE = Null",
+          "CREATE TABLE source (id Int64)"
+              + REPLICATED.formatted("", "source")
+              + "PARTITION BY id % 2 ORDER BY id",
+          "CREATE TABLE copy (id Int64)" + REPLICATED.formatted("", "copy") + "ORDER BY id",
+          "CREATE MATERIALIZED VIEW entry TO source AS SELECT id FROM front",
+          "CREATE MATERIALIZED VIEW copier TO copy AS SELECT id FROM source",
+          // Every block gives the same row, so only its token tells it from the others.
+          "CREATE MATERIALIZED VIEW total"
+              + REPLICATED.formatted("Summing", "total")
+              + "ORDER BY tuple() AS SELECT toInt64(count()) AS n FROM copy");
+
+  @Test
+  void sourceAndViewsAgreeAfterRetries() {
+    int seeds = Integer.getInteger("coppice.view.seeds", Sweep.size(4, 60));
+    System.out.printf("views: %d seeds from -Dcoppice.seed=%d%n", seeds, FIRST_SEED);
+    int failures = 0;
+    for (long seed = FIRST_SEED; seed < FIRST_SEED + seeds; seed++) {
+      failures += run(seed, session -> session);
+    }
+    assertThat(failures).as("inserts that failed and were sent again").isPositive();
+  }
+
+  @Test
+  void aTargetThatRecordsNoIdsIsCaught() {
+    assertThatThrownBy(() -> LongStream.range(0, 20).forEach(seed -> run(seed, Forgetful::new)))
+        .hasMessageContaining("rows of the last view");
+  }
+
+  /** Returns how many attempts failed. */
+  private static int run(long seed, UnaryOperator<Coordinator> sessions) {
+    try (SimWorld world = new SimWorld(seed)) {
+      List<SimReplica> machines =
+          List.of(
+              world.add("a", config -> config, sessions),
+              world.add("b", config -> config, sessions));
+      SCHEMA.forEach(world::everywhere);
+      world.setWeather(new Weather(0.2, 0.05, 0.02, 0.2));
+      List<SimWorld.Task<Integer>> clients =
+          IntStream.range(0, CLIENTS)
+              .mapToObj(client -> world.begin(() -> insert(world, machines, client)))
+              .toList();
+      for (int cuts = 0; cuts < 2; cuts++) {
+        SimReplica victim = machines.get(world.random().nextInt(machines.size()));
+        victim.disk().crashAt(victim.disk().operations() + world.random().nextInt(300));
+        world.runUntil(Duration.ofSeconds(20), () -> victim.disk().crashed());
+        victim.crash();
+        victim.start();
+      }
+      world.setWeather(Weather.CALM);
+      int failures = clients.stream().mapToInt(SimWorld.Task::join).sum();
+      world.check();
+      List<String> ids =
+          IntStream.range(0, 2 * CLIENTS * INSERTS).mapToObj(Integer::toString).toList();
+      for (SimReplica machine : machines) {
+        assertThat(machine.sql("SELECT id FROM source ORDER BY id"))
+            .as("seed %d", seed)
+            .isEqualTo(ids);
+        assertThat(machine.sql("SELECT id FROM copy ORDER BY id"))
+            .as("seed %d", seed)
+            .isEqualTo(ids);
+        assertThat(machine.sql("SELECT sum(n) FROM total"))
+            .as("rows of the last view, seed %d", seed)
+            .containsExactly(Integer.toString(ids.size()));
+      }
+      return failures;
+    }
+  }
+
+  private static int insert(SimWorld world, List<SimReplica> machines, int client) {
+    SplittableRandom random = world.random();
+    int failures = 0;
+    for (int batch = client * INSERTS; batch < (client + 1) * INSERTS; batch++) {
+      String insert =
+          "INSERT INTO %s %s VALUES (%d), (%d)"
+              .formatted(
+                  random.nextBoolean() ? "front" : "source",
+                  random.nextBoolean()
+                      ? "SETTINGS insert_deduplication_token = 'b" + batch + "'"
+                      : "",
+                  2 * batch,
+                  2 * batch + 1);
+      for (int sends = random.nextInt(3) == 0 ? 2 : 1; sends > 0; ) {
+        SimReplica machine = machines.get(random.nextInt(machines.size()));
+        try {
+          machine.insert(insert);
+          sends--;
+        } catch (EngineException e) {
+          assertThat(e.code().retry()).as("%s", e).isNotEqualTo(ErrorCode.Retry.NEVER);
+          failures++;
+          world.run(Duration.ofMillis(random.nextInt(1000)));
+        }
+      }
+    }
+    return failures;
+  }
+
+  /** The planted fault: the ids of the last view's blocks are not written. */
+  private static final class Forgetful extends ForwardingCoordinator {
+    Forgetful(Coordinator session) {
+      super(session);
+    }
+
+    @Override
+    public List<MultiResult> pipeline(List<List<Op>> transactions) {
+      return session.pipeline(
+          transactions.stream()
+              .map(ops -> ops.stream().map(Forgetful::withoutId).toList())
+              .toList());
+    }
+
+    private static Op withoutId(Op op) {
+      return op.path().matches("/total/(blocks|deduplication_hashes)/.+")
+          ? Op.check("/", Op.ANY)
+          : op;
+    }
+  }
+}

@@ -1,0 +1,106 @@
+package io.coppice.engine;
+
+import io.coppice.distributed.insert.InsertOptions;
+import io.coppice.parts.write.GatheredBlock;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * An insert whose blocks may also go to materialized views. It ends in two steps: {@link #prepare}
+ * does all that can refuse rows, here and in the views' targets, and {@link #commit} makes them
+ * visible. Confined to one thread at a time.
+ */
+abstract class FeedingInsert implements StorageInsert {
+  private Optional<ViewFeed> views = Optional.empty();
+  private boolean prepared;
+
+  /** What becomes of a block that is inserted again. */
+  enum Repeat {
+    /** It is stored again, so the views must store it again too. */
+    TAKEN,
+    /** It is dropped, so the views must drop it too. */
+    DROPPED,
+    /** The table keeps no rows of its own, so each view's target decides. */
+    UNKNOWN
+  }
+
+  /** Shows each block to an observer. Before the first batch. */
+  abstract void observe(GatheredBlock.Observer observer);
+
+  abstract Repeat repeat();
+
+  /** What identifies the rows instead of their hash. */
+  abstract Optional<String> token();
+
+  /**
+   * Makes the table drop rows that come again with this token, even if it deduplicates nothing
+   * else. Before the first batch.
+   */
+  abstract void identify(String token);
+
+  /** Adds the {@link #holders} of the rows' source block to the token. Before the commit. */
+  abstract void identify(Map<String, String> sourceHolders);
+
+  /**
+   * The parts that got the rows of a block, now or at an earlier attempt, by partition. They tell a
+   * retry from equal rows that come after the table has forgotten the first. After the commit.
+   */
+  abstract Map<String, String> holders(long block);
+
+  /** Whether the commit needs no other server and does not deduplicate. */
+  abstract boolean local();
+
+  /** The parts that a {@link #local} commit will rename. */
+  Optional<JointCommits.Staged> staged() {
+    return Optional.empty();
+  }
+
+  /** Takes the last block, and frees the memory for blocks. */
+  abstract void prepareOwn() throws IOException;
+
+  abstract InsertResult commitOwn() throws IOException;
+
+  abstract void closeOwn() throws IOException;
+
+  @Override
+  public StorageInsert withOptions(InsertOptions options) {
+    views.ifPresent(feed -> feed.options(options));
+    return this;
+  }
+
+  final void feed(ViewFeed feed) {
+    views = Optional.of(feed);
+    observe(feed);
+  }
+
+  final Optional<ViewFeed> views() {
+    return views;
+  }
+
+  /** Nothing of the insert is in any table when this fails. */
+  final void prepare() throws IOException {
+    if (!prepared) {
+      prepareOwn();
+      if (views.isPresent()) {
+        views.get().prepare();
+      }
+      prepared = true;
+    }
+  }
+
+  /** Puts what is prepared into the table, and into the targets of its views. */
+  final InsertResult commit() throws IOException {
+    return views.isPresent() ? views.get().commit() : commitOwn();
+  }
+
+  final void closeAll() throws IOException {
+    try {
+      closeOwn(); // first, because a block may still be on its way to the views
+    } finally {
+      if (views.isPresent()) {
+        views.get().close();
+      }
+    }
+  }
+}

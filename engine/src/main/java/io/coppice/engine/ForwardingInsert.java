@@ -1,0 +1,69 @@
+package io.coppice.engine;
+
+import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableDefinition;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.VectorSchemaRoot;
+
+/** An insert into a Distributed table that feeds materialized views, or is fed by one. */
+final class ForwardingInsert extends GatheredInsert {
+  private final StorageInsert spooled;
+  private final List<ColumnDefinition> columns;
+
+  /** The insert into the spool is taken over. */
+  ForwardingInsert(
+      StorageInsert spooled,
+      TableDefinition table,
+      InsertSettings settings,
+      Surroundings surroundings,
+      BufferAllocator allocator) {
+    super(table, settings, surroundings, allocator);
+    this.spooled = spooled;
+    this.columns = table.storedColumns();
+  }
+
+  /** Defaults are sent as the views have seen them. */
+  @Override
+  void take(VectorSchemaRoot block) throws IOException {
+    List<FieldVector> sent =
+        IntStream.range(0, columns.size())
+            .filter(i -> columns.get(i).defaultKind() == DefaultKind.DEFAULT)
+            .mapToObj(block::getVector)
+            .toList();
+    spooled.add(
+        new VectorSchemaRoot(
+            sent.stream().map(FieldVector::getField).toList(), sent, block.getRowCount()));
+  }
+
+  @Override
+  public StorageInsert withToken(String text) {
+    spooled.withToken(text);
+    return super.withToken(text);
+  }
+
+  @Override
+  public StorageInsert withoutDeduplication() {
+    spooled.withoutDeduplication();
+    return super.withoutDeduplication();
+  }
+
+  @Override
+  InsertResult commitOwn() throws IOException {
+    return spooled.finish();
+  }
+
+  @Override
+  void closeOwn() throws IOException {
+    try {
+      super.closeOwn();
+    } finally {
+      spooled.close();
+    }
+  }
+}

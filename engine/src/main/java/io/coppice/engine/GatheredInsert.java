@@ -1,0 +1,136 @@
+package io.coppice.engine;
+
+import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.write.GatheredBlock;
+import io.coppice.parts.write.RowBlocks;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.VectorSchemaRoot;
+
+/** An insert into a table that writes no parts. A subclass says where the blocks go. */
+abstract class GatheredInsert extends FeedingInsert {
+  private final RowBlocks blocks;
+  private GatheredBlock.Observer observer = block -> {};
+  private Optional<String> token = Optional.empty();
+  private Map<String, String> holders = Map.of();
+  private boolean deduplicated = true;
+  private boolean identified;
+
+  GatheredInsert(TableDefinition table, InsertSettings settings, BufferAllocator allocator) {
+    this(table, settings, Surroundings.system().atThisMoment(), allocator);
+  }
+
+  GatheredInsert(
+      TableDefinition table,
+      InsertSettings settings,
+      Surroundings surroundings,
+      BufferAllocator allocator) {
+    blocks = new RowBlocks(table, settings.blocks(), surroundings, allocator, this::pass);
+  }
+
+  /** Takes a block of all stored columns, which is borrowed for the call. */
+  abstract void take(VectorSchemaRoot block) throws IOException;
+
+  private void pass(GatheredBlock block) throws IOException {
+    take(block.rows());
+    observer.observe(block);
+  }
+
+  final boolean identified() {
+    return identified;
+  }
+
+  final InsertResult result() {
+    return new InsertResult(blocks.rowCount(), List.of(), 0, 0, 0);
+  }
+
+  @Override
+  final void observe(GatheredBlock.Observer given) {
+    observer = given;
+  }
+
+  @Override
+  Repeat repeat() {
+    return identified ? Repeat.DROPPED : deduplicated ? Repeat.UNKNOWN : Repeat.TAKEN;
+  }
+
+  @Override
+  final Optional<String> token() {
+    return token;
+  }
+
+  @Override
+  final void identify(String text) {
+    identified = true;
+    withToken(text);
+  }
+
+  @Override
+  final void identify(Map<String, String> sourceHolders) {
+    holders = sourceHolders;
+  }
+
+  @Override
+  final Map<String, String> holders(long block) {
+    return holders;
+  }
+
+  @Override
+  boolean local() {
+    return false;
+  }
+
+  @Override
+  final void prepareOwn() throws IOException {
+    blocks.finish();
+    blocks.close();
+  }
+
+  @Override
+  void closeOwn() throws IOException {
+    blocks.close();
+  }
+
+  @Override
+  public final void add(VectorSchemaRoot batch) throws IOException {
+    add(batch, true);
+  }
+
+  @Override
+  public final void add(VectorSchemaRoot batch, boolean ends) throws IOException {
+    blocks.add(batch, ends);
+  }
+
+  /** A block is identified by the columns that its batches have. */
+  @Override
+  public final StorageInsert ofColumns(List<String> given) {
+    return this;
+  }
+
+  @Override
+  public StorageInsert withToken(String text) {
+    token = Optional.of(text);
+    return this;
+  }
+
+  @Override
+  public StorageInsert withoutDeduplication() {
+    deduplicated = false;
+    return this;
+  }
+
+  @Override
+  public final InsertResult finish() throws IOException {
+    prepare();
+    return commit();
+  }
+
+  @Override
+  public final void close() throws IOException {
+    closeAll();
+  }
+}

@@ -1,0 +1,162 @@
+package io.coppice.engine;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.catalog.Catalog;
+import io.coppice.engine.catalog.TableEntry;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Column;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.Definition;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.create.CreateCheck;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.SettingsRegistry;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableSettings.Profile;
+import io.coppice.parts.write.Obstacles;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+
+/** Checks and opens views, and tables of the engines Null, Memory and Merge. Thread-safe. */
+final class PartlessFactory implements StorageFactory {
+  static final String MEMORY = "Memory";
+  private static final String NULL = "Null";
+  private static final String MERGE = "Merge";
+  private static final Set<String> ENGINES =
+      Set.of(MEMORY, NULL, MERGE, "View", "MaterializedView");
+
+  @Override
+  public boolean supports(String engine) {
+    return ENGINES.contains(engine);
+  }
+
+  @Override
+  public CreateTable define(
+      CreateTable create, TableName name, Map<String, Literal> allowing, StorageContext context) {
+    if (create.view().isPresent()) {
+      return view(create, name, allowing, context);
+    }
+    DistributedFactory.refuseMergeTreeClauses(create);
+    CreateTable whole =
+        NewTable.complete(
+            create, other -> context.tables().storage(other).create(), Profile.MODERN);
+    Definition engine = whole.engine().orElseThrow();
+    if (engine.name().equals(MERGE)) {
+      whole = whole.with(MergeStorage.engine(engine, name.database().orElseThrow()));
+      if (whole.columns().isEmpty()) {
+        whole = whole.with(MergeStorage.columns(whole, name, context.tables()));
+      }
+    } else if (engine.name().endsWith("View")) {
+      throw EngineException.of(
+          ErrorCode.INCORRECT_QUERY, "table %s: a view is made by CREATE VIEW", name.text());
+    } else if (!engine.arguments().isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH,
+          "table %s: engine %s takes no arguments",
+          name.text(),
+          engine.name());
+    }
+    refuseSettings(create, engine.name());
+    CreateTable complete =
+        DistributedFactory.withoutMergeTreeClauses(whole).with(Map.<String, Literal>of());
+    if (!create.attach()) {
+      Map<String, Literal> settings = new LinkedHashMap<>(allowing);
+      boolean restored = settings.remove(MergeTreeFactory.RESTORED) != null;
+      TableDefinition definition =
+          TableDefinition.of(
+              DistributedDefinition.asMergeTree(complete).with(settings), Profile.MODERN);
+      CreateCheck.check(definition);
+      Optional<EngineException> obstacle =
+          restored ? Optional.empty() : Obstacles.first(definition);
+      if (obstacle.isPresent()) {
+        throw obstacle.get();
+      }
+    }
+    return complete;
+  }
+
+  /** The SETTINGS clause may hold settings of the statement, which are not stored. */
+  private static void refuseSettings(CreateTable create, String engine) {
+    for (String setting : create.settings().keySet()) {
+      if (!SettingsRegistry.ofQueries().containsKey(setting)) {
+        throw EngineException.of(
+            ErrorCode.NOT_IMPLEMENTED,
+            "table %s: the setting %s is not supported for engine %s",
+            create.table(),
+            setting,
+            engine);
+      }
+    }
+  }
+
+  /** A view with an inner table is stored with that table's definition and UUID. */
+  private static CreateTable view(
+      CreateTable create, TableName name, Map<String, Literal> allowing, StorageContext context) {
+    CreateTable.Source.View view = create.view().orElseThrow();
+    if (create.columns().isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.INCORRECT_QUERY, "attach view %s: it needs its columns", name.text());
+    }
+    if (!view.hasInnerTable()) {
+      DistributedFactory.refuseMergeTreeClauses(create);
+      return withColumns(create, create.columns()).from(create.source());
+    }
+    if (create.attach()) {
+      return create;
+    }
+    if (create.engine().filter(engine -> engine.name().equals(MERGE)).isPresent()) {
+      throw EngineException.of(
+          ErrorCode.QUERY_IS_NOT_SUPPORTED_IN_MATERIALIZED_VIEW,
+          "view %s: engine Merge takes no inserts",
+          name.text());
+    }
+    Catalog catalog = context.catalog().get();
+    UUID uuid = create.uuid().map(UUID::fromString).orElseGet(catalog::newUuid);
+    CreateTable inner = create.from(Optional.empty());
+    return context
+        .tables()
+        .factory(inner)
+        .define(inner, ViewStorage.innerName(name, uuid), allowing, context)
+        .withUuid(uuid)
+        .from(Optional.of(view.innerUuid().isPresent() ? view : view.withInnerUuidOf(uuid)));
+  }
+
+  /** A definition without a query or an engine, whose columns all have types. */
+  static CreateTable withColumns(CreateTable create, List<Column> columns) {
+    CreateTable table = create.from(Optional.empty());
+    return table.with(NewTable.columns(table.with(columns)));
+  }
+
+  /** A column with nothing but a name and a type. */
+  static Column column(ColumnDefinition column) {
+    return new Column(
+        column.name(),
+        Optional.of(column.type()),
+        Optional.empty(),
+        Optional.empty(),
+        List.of(),
+        List.of(),
+        Optional.empty(),
+        Map.of());
+  }
+
+  @Override
+  public ManagedStorage open(TableEntry entry, Disk directory, StorageContext context) {
+    CreateTable create = entry.create();
+    if (create.view().isPresent()) {
+      return new ViewStorage(entry, context);
+    }
+    refuseSettings(create, create.engineName());
+    return switch (create.engineName()) {
+      case MEMORY -> new MemoryStorage(entry, context);
+      case MERGE -> new MergeStorage(entry, context);
+      default -> new NullStorage(entry, context);
+    };
+  }
+}

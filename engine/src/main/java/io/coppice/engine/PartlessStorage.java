@@ -1,0 +1,160 @@
+package io.coppice.engine;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.alter.Alteration;
+import io.coppice.engine.catalog.TableEntry;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableSettings.Profile;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.UnaryOperator;
+
+/** A table or view that has nothing on the disk but its definition. Thread-safe. */
+abstract class PartlessStorage implements ManagedStorage {
+  final StorageContext context;
+
+  // Written under the catalog lock.
+  private volatile TableEntry entry;
+  private volatile TableDefinition definition;
+  private volatile Optional<String> retired = Optional.empty();
+
+  PartlessStorage(TableEntry entry, StorageContext context) {
+    this.context = context;
+    this.entry = entry;
+    this.definition = columnsOf(entry.create());
+  }
+
+  /** The columns and constraints, as those of a MergeTree table without keys. */
+  static TableDefinition columnsOf(CreateTable create) {
+    return TableDefinition.of(asMergeTree(create), Profile.MODERN);
+  }
+
+  private static CreateTable asMergeTree(CreateTable create) {
+    return DistributedDefinition.asMergeTree(DistributedFactory.withoutMergeTreeClauses(create));
+  }
+
+  TableEntry entry() {
+    return entry;
+  }
+
+  @Override
+  public TableName name() {
+    return entry.name();
+  }
+
+  @Override
+  public UUID uuid() {
+    return entry.uuid();
+  }
+
+  @Override
+  public CreateTable create() {
+    return entry.create().named(false, name(), Optional.empty());
+  }
+
+  @Override
+  public List<ColumnDefinition> columns() {
+    return definition.columns();
+  }
+
+  @Override
+  public TableDefinition definition() {
+    return definition;
+  }
+
+  @Override
+  public Optional<Table> table() {
+    return Optional.empty();
+  }
+
+  @Override
+  public StorageInsert insert(InsertSettings settings) {
+    return ViewFeed.begin(this, settings, context);
+  }
+
+  /** Throws if the table was dropped or detached. */
+  void requireOpen() {
+    Optional<String> why = retired;
+    if (why.isPresent()) {
+      throw EngineException.of(ErrorCode.UNKNOWN_TABLE, "table %s %s", name().text(), why.get());
+    }
+  }
+
+  /** Throws unless the table takes inserts now. */
+  void requireWritable() {
+    requireOpen();
+    if (context.resources().config().readOnly() && name().database().isPresent()) {
+      throw EngineException.of(
+          ErrorCode.READONLY,
+          "can't insert into %s: the engine was opened read-only",
+          name().text());
+    }
+  }
+
+  @Override
+  public void alter(Alter alter) throws IOException {
+    for (Alter.Command command : alter.commands()) {
+      if (!DistributedDefinition.supports(command)
+          || command instanceof Alter.ModifySetting
+          || command instanceof Alter.ResetSetting) {
+        throw unsupported(command.text());
+      }
+    }
+    context.tables().views().checkAlter(this, alter.commands());
+    store(
+        stored ->
+            Alteration.of(asMergeTree(stored), alter.commands(), Profile.MODERN, alter.settings())
+                .create()
+                .with(stored.engine().orElseThrow())
+                .with(stored.settings()));
+  }
+
+  /** Changes the definition, under the catalog lock. */
+  void store(UnaryOperator<CreateTable> change) {
+    context
+        .catalog()
+        .change(
+            "alter table " + name().text(),
+            () -> {
+              requireOpen();
+              adopt(change.apply(entry.create()));
+            });
+  }
+
+  /** Stores a definition. Under the catalog lock. */
+  void adopt(CreateTable altered) throws IOException {
+    columnsOf(altered); // what could not be opened is not stored
+    become(context.catalog().get().alterTable(entry, altered, Map.of()));
+  }
+
+  @Override
+  public void truncate(Map<String, Literal> settings) throws IOException {
+    throw unsupported("TRUNCATE");
+  }
+
+  @Override
+  public long rowCount() {
+    return 0;
+  }
+
+  @Override
+  public void become(TableEntry other) {
+    definition = columnsOf(other.create());
+    entry = other;
+  }
+
+  @Override
+  public void retire(String why, Runnable whenUnused) {
+    retired = Optional.of(why);
+    whenUnused.run();
+  }
+}

@@ -1,0 +1,306 @@
+package io.coppice.engine;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.alter.ViewRules;
+import io.coppice.engine.catalog.Catalog;
+import io.coppice.language.parse.QueryTables;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.Column;
+import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.table.ColumnDefinition;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.ServiceLoader;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Completes and checks the definitions of views. It plans their queries, so it runs without the
+ * {@link CatalogLock}. Thread-safe.
+ */
+final class ViewDefinitions {
+  private final Engine engine;
+  private final TableRegistry tables;
+  private final Optional<ViewQueries> queries =
+      ServiceLoader.load(ViewQueries.class, ViewQueries.class.getClassLoader()).findFirst();
+
+  ViewDefinitions(Engine engine, TableRegistry tables) {
+    this.engine = engine;
+    this.tables = tables;
+  }
+
+  /** Whether the queries of views can be run. */
+  boolean runnable() {
+    return queries.isPresent();
+  }
+
+  private ViewQueries queries() {
+    return queries.orElseThrow(
+        () ->
+            new EngineException(
+                ErrorCode.NOT_IMPLEMENTED, "views need the module engine-query on the class path"));
+  }
+
+  /** Runs the query of a materialized view over new rows. */
+  void run(ViewStorage view, ViewQueries.NewRows rows, Storage target, ViewQueries.Receiver to)
+      throws IOException {
+    Query.Body query = view.query();
+    while (query instanceof Query.Union union) {
+      query =
+          union.operands().get(0); // only ClickHouse creates such a view, and runs no more of it
+    }
+    queries().run(engine, query, rows, insertable(target.columns()), to);
+  }
+
+  private static List<ColumnDefinition> insertable(List<ColumnDefinition> columns) {
+    return columns.stream()
+        .filter(
+            c -> c.defaultKind() == DefaultKind.DEFAULT || c.defaultKind() == DefaultKind.EPHEMERAL)
+        .toList();
+  }
+
+  /**
+   * A new view with its columns, and with a database for each table.
+   *
+   * @throws EngineException what is wrong with its query; for a materialized view, also why it
+   *     could never get or store rows
+   */
+  CreateTable complete(CreateTable create) {
+    TableName name = TableRegistry.inDefault(create.name());
+    if (create.attach() || (create.ifNotExists() && tables.find(name).isPresent())) {
+      return create;
+    }
+    CreateTable.Source.View given = create.view().orElseThrow();
+    if (given.populate()) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED, "view %s: POPULATE needs a Session", name.text());
+    }
+    CreateTable.Source.View view =
+        given.with(inDefault(given.body()), given.to().map(TableRegistry::inDefault));
+    try {
+      Optional<List<ColumnDefinition>> target =
+          view.to().isPresent()
+              ? Optional.of(target(name, view.to().get()).columns())
+              : view.materialized() && !create.columns().isEmpty()
+                  ? Optional.of(declared(create))
+                  : Optional.empty();
+      List<Column> columns = checked(name, view, target);
+      if (!view.materialized()) {
+        requireGiven(create.columns(), columns);
+      }
+      return create
+          .from(Optional.of(view))
+          .with(create.columns().isEmpty() ? columns : create.columns());
+    } catch (EngineException e) {
+      throw e.within("view " + name.text());
+    }
+  }
+
+  private static List<ColumnDefinition> declared(CreateTable create) {
+    return PartlessStorage.columnsOf(PartlessFactory.withColumns(create, create.columns()))
+        .columns();
+  }
+
+  private Query.Body inDefault(Query.Body query) {
+    return QueryTables.of(query)
+        .in(Catalog.DEFAULT_DATABASE, table -> tables.findAnywhere(table).isPresent());
+  }
+
+  private static void requireGiven(List<Column> declared, List<Column> given) {
+    for (Column column : declared) {
+      if (given.stream().noneMatch(one -> one.name().equals(column.name()))) {
+        throw EngineException.of(
+            ErrorCode.THERE_IS_NO_COLUMN, "its query gives no column %s", column.name());
+      }
+    }
+  }
+
+  /** The definition of a materialized view after MODIFY QUERY. */
+  CreateTable withQuery(ViewStorage view, CreateTable stored, Query.Body query) {
+    CreateTable.Source.View old = stored.view().orElseThrow();
+    CreateTable.Source.View changed = old.with(inDefault(query), old.to());
+    try {
+      TableName target = view.target().orElseThrow();
+      List<Column> columns =
+          checked(
+              view.name(),
+              changed.with(changed.body(), Optional.of(target)),
+              Optional.of(target(view.name(), target).columns()));
+      return stored
+          .from(Optional.of(changed))
+          .with(old.to().isPresent() ? columns : stored.columns());
+    } catch (EngineException e) {
+      throw e.within("view " + view.name().text());
+    }
+  }
+
+  private Storage target(TableName view, TableName name) {
+    if (name.equals(view)) {
+      throw new EngineException(ErrorCode.BAD_ARGUMENTS, "it cannot be its own target");
+    }
+    return requireInsertable(tables.storage(name), "its target");
+  }
+
+  private static Storage requireInsertable(Storage table, String role) {
+    if (table instanceof MergeTable
+        || (table instanceof ViewTable view && view.target().isEmpty())) {
+      throw EngineException.of(
+          ErrorCode.QUERY_IS_NOT_SUPPORTED_IN_MATERIALIZED_VIEW,
+          "%s %s has engine %s and takes no inserts, so the view would never get a row",
+          role,
+          table.name().text(),
+          table.create().engineName());
+    }
+    return table;
+  }
+
+  /** The columns of a view's query, if the view can work. */
+  private List<Column> checked(
+      TableName name, CreateTable.Source.View view, Optional<List<ColumnDefinition>> target) {
+    Optional<ViewQueries.NewRows> rows = Optional.empty();
+    if (view.materialized()) {
+      Storage source = source(view.body());
+      refuseFeedingCycle(name, source.name(), view.to());
+      rows = Optional.of(noRows(source.name(), source.columns()));
+    } else {
+      refuseReadingCycle(name, view.body(), new HashSet<>());
+    }
+    List<ColumnDefinition> taking = insertable(target.orElse(List.of()));
+    List<Column> columns = new ArrayList<>();
+    Set<String> names = new HashSet<>();
+    for (ColumnDefinition column : columns(view.body(), rows, taking)) {
+      if (!names.add(column.name())) {
+        throw EngineException.of(
+            ErrorCode.ILLEGAL_COLUMN, "its query gives column %s twice", column.name());
+      }
+      if (target.isPresent() && taking.stream().noneMatch(c -> c.name().equals(column.name()))) {
+        throw EngineException.of(
+            ErrorCode.THERE_IS_NO_COLUMN,
+            "its query gives column %s, and its target takes only %s; name the column with AS",
+            column.name(),
+            taking.stream().map(ColumnDefinition::name).collect(Collectors.joining(", ")));
+      }
+      columns.add(PartlessFactory.column(column));
+    }
+    return columns;
+  }
+
+  private static ViewQueries.NewRows noRows(TableName source, List<ColumnDefinition> columns) {
+    return new ViewQueries.NewRows(source, columns, columns, List.of());
+  }
+
+  private List<ColumnDefinition> columns(
+      Query.Body query, Optional<ViewQueries.NewRows> rows, List<ColumnDefinition> target) {
+    try {
+      return queries().columns(engine, query, rows, target);
+    } catch (IOException e) {
+      throw new EngineException(
+          ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR, "its query can't be planned: " + e, e);
+    }
+  }
+
+  private Storage source(Query.Body query) {
+    if (query instanceof Query.Union) {
+      throw new EngineException(
+          ErrorCode.QUERY_IS_NOT_SUPPORTED_IN_MATERIALIZED_VIEW,
+          "a UNION has no single source; create a view for each SELECT, all TO one table");
+    }
+    Optional<TableName> first =
+        QueryTables.of(query)
+            .first()
+            .filter(name -> !name.database().equals(Optional.of("system")));
+    if (first.isEmpty()) {
+      throw new EngineException(
+          ErrorCode.QUERY_IS_NOT_SUPPORTED_IN_MATERIALIZED_VIEW,
+          "its FROM does not begin with a table that takes inserts, so the view would never get a row");
+    }
+    return requireInsertable(tables.storage(first.get()), "its source");
+  }
+
+  private void refuseFeedingCycle(TableName view, TableName source, Optional<TableName> target) {
+    Deque<TableName> open = new ArrayDeque<>(List.of(view));
+    target.ifPresent(open::add);
+    Set<TableName> reached = new HashSet<>();
+    while (!open.isEmpty()) {
+      TableName table = open.remove();
+      if (table.equals(source)) {
+        throw EngineException.of(
+            ErrorCode.INFINITE_LOOP, "its rows would come back to its source %s", source.text());
+      }
+      if (reached.add(table)) {
+        tables.materializedViewsOf(table).forEach(next -> open.add(next.name()));
+        if (!table.equals(view)
+            && tables.findAnywhere(table).orElse(null) instanceof ViewTable next) {
+          next.target().ifPresent(open::add);
+        }
+      }
+    }
+  }
+
+  private void refuseReadingCycle(TableName view, Query.Body query, Set<TableName> reached) {
+    for (TableName table : QueryTables.of(query).all()) {
+      if (table.equals(view)) {
+        throw new EngineException(ErrorCode.INFINITE_LOOP, "its query would read the view itself");
+      }
+      if (reached.add(table)
+          && tables.findAnywhere(table).orElse(null) instanceof ViewTable next
+          && next.target().isEmpty()) {
+        refuseReadingCycle(view, next.query(), reached);
+      }
+    }
+  }
+
+  /**
+   * Refuses to drop or rename a column that a materialized view reads.
+   *
+   * @throws EngineException ALTER_OF_COLUMN_IS_FORBIDDEN naming the view
+   */
+  void checkAlter(Storage table, List<Alter.Command> commands) {
+    ViewRules.check(table.name(), commands, tables.unserved());
+    for (ViewStorage view : tables.materializedViewsOf(table.name())) {
+      for (Alter.Command command : commands) {
+        if (ViewRules.removed(command).filter(column -> reads(view, table, column)).isPresent()) {
+          throw EngineException.of(
+              ErrorCode.ALTER_OF_COLUMN_IS_FORBIDDEN,
+              "table %s: %s: the materialized view %s reads the column; change the view with MODIFY QUERY first",
+              table.name().text(),
+              command.text(),
+              view.name().text());
+        }
+      }
+    }
+  }
+
+  /** Whether the view would fail without a column or a Nested, or give other columns. */
+  private boolean reads(ViewStorage view, Storage table, String column) {
+    List<ColumnDefinition> left =
+        table.columns().stream()
+            .filter(one -> !one.name().equals(column) && !one.name().startsWith(column + "."))
+            .toList();
+    if (left.size() == table.columns().size()) {
+      return false;
+    }
+    List<ColumnDefinition> before;
+    try {
+      before = columns(view.query(), Optional.of(noRows(table.name(), table.columns())), List.of());
+    } catch (EngineException e) {
+      return ViewRules.mentions(view.query().text(0), column); // its query does not run here
+    }
+    try {
+      ViewQueries.NewRows without =
+          new ViewQueries.NewRows(table.name(), left, table.columns(), List.of());
+      return !before.equals(columns(view.query(), Optional.of(without), List.of()));
+    } catch (EngineException e) {
+      return true;
+    }
+  }
+}

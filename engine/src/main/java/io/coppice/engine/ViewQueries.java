@@ -1,0 +1,50 @@
+package io.coppice.engine;
+
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.table.ColumnDefinition;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.ServiceLoader;
+import org.apache.arrow.vector.VectorSchemaRoot;
+
+/**
+ * Runs the SELECT of a view. The module {@code engine-query} provides it, and {@link ServiceLoader}
+ * finds it there. Internal. Stateless.
+ */
+public interface ViewQueries {
+  /**
+   * New rows, which a materialized view reads in place of its source.
+   *
+   * @param source the name that the view's query has for them
+   * @param columns those of that name
+   * @param held the columns of the table that got the rows; others only if the source is a view
+   * @param batches the stored ones among {@code held}; borrowed
+   */
+  record NewRows(
+      TableName source,
+      List<ColumnDefinition> columns,
+      List<ColumnDefinition> held,
+      List<VectorSchemaRoot> batches) {}
+
+  /** Takes the result of a view. */
+  interface Receiver {
+    /** Takes a batch, which is borrowed for the call. */
+    void add(VectorSchemaRoot batch) throws IOException;
+  }
+
+  /**
+   * The columns of a query's result.
+   *
+   * @param target columns to which those of equal names must be convertible
+   */
+  List<ColumnDefinition> columns(
+      Engine engine, Query.Body query, Optional<NewRows> rows, List<ColumnDefinition> target)
+      throws IOException;
+
+  /** Gives the columns of the result that {@code target} has, converted to its types. */
+  void run(
+      Engine engine, Query.Body query, NewRows rows, List<ColumnDefinition> target, Receiver to)
+      throws IOException;
+}
