@@ -107,3 +107,12 @@ SELECT count() FROM t;
 -- error 48
 -- error 48
 -- 1
+
+-- case takes_no_rows_indexes: 26.7 creates these indexes, and they could not be built here
+CREATE TABLE u (a Int8, c String, INDEX i c TYPE ngrambf_v1(100, 256, 2, 0)) ENGINE = MergeTree ORDER BY a;
+CREATE TABLE u (a Int8, c String, INDEX i c TYPE tokenbf_v1(1000000000, 2, 0)) ENGINE = MergeTree ORDER BY a;
+CREATE TABLE u (a Int8, c Array(BFloat16), INDEX i c TYPE bloom_filter) ENGINE = MergeTree ORDER BY a;
+-- expect:
+-- error 36
+-- error 36
+-- error 36

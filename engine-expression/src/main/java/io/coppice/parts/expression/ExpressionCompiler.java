@@ -138,6 +138,12 @@ public final class ExpressionCompiler {
     if (expression instanceof FunctionCall call) {
       return call(call);
     }
+    if (expression instanceof Expression.Subquery) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "subquery %s cannot be run here; queries and the mutations of an SQL session can have one",
+          expression.text());
+    }
     throw EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
         "%s cannot be evaluated here: lambdas are arguments of functions as arrayMap, * is of"
