@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import java.util.function.UnaryOperator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.EngineException;
@@ -136,6 +137,41 @@ class StatesPeerTest {
     problems.stream().limit(MOST_SHOWN).forEach(System.out::println);
     System.out.printf("26.7: seed %d, equal %s%nunlike %s%n", SEED, compared, unlike);
     assertThat(problems.stream().limit(3)).as("%d problems", problems.size()).isEmpty();
+  }
+
+  /** The entries of these states are in another order in 26.7, so their bytes are exchanged. */
+  @Test
+  void eachEngineReadsTheOthersUnorderedStates() throws IOException {
+    try (ChdbPeer peer = ChdbPeer.start();
+        Engine engine = Engine.open(EngineConfig.at(directory))) {
+      Session session = new Session(engine);
+      allocator = engine.allocator();
+      UnaryOperator<String> ours = sql -> ask(session, sql).strip();
+      UnaryOperator<String> theirs = sql -> ByteText.of(peer.ask(sql, "TSV").bytes()).strip();
+      for (String state :
+          List.of(
+              "quantilesBFloat16State(0, 0.3, 1)(number * number - 500)",
+              "quantileBFloat16State(0.9)(toFloat32(number / 7))",
+              "quantileBFloat16State(toDate(number))",
+              "quantilesBFloat16WeightedState(0.5, 0.99)(number, number % 4)",
+              "sumMapState(map(toString(number % 40), number))",
+              "minMapState(map(toInt8(number % 9 - 4), toString(number)))",
+              "avgMapState(map(toDate(number % 3), number / 2))")) {
+        for (String rows : List.of(" FROM numbers(0)", " FROM numbers(300)")) {
+          String type = theirs.apply("SELECT toTypeName(" + state + ")" + rows);
+          assertThat(ours.apply("SELECT toTypeName(" + state + ")" + rows)).isEqualTo(type);
+          String expected = theirs.apply("SELECT finalizeAggregation(" + state + ")" + rows);
+          for (UnaryOperator<String> writer : List.of(ours, theirs)) {
+            String read =
+                "SELECT finalizeAggregation(CAST(unhex('%s'), '%s'))"
+                    .formatted(writer.apply("SELECT hex(" + state + ")" + rows), type);
+            assertThat(List.of(ours.apply(read), theirs.apply(read)))
+                .as(state + rows)
+                .containsOnly(expected);
+          }
+        }
+      }
+    }
   }
 
   private void compare(Random random, ChdbPeer peer, Session session) {
