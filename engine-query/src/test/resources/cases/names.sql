@@ -48,3 +48,14 @@ CREATE TABLE t (clock Time64(3, 'UTC')) ENGINE = MergeTree ORDER BY tuple();
 -- expect:
 -- error 43
 -- error 43
+
+-- case words_of_joins_as_aliases: such a word is an alias without AS where it begins no clause, as in bb22a77
+SELECT number left, number + 1 window, abs(number) over, 7 full FROM numbers(1) right WHERE right.number = 0;
+SELECT any.number FROM numbers(1) any;
+SELECT count() FROM (SELECT 1 AS k) LEFT JOIN (SELECT 2 AS k) USING (k);
+SELECT count() OVER w FROM numbers(1) WINDOW w AS ();
+-- expect:
+-- 0	1	0	7
+-- 0
+-- 1
+-- 1

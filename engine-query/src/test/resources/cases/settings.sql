@@ -276,3 +276,32 @@ SELECT status, status_reason != '' FROM system.merge_tree_settings WHERE name = 
 -- max_rows_to_read	honoured
 -- max_threads	ignored
 -- refused	1
+
+-- case final_by_setting: final = 1 merges the tables that have FINAL, in joins and subqueries too, and leaves the others alone
+CREATE TABLE latest (id Int8, v Int8) ENGINE = ReplacingMergeTree ORDER BY id;
+CREATE TABLE plain (id Int8) ENGINE = MergeTree ORDER BY id;
+SYSTEM STOP MERGES latest;
+INSERT INTO latest VALUES (1, 1);
+INSERT INTO latest VALUES (1, 2);
+INSERT INTO plain VALUES (1), (1);
+SELECT count() FROM latest;
+SET final = 1;
+SELECT count() FROM latest;
+SELECT v FROM latest FINAL;
+SELECT sum(v) FROM plain JOIN latest USING (id);
+SELECT count() FROM plain WHERE id IN (SELECT v FROM latest);
+-- expect:
+-- 2
+-- 1
+-- 2
+-- 4
+-- 0
+
+-- case deprecated_syntax: scripts for old tables set allow_deprecated_syntax_for_merge_tree
+SET allow_deprecated_syntax_for_merge_tree = 1;
+CREATE TABLE old (d Date, k UInt8) ENGINE = MergeTree(d, k, 8192);
+INSERT INTO old VALUES ('2020-01-05', 1), ('2020-02-05', 2);
+SELECT _part FROM old ORDER BY k;
+-- expect:
+-- 20200105_20200105_1_1_0
+-- 20200205_20200205_2_2_0

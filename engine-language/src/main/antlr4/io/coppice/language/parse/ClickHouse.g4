@@ -90,7 +90,13 @@ withElement
   | expression AS identifier                                                   # withExpression
   ;
 
-selectItem: expression (AS identifier | alias)?;
+selectItem: expression (AS identifier | alias | /* no alias */ | clauseWord);
+
+// These may be an alias without AS only where they begin no join and no clause.
+clauseWord
+  : ANTI | ANY | ARRAY | ASOF | CROSS | FULL | INNER | LEFT | OVER | QUALIFY | RIGHT | SEMI | USING
+  | WINDOW
+  ;
 
 // What may name an expression or a table without AS: no word that could begin the next clause.
 alias
@@ -110,7 +116,8 @@ alias
   ;
 
 source
-  : (tableName | tableFunction | '(' selectUnion ')') (AS identifier | alias)?
+  : (tableName | tableFunction | '(' selectUnion ')')
+    (AS identifier | alias | /* no alias */ | clauseWord)
   ;
 
 join

@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.antlr.v4.runtime.ParserRuleContext;
 import org.antlr.v4.runtime.Token;
 
 /** The trees of queries. */
@@ -233,16 +234,21 @@ final class QueryBuilder {
     if (node.identifier() != null) {
       return new Expression.Aliased(expression, TreeBuilder.name(node.identifier()));
     }
-    return node.alias() == null
-        ? expression
-        : new Expression.Aliased(expression, TreeBuilder.named(node.alias().getStart()));
+    return bareAlias(node.alias(), node.clauseWord())
+        .<Expression>map(alias -> new Expression.Aliased(expression, alias))
+        .orElse(expression);
+  }
+
+  private static Optional<String> bareAlias(ParserRuleContext alias, ParserRuleContext word) {
+    return Optional.ofNullable(alias == null ? word : alias)
+        .map(a -> TreeBuilder.named(a.getStart()));
   }
 
   Select.Source source(ClickHouseParser.SourceContext node) {
     Optional<String> alias =
         node.identifier() != null
             ? Optional.of(TreeBuilder.name(node.identifier()))
-            : Optional.ofNullable(node.alias()).map(a -> TreeBuilder.named(a.getStart()));
+            : bareAlias(node.alias(), node.clauseWord());
     if (node.tableName() != null) {
       return new Select.Source.Table(tableName(node.tableName()), alias);
     }
