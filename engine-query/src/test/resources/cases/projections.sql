@@ -32,7 +32,7 @@ SYSTEM START MERGES t;
 OPTIMIZE TABLE t FINAL;
 SELECT name, rows FROM system.projection_parts WHERE active ORDER BY name;
 -- expect:
--- error 277
+-- error 584
 -- Output: k
 --
 -- Filter ((WHERE + Change column names to column identifiers))
@@ -89,7 +89,7 @@ OPTIMIZE TABLE t DEDUPLICATE;
 -- error 583
 -- error 344
 -- error 583
--- error 161
+-- error 290
 -- error 582
 -- error 47
 -- error 47
@@ -149,7 +149,7 @@ ALTER TABLE t DROP COLUMN w, ADD COLUMN w Int8 DEFAULT 9;
 SELECT w, x FROM t WHERE v = 2;
 -- expect:
 -- 3
--- error 277
+-- error 584
 -- 9	4
 
 -- case projection_detached: a part does not bring back a projection whose name means another by now

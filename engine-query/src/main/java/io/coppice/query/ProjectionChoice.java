@@ -231,7 +231,7 @@ final class ProjectionChoice {
     collect(plan, names, tables);
     if (!tables.isEmpty() && settings.forced() && names.isEmpty()) {
       throw EngineException.of(
-          ErrorCode.INDEX_NOT_USED,
+          ErrorCode.PROJECTION_NOT_USED,
           "no projection of %s answers the query, which force_optimize_projection requires",
           tables.get(0).name());
     }

@@ -38,7 +38,7 @@ public final class ProjectionRules {
     long most = given == null ? MOST_BY_DEFAULT : new SettingValue(MOST, given).whole();
     if (count > most) {
       throw EngineException.of(
-          ErrorCode.TOO_MANY_COLUMNS, "%d projections are more than %s = %d", count, MOST, most);
+          ErrorCode.LIMIT_EXCEEDED, "%d projections are more than %s = %d", count, MOST, most);
     }
   }
 }

@@ -205,10 +205,7 @@ class ProjectionScriptPeerTest {
       }
       return sorted(out.toString(StandardCharsets.UTF_8));
     } catch (EngineException e) {
-      String code =
-          e.getMessage().contains("force_optimize_projection")
-              ? NOT_USED
-              : "error " + e.code().number();
+      String code = "error " + e.code().number();
       if (!code.equals(NOT_USED)) {
         story.add("-- " + e.getMessage());
       }
