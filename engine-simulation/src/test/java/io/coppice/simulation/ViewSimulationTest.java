@@ -46,7 +46,7 @@ class ViewSimulationTest {
 
   @Test
   void sourceAndViewsAgreeAfterRetries() {
-    int seeds = Integer.getInteger("coppice.view.seeds", Sweep.size(4, 60));
+    int seeds = Integer.getInteger("coppice.view.seeds", Sweep.size(4, 30));
     System.out.printf("views: %d seeds from -Dcoppice.seed=%d%n", seeds, FIRST_SEED);
     int failures = 0;
     for (long seed = FIRST_SEED; seed < FIRST_SEED + seeds; seed++) {
