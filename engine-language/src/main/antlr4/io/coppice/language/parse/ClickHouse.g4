@@ -70,7 +70,7 @@ selectOperand: select | '(' selectUnion ')';
 select
   : (WITH withElement (',' withElement)*)?
     SELECT distinct? selectItem (',' selectItem)* ','?
-    (FROM source sampling* join*)?
+    (FROM source sampling* commaJoin* join*)?
     (PREWHERE expression)?
     (WHERE expression)?
     (GROUP BY (ALL | groupingSets | direction (',' direction)*))?
@@ -120,11 +120,14 @@ source
     (AS identifier | alias | /* no alias */ | clauseWord)
   ;
 
+// A comma behind ARRAY JOIN never begins a table. If it could, the parser would have to read a whole
+// item to tell, and again for each level of nesting.
 join
-  : LEFT? ARRAY JOIN arguments                                                 # arrayJoin
-  | joinWord* JOIN source sampling* joinCondition?                             # tableJoin
-  | ',' source sampling*                                                       # commaJoin
+  : LEFT? ARRAY JOIN direction (',' direction)*                                # arrayJoin
+  | joinWord* JOIN source sampling* joinCondition? commaJoin*                  # tableJoin
   ;
+
+commaJoin: ',' source sampling*;
 
 // In any order; the tree builder knows which go together.
 joinWord: GLOBAL | INNER | LEFT | RIGHT | FULL | OUTER | CROSS | ALL | ANY | SEMI | ANTI | ASOF;

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import org.antlr.v4.runtime.ParserRuleContext;
 import org.antlr.v4.runtime.Token;
 
 /** The trees of joins. */
@@ -22,34 +23,49 @@ final class JoinBuilder {
 
   List<Join> joins(ClickHouseParser.SelectContext select) {
     List<Join> joins = new ArrayList<>();
-    ClickHouseParser.SourceContext before = select.source();
+    ClickHouseParser.SourceContext before = addCommas(select.source(), select.commaJoin(), joins);
     for (ClickHouseParser.JoinContext node : select.join()) {
-      if (joins.size() == MOST_JOINS) {
-        throw UnservedWords.error("more than " + MOST_JOINS + " joins", node.getStart());
-      }
+      requireRoom(joins, node);
       if (node instanceof ClickHouseParser.ArrayJoinContext arrays) {
         joins.add(
-            new Join.Arrays(arrays.LEFT() != null, expressions.arguments(arrays.arguments())));
-      } else if (node instanceof ClickHouseParser.CommaJoinContext comma) {
-        joins.add(
-            new Join.Table(
-                Join.Kind.COMMA,
-                Optional.empty(),
-                false,
-                queries.source(comma.source()),
-                QueryBuilder.isFinal(comma.sampling()),
-                QueryBuilder.sample(comma.sampling()),
-                Optional.empty(),
-                List.of()));
-        before = comma.source();
+            new Join.Arrays(
+                arrays.LEFT() != null,
+                arrays.direction().stream().map(expressions::withoutDirection).toList()));
       } else {
         ClickHouseParser.TableJoinContext join = (ClickHouseParser.TableJoinContext) node;
         refuseKindAsAlias(before);
         joins.add(table(join));
-        before = join.source();
+        before = addCommas(join.source(), join.commaJoin(), joins);
       }
     }
     return joins;
+  }
+
+  private static void requireRoom(List<Join> joins, ParserRuleContext next) {
+    if (joins.size() == MOST_JOINS) {
+      throw UnservedWords.error("more than " + MOST_JOINS + " joins", next.getStart());
+    }
+  }
+
+  /** Adds the tables that are listed behind a first one, and returns the last of all. */
+  private ClickHouseParser.SourceContext addCommas(
+      ClickHouseParser.SourceContext first,
+      List<ClickHouseParser.CommaJoinContext> commas,
+      List<Join> joins) {
+    for (ClickHouseParser.CommaJoinContext comma : commas) {
+      requireRoom(joins, comma);
+      joins.add(
+          new Join.Table(
+              Join.Kind.COMMA,
+              Optional.empty(),
+              false,
+              queries.source(comma.source()),
+              QueryBuilder.isFinal(comma.sampling()),
+              QueryBuilder.sample(comma.sampling()),
+              Optional.empty(),
+              List.of()));
+    }
+    return commas.isEmpty() ? first : commas.get(commas.size() - 1).source();
   }
 
   /** The grammar takes the first word of these joins for the alias of the table before. */
