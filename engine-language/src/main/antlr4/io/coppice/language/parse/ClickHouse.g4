@@ -90,13 +90,7 @@ withElement
   | expression AS identifier                                                   # withExpression
   ;
 
-selectItem: expression (AS identifier | alias | /* no alias */ | clauseWord);
-
-// These may be an alias without AS only where they begin no join and no clause.
-clauseWord
-  : ANTI | ANY | ARRAY | ASOF | CROSS | FULL | INNER | LEFT | OVER | QUALIFY | RIGHT | SEMI | USING
-  | WINDOW
-  ;
+selectItem: expression (AS identifier | alias)?;
 
 // What may name an expression or a table without AS: no word that could begin the next clause.
 alias
@@ -116,8 +110,7 @@ alias
   ;
 
 source
-  : (tableName | tableFunction | '(' selectUnion ')')
-    (AS identifier | alias | /* no alias */ | clauseWord)
+  : (tableName | tableFunction | '(' selectUnion ')') (AS identifier | alias)?
   ;
 
 // A comma behind ARRAY JOIN never begins a table. If it could, the parser would have to read a whole

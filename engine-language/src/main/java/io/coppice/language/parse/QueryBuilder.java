@@ -11,7 +11,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.antlr.v4.runtime.ParserRuleContext;
 import org.antlr.v4.runtime.Token;
 
 /** The trees of queries. */
@@ -234,21 +233,20 @@ final class QueryBuilder {
     if (node.identifier() != null) {
       return new Expression.Aliased(expression, TreeBuilder.name(node.identifier()));
     }
-    return bareAlias(node.alias(), node.clauseWord())
+    return bareAlias(node.alias())
         .<Expression>map(alias -> new Expression.Aliased(expression, alias))
         .orElse(expression);
   }
 
-  private static Optional<String> bareAlias(ParserRuleContext alias, ParserRuleContext word) {
-    return Optional.ofNullable(alias == null ? word : alias)
-        .map(a -> TreeBuilder.named(a.getStart()));
+  private static Optional<String> bareAlias(ClickHouseParser.AliasContext alias) {
+    return Optional.ofNullable(alias).map(a -> TreeBuilder.named(a.getStart()));
   }
 
   Select.Source source(ClickHouseParser.SourceContext node) {
     Optional<String> alias =
         node.identifier() != null
             ? Optional.of(TreeBuilder.name(node.identifier()))
-            : bareAlias(node.alias(), node.clauseWord());
+            : bareAlias(node.alias());
     if (node.tableName() != null) {
       return new Select.Source.Table(tableName(node.tableName()), alias);
     }

@@ -1,6 +1,7 @@
 package io.coppice.language.parse;
 
 import io.coppice.base.bytes.Heap;
+import java.util.Set;
 import org.antlr.v4.runtime.CharStream;
 import org.antlr.v4.runtime.Token;
 import org.antlr.v4.runtime.TokenFactory;
@@ -12,9 +13,47 @@ import org.antlr.v4.runtime.WritableToken;
  * query can begin: before what cannot begin an expression. The grammar then knows by the word alone
  * what a bracket in front of it is; were both possible, it would have to read on to the end of the
  * text to find out.
+ *
+ * <p>Likewise a word of a join or a window becomes a name before what ends an item or a table. It
+ * is then an alias without AS.
  */
 final class QueryWords implements TokenSource {
   private static final int TOKEN_BYTES = 64;
+
+  private static final Set<Integer> CLAUSE_WORDS =
+      Set.of(
+          ClickHouseLexer.ANTI,
+          ClickHouseLexer.ANY,
+          ClickHouseLexer.ARRAY,
+          ClickHouseLexer.ASOF,
+          ClickHouseLexer.CROSS,
+          ClickHouseLexer.FULL,
+          ClickHouseLexer.INNER,
+          ClickHouseLexer.LEFT,
+          ClickHouseLexer.OVER,
+          ClickHouseLexer.QUALIFY,
+          ClickHouseLexer.RIGHT,
+          ClickHouseLexer.SEMI,
+          ClickHouseLexer.USING,
+          ClickHouseLexer.WINDOW);
+
+  private static final Set<Integer> BEHIND_ALIAS =
+      Set.of(
+          Token.EOF,
+          ClickHouseLexer.FROM,
+          ClickHouseLexer.FINAL,
+          ClickHouseLexer.SAMPLE,
+          ClickHouseLexer.PREWHERE,
+          ClickHouseLexer.WHERE,
+          ClickHouseLexer.GROUP,
+          ClickHouseLexer.HAVING,
+          ClickHouseLexer.ORDER,
+          ClickHouseLexer.LIMIT,
+          ClickHouseLexer.OFFSET,
+          ClickHouseLexer.SETTINGS,
+          ClickHouseLexer.UNION,
+          ClickHouseLexer.INTO,
+          ClickHouseLexer.FORMAT);
 
   private final ClickHouseLexer lexer;
   private Token ahead;
@@ -37,6 +76,11 @@ final class QueryWords implements TokenSource {
     if (type == ClickHouseLexer.SELECT || type == ClickHouseLexer.WITH) {
       ahead = lexer.nextToken();
       if (!mayBeginExpression(ahead)) {
+        ((WritableToken) token).setType(ClickHouseLexer.ID);
+      }
+    } else if (CLAUSE_WORDS.contains(token.getType())) {
+      ahead = lexer.nextToken();
+      if (BEHIND_ALIAS.contains(ahead.getType()) || ahead.getText().matches("[,);]")) {
         ((WritableToken) token).setType(ClickHouseLexer.ID);
       }
     }
