@@ -32,6 +32,9 @@ final class AddressFunctions {
           "IPv6StringToNum" + otherwise,
           call -> {
             Resolved address = Formulas.of(requireText(call), 1, "toIPv6" + cast + "(a)");
+            if (Types.isNothing(address.type())) {
+              return address;
+            }
             return new Resolved(
                 address.type().nullable() ? Types.nullable(BYTES) : BYTES, address.kernel());
           });

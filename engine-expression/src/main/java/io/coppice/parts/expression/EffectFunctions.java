@@ -42,7 +42,7 @@ final class EffectFunctions {
               throw new EngineException(ErrorCode.FUNCTION_THROW_IF_VALUE_IS_NON_ZERO, message);
             }
           }
-          return zeros(rows);
+          return args[0].constant() ? Values.Longs.constant(0) : zeros(args[0].size());
         });
   }
 

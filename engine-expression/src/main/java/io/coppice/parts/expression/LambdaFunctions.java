@@ -91,7 +91,7 @@ final class LambdaFunctions {
     return new Resolved(
         ended.type(),
         (args, rows) -> {
-          Values.Lists lists = packed((Values.Lists) args[0]);
+          Values.Lists lists = packed((Values.Lists) args[0], args[0].size());
           Values out = ended.ending().of(lists, lists.elements);
           return lists.constant() ? out.asConstant() : out;
         });
@@ -126,7 +126,8 @@ final class LambdaFunctions {
           Map<String, Values> given = new HashMap<>();
           Values.Lists first = null;
           for (int k = 0; k < arrays; k++) {
-            Values.Lists lists = packed((Values.Lists) (constant ? args[k] : args[k].full(rows)));
+            Values.Lists lists =
+                packed((Values.Lists) (constant ? args[k] : args[k].full(rows)), count);
             if (first == null) {
               first = lists;
             } else {
@@ -149,10 +150,13 @@ final class LambdaFunctions {
         });
   }
 
-  /** The same arrays, their elements behind each other from 0. */
-  private static Values.Lists packed(Values.Lists lists) {
-    int size = lists.size();
-    if (lists.offsets[0] == 0
+  /**
+   * The first arrays, their elements behind each other from 0. A column has more rows than its
+   * batch while the row that fails is searched for.
+   */
+  private static Values.Lists packed(Values.Lists lists, int size) {
+    if (lists.size() == size
+        && lists.offsets[0] == 0
         && lists.elements.size() == lists.offsets[size]
         && !lists.elements.constant()) {
       return lists;
