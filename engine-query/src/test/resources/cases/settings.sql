@@ -118,6 +118,51 @@ SELECT sum(v) FROM t FINAL SETTINGS max_rows_to_read = 20;
 -- error 565
 -- error 158
 
+-- case step_limits: GROUP BY, ORDER BY, DISTINCT and IN fail beyond their limits
+CREATE TABLE t (k UInt32, v UInt32) ENGINE = MergeTree ORDER BY k;
+INSERT INTO t SELECT number, number % 10 FROM numbers(100);
+SELECT v FROM t GROUP BY v SETTINGS max_rows_to_group_by = 9;
+SELECT v FROM t GROUP BY v WITH TOTALS SETTINGS max_rows_to_group_by = 9;
+SELECT sum(c) FROM (SELECT count() AS c FROM t GROUP BY v) SETTINGS max_rows_to_group_by = 10;
+SELECT v FROM t ORDER BY v SETTINGS max_rows_to_sort = 99;
+SELECT v FROM t ORDER BY v SETTINGS max_bytes_to_sort = 50;
+SELECT v + 1 FROM t ORDER BY v + 1 DESC LIMIT 1 SETTINGS max_rows_to_sort = 50;
+SELECT DISTINCT v FROM t SETTINGS max_rows_in_distinct = 9;
+SELECT DISTINCT v FROM t SETTINGS max_bytes_in_distinct = 9;
+SELECT sum(v) FROM (SELECT DISTINCT v FROM t) SETTINGS max_rows_in_distinct = 10;
+SELECT count() FROM t WHERE v IN (SELECT number FROM numbers(1000)) SETTINGS max_bytes_in_set = 90;
+-- expect:
+-- error 158
+-- error 158
+-- 100
+-- error 396
+-- error 396
+-- 10
+-- error 191
+-- error 191
+-- 45
+-- error 191
+
+-- case read_break: with read_overflow_mode = 'break' a query ends at the limit of its reads
+CREATE TABLE t (k UInt32, v UInt32) ENGINE = MergeTree ORDER BY k;
+INSERT INTO t SELECT number, number % 7 + 1 FROM numbers(500000);
+SET read_overflow_mode = 'break';
+SELECT count() BETWEEN 100 AND 200000 FROM t WHERE v > 0 SETTINGS max_rows_to_read = 100;
+SELECT count() BETWEEN 100 AND 200000 FROM (SELECT k FROM t GROUP BY k) SETTINGS max_rows_to_read = 100;
+SELECT max(number) < 200000 FROM numbers(1000000) SETTINGS max_bytes_to_read = 100;
+SELECT v FROM t ORDER BY v DESC LIMIT 1 SETTINGS max_rows_to_read = 100;
+SELECT k FROM t ORDER BY k LIMIT 1 SETTINGS max_rows_to_read = 100;
+SELECT sum(v) FROM t SETTINGS max_rows_to_read = 600000;
+SELECT 1 SETTINGS read_overflow_mode = 'any';
+-- expect:
+-- 1
+-- 1
+-- 1
+-- 7
+-- 0
+-- 1999994
+-- error 145
+
 -- case read_limits: a query fails when it reads or gives more than its settings allow
 CREATE TABLE t (p UInt8, k UInt32, v UInt32, INDEX i v TYPE minmax) ENGINE = MergeTree PARTITION BY p ORDER BY k;
 INSERT INTO t SELECT number % 3, number, number FROM numbers(30);

@@ -3,7 +3,6 @@ package io.coppice.query;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
-import io.coppice.parts.column.InMemorySize;
 import io.coppice.query.exec.LimitRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
@@ -69,11 +68,8 @@ final class BoundedRows implements Rows {
     if ((breaks && mostBytes > 0 && sizeBytes >= mostBytes) || !from.next()) {
       return false;
     }
-    int rows = batch().getRowCount();
-    rowCount += rows;
-    for (int i = 0; mostBytes > 0 && i < columns().size(); i++) {
-      sizeBytes += InMemorySize.of(batch().getVector(i), columns().get(i).type(), rows);
-    }
+    rowCount += batch().getRowCount();
+    sizeBytes += mostBytes > 0 ? from.batchBytes() : 0;
     if (mostRows > 0 && rowCount > mostRows) {
       throw tooLarge("max_result_rows, " + mostRows + " rows");
     }

@@ -97,7 +97,7 @@ record Context(
         inputs,
         surroundings,
         Settings.formats(all).withNotesOf(formats),
-        read.limitedBy(own),
+        read.limitedBy(own, Settings.breaksRead(all)),
         allocator,
         client,
         distributedDepth,

@@ -14,7 +14,6 @@ import io.coppice.language.statement.TableName;
 import io.coppice.parts.column.Vectors;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
-import io.coppice.query.settings.Settings;
 import io.coppice.query.shard.Trees;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -75,7 +74,13 @@ final class MutationSubqueries {
   }
 
   Expression in(Expression expression) {
-    return in(expression, Set.of());
+    Expression constant = in(expression, Set.of());
+    if (context.read().wasCutShort()) {
+      throw new EngineException(
+          ErrorCode.TOO_MANY_ROWS,
+          "a subquery has reached the limit of its reads; read_overflow_mode = 'break' does not apply to a mutation, which would change the wrong rows");
+    }
+    return constant;
   }
 
   /** Parameters of the lambdas around an expression name no table. */
@@ -140,7 +145,6 @@ final class MutationSubqueries {
   /** The distinct rows without NULL, which is a member of no set. */
   private Expression set(Query.Body body) {
     Set<Expression> members = new LinkedHashSet<>();
-    long most = Settings.number(context.settings(), "max_rows_in_set");
     try (Rows rows = planner.plan(body)) {
       while (rows.next()) {
         for (int row = 0; row < rows.batch().getRowCount(); row++) {
@@ -148,12 +152,7 @@ final class MutationSubqueries {
               .filter(members::add)
               .ifPresent(this::counted);
         }
-        if (most > 0 && members.size() > most) {
-          throw EngineException.of(
-              ErrorCode.SET_SIZE_LIMIT_EXCEEDED,
-              "the set of IN has more than max_rows_in_set = %d values",
-              most);
-        }
+        SizeLimit.SET.check(context.settings(), members.size(), bytes);
       }
     } catch (IOException e) {
       throw new EngineException(

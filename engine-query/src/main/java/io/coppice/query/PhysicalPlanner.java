@@ -111,7 +111,7 @@ final class PhysicalPlanner {
             counted,
             allocator);
     totals.add(Map.entry(node, all));
-    return all.groups();
+    return limited(SizeLimit.GROUP_BY, all.groups());
   }
 
   private Rows rows(PlanNode node) throws IOException {
@@ -132,7 +132,8 @@ final class PhysicalPlanner {
       return opaque.source().open(List.of(), Optional.empty());
     }
     if (node instanceof PlanNode.Aggregate groups) {
-      return new NamedRows(aggregate(groups), groups.columns()); // a rule may rewrite its calls
+      // A rule may rewrite its calls.
+      return limited(SizeLimit.GROUP_BY, new NamedRows(aggregate(groups), groups.columns()));
     }
     if (node instanceof PlanNode.Union union) {
       return union(union);
@@ -167,10 +168,11 @@ final class PhysicalPlanner {
     }
     if (node instanceof PlanNode.Distinct distinct) {
       int[] keys = IntStream.range(0, distinct.columnCount()).toArray();
-      return new DistinctRows(input, keys, context.groupResources());
+      return limited(SizeLimit.DISTINCT, new DistinctRows(input, keys, context.groupResources()));
     }
     if (node instanceof PlanNode.Sort sort) {
-      return new SortRows(input, sort.keys(), sort.limit(), context.sortResources());
+      Rows held = sort.limit() == Long.MAX_VALUE ? limited(SizeLimit.SORT, input) : input;
+      return new SortRows(held, sort.keys(), sort.limit(), context.sortResources());
     }
     if (node instanceof PlanNode.LimitBy by) {
       return new LimitByRows(input, numbers(by.by()), by.limit(), by.offset(), allocator);
@@ -189,6 +191,10 @@ final class PhysicalPlanner {
       return new LimitRows(input, Long.MAX_VALUE, 0, trim.columnCount(), allocator);
     }
     throw new AssertionError("a plan node of " + node.getClass());
+  }
+
+  private Rows limited(SizeLimit limit, Rows rows) {
+    return limit.over(rows, context.settings());
   }
 
   private static int[] numbers(List<Integer> columns) {

@@ -158,7 +158,7 @@ final class ProjectionSource implements Source {
       throws IOException {
     return holding(
         (read, lease) -> {
-          if (read.rest().isPresent()) {
+          if (read.rest().isPresent() || context.read().mayBreak()) {
             Closing.all(lease);
             return Optional.empty();
           }

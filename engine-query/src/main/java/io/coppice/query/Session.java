@@ -373,7 +373,7 @@ public final class Session {
               Map.copyOf(inputs),
               surroundings(all),
               formats,
-              sendsRows ? read : read.limitedBy(all),
+              sendsRows ? read : read.limitedBy(all, Settings.breaksRead(all)),
               allocator,
               client,
               client.map(Caller::distributedDepth).orElse(0),

@@ -19,7 +19,6 @@ import io.coppice.parts.expression.ValueSet;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.plan.Relation;
-import io.coppice.query.settings.Settings;
 import io.coppice.query.shard.Trees;
 import java.io.IOException;
 import java.time.ZoneId;
@@ -273,18 +272,12 @@ final class Subqueries implements AutoCloseable {
             columns.stream().map(OutputColumn::type).toList(),
             this::hold);
     List<Expression> constants = new ArrayList<>();
-    long mostMembers = Settings.number(context.settings(), "max_rows_in_set");
     long mostListed = mostConstants.getAsLong();
     boolean small = true;
     while (rows.next()) {
       VectorSchemaRoot batch = rows.batch();
       int[] fresh = members.add(batch.getFieldVectors(), batch.getRowCount());
-      if (mostMembers > 0 && members.size() > mostMembers) {
-        throw EngineException.of(
-            ErrorCode.SET_SIZE_LIMIT_EXCEEDED,
-            "the set of IN has more than max_rows_in_set = %d values",
-            mostMembers);
-      }
+      SizeLimit.SET.check(context.settings(), members.size(), members.heapBytes());
       small &= members.size() <= mostListed && members.heapBytes() <= MOST_CONSTANT_BYTES;
       for (int i = 0; small && i < fresh.length; i++) {
         constants.add(constant(batch, fresh[i], columns));

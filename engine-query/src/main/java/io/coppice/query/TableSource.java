@@ -249,7 +249,7 @@ final class TableSource implements Source {
         filter
             .map(condition -> !Conditions.compile(context, condition, types).columns().isEmpty())
             .orElse(true);
-    if (!ofRows) {
+    if (!ofRows || context.read().mayBreak()) {
       return Optional.empty();
     }
     // Without a condition the first rows of parts are the ones wanted: few are read then.
@@ -322,7 +322,7 @@ final class TableSource implements Source {
         filter
             .map(condition -> !Conditions.compile(context, condition, types).columns().isEmpty())
             .orElse(true);
-    if (!ofRows) {
+    if (!ofRows || context.read().mayBreak()) {
       return Optional.empty();
     }
     Scan scan = filter.map(scan(wanted)::where).orElseGet(() -> scan(wanted));

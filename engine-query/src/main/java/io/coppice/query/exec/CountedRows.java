@@ -1,6 +1,5 @@
 package io.coppice.query.exec;
 
-import io.coppice.parts.column.InMemorySize;
 import java.io.IOException;
 import java.util.List;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -23,14 +22,9 @@ public final class CountedRows implements Rows {
 
   @Override
   public boolean next() throws IOException {
-    boolean more = from.next();
+    boolean more = !counter.exhausted() && from.next();
     if (more) {
-      VectorSchemaRoot batch = from.batch();
-      long bytes = 0;
-      for (int i = 0; i < columns().size(); i++) {
-        bytes += InMemorySize.of(batch.getVector(i), columns().get(i).type(), batch.getRowCount());
-      }
-      counter.add(batch.getRowCount(), bytes);
+      counter.add(from.batch().getRowCount(), from.batchBytes());
     }
     return more;
   }

@@ -26,6 +26,8 @@ public final class ReadProgress {
   private final Optional<ReadProgress> whole;
   private final long mostRows;
   private final long mostBytes;
+  private final boolean breaks;
+  private volatile boolean cutShort;
 
   public ReadProgress(Cancellation cancellation, Runnable progress) {
     this.cancellation = cancellation;
@@ -33,21 +35,56 @@ public final class ReadProgress {
     this.whole = Optional.empty();
     this.mostRows = 0;
     this.mostBytes = 0;
+    this.breaks = false;
   }
 
-  private ReadProgress(ReadProgress whole, long mostRows, long mostBytes) {
+  private ReadProgress(ReadProgress whole, long mostRows, long mostBytes, boolean breaks) {
     this.cancellation = whole.cancellation;
     this.progress = whole.progress;
     this.whole = Optional.of(whole);
     this.mostRows = mostRows;
     this.mostBytes = mostBytes;
+    this.breaks = breaks;
   }
 
-  /** A counter that adds to this one, and fails beyond the limits that the settings name. */
-  public ReadProgress limitedBy(Map<String, Literal> settings) {
+  /**
+   * A counter that adds to this one, with the limits that the settings name.
+   *
+   * @param breaking whether reads end at a limit, instead of failing beyond it
+   */
+  public ReadProgress limitedBy(Map<String, Literal> settings, boolean breaking) {
     long rowLimit = Settings.number(settings, MAX_ROWS);
     long byteLimit = Settings.number(settings, MAX_BYTES);
-    return rowLimit == 0 && byteLimit == 0 ? this : new ReadProgress(this, rowLimit, byteLimit);
+    return rowLimit == 0 && byteLimit == 0
+        ? this
+        : new ReadProgress(this, rowLimit, byteLimit, breaking);
+  }
+
+  /**
+   * Whether reads may have to end early. They then go batch by batch, and ask {@link #exhausted}.
+   */
+  public boolean mayBreak() {
+    return breaks || (whole.isPresent() && whole.get().mayBreak());
+  }
+
+  /** Whether a read must end here. The caller then ends it. */
+  public boolean exhausted() {
+    boolean reached =
+        (mostRows > 0 && rows() >= mostRows) || (mostBytes > 0 && bytes() >= mostBytes);
+    if (breaks && reached) {
+      root().cutShort = true;
+      return true;
+    }
+    return whole.isPresent() && whole.get().exhausted();
+  }
+
+  /** Whether any read of the statement was ended at a limit. */
+  public boolean wasCutShort() {
+    return root().cutShort;
+  }
+
+  private ReadProgress root() {
+    return whole.map(ReadProgress::root).orElse(this);
   }
 
   /** What ends the statement. */
@@ -64,6 +101,9 @@ public final class ReadProgress {
     whole.ifPresentOrElse(all -> all.add(moreRows, moreBytes), this::refuseIfCancelled);
     rows.add(moreRows);
     bytes.add(moreBytes);
+    if (breaks) {
+      return;
+    }
     if (mostRows > 0 && rows() > mostRows) {
       throw EngineException.of(
           ErrorCode.TOO_MANY_ROWS, "the query reads more than %s = %d rows", MAX_ROWS, mostRows);

@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.parts.column.InMemorySize;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -17,6 +18,16 @@ public interface Rows extends AutoCloseable {
 
   /** The batch moved to; it stays owned here and is valid until the next call of next. */
   VectorSchemaRoot batch();
+
+  /** The size of the present batch, as ClickHouse would hold it in memory. */
+  default long batchBytes() {
+    VectorSchemaRoot batch = batch();
+    long bytes = 0;
+    for (int i = 0; i < columns().size(); i++) {
+      bytes += InMemorySize.of(batch.getVector(i), columns().get(i).type(), batch.getRowCount());
+    }
+    return bytes;
+  }
 
   /**
    * The row of WITH TOTALS, asked once behind the last batch. Only the chain of a whole query has

@@ -27,6 +27,9 @@ public final class ScanRows implements Rows {
 
   @Override
   public boolean next() throws IOException {
+    if (counter.exhausted()) {
+      return false;
+    }
     boolean more = stream.next();
     long rows = stream.report().rowsRead();
     long bytes = stream.report().uncompressedBytes();

@@ -87,6 +87,7 @@ public final class Settings {
     formats(settings);
     resultRows(settings);
     breaksResult(settings);
+    breaksRead(settings);
     ReplicationSettings.check(settings);
     for (InsertSetting setting : InsertSetting.values()) {
       setting.of(settings); // refuses what it cannot be
@@ -168,13 +169,21 @@ public final class Settings {
 
   /** Whether a result that has too many rows ends, instead of failing. */
   public static boolean breaksResult(Map<String, Literal> settings) {
-    String mode =
-        Optional.ofNullable(settings.get(RESULT_OVERFLOW_MODE)).map(Settings::text).orElse("throw");
+    return breaks(settings, RESULT_OVERFLOW_MODE);
+  }
+
+  /** Whether a read that reaches its limit ends, instead of failing. */
+  public static boolean breaksRead(Map<String, Literal> settings) {
+    return breaks(settings, "read_overflow_mode");
+  }
+
+  private static boolean breaks(Map<String, Literal> settings, String name) {
+    String mode = Optional.ofNullable(settings.get(name)).map(Settings::text).orElse("throw");
     if (!mode.matches("throw|break")) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_OVERFLOW_MODE,
           "setting %s is '%s', expected 'throw' or 'break'",
-          RESULT_OVERFLOW_MODE,
+          name,
           mode);
     }
     return mode.equals("break");

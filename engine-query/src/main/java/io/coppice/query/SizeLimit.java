@@ -1,0 +1,104 @@
+package io.coppice.query;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Literal;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.Rows;
+import io.coppice.query.settings.Settings;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.arrow.vector.VectorSchemaRoot;
+
+/** The settings that limit the size of one step of a query. */
+enum SizeLimit {
+  GROUP_BY("GROUP BY", "max_rows_to_group_by", null, ErrorCode.TOO_MANY_ROWS),
+  SORT("ORDER BY", "max_rows_to_sort", "max_bytes_to_sort", ErrorCode.TOO_MANY_ROWS_OR_BYTES),
+  DISTINCT(
+      "DISTINCT",
+      "max_rows_in_distinct",
+      "max_bytes_in_distinct",
+      ErrorCode.SET_SIZE_LIMIT_EXCEEDED),
+  SET("the set of IN", "max_rows_in_set", "max_bytes_in_set", ErrorCode.SET_SIZE_LIMIT_EXCEEDED);
+
+  private final String step;
+  private final String rowsSetting;
+  private final String bytesSetting;
+  private final ErrorCode code;
+
+  /** {@code bytesSetting} is null if there is none. */
+  SizeLimit(String step, String rowsSetting, String bytesSetting, ErrorCode code) {
+    this.step = step;
+    this.rowsSetting = rowsSetting;
+    this.bytesSetting = bytesSetting;
+    this.code = code;
+  }
+
+  private static long most(Map<String, Literal> settings, String name) {
+    return name == null ? 0 : Settings.number(settings, name);
+  }
+
+  /** Fails if the step has more rows or bytes than the settings allow. */
+  void check(Map<String, Literal> settings, long rows, long bytes) {
+    check(settings, rowsSetting, rows, "rows");
+    check(settings, bytesSetting, bytes, "bytes");
+  }
+
+  private void check(Map<String, Literal> settings, String name, long size, String unit) {
+    long most = most(settings, name);
+    if (most > 0 && size > most) {
+      throw EngineException.of(code, "%s has more than %s = %d %s", step, name, most, unit);
+    }
+  }
+
+  /** Rows, which are taken over, and are checked after each batch. */
+  Rows over(Rows from, Map<String, Literal> settings) {
+    boolean limited = most(settings, rowsSetting) > 0 || most(settings, bytesSetting) > 0;
+    return limited ? new Checked(from, settings) : from;
+  }
+
+  private final class Checked implements Rows {
+    private final Rows from;
+    private final Map<String, Literal> settings;
+    private long rows;
+    private long bytes;
+
+    Checked(Rows from, Map<String, Literal> settings) {
+      this.from = from;
+      this.settings = settings;
+    }
+
+    @Override
+    public List<OutputColumn> columns() {
+      return from.columns();
+    }
+
+    @Override
+    public boolean next() throws IOException {
+      if (!from.next()) {
+        return false;
+      }
+      rows += batch().getRowCount();
+      bytes += from.batchBytes();
+      check(settings, rows, bytes);
+      return true;
+    }
+
+    @Override
+    public VectorSchemaRoot batch() {
+      return from.batch();
+    }
+
+    @Override
+    public Optional<Rows> totals() throws IOException {
+      return from.totals();
+    }
+
+    @Override
+    public void close() throws IOException {
+      from.close();
+    }
+  }
+}
