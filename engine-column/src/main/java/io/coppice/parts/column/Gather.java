@@ -26,6 +26,9 @@ public final class Gather {
   /** Up to this size it is faster than a call. */
   private static final int SLACK_COPY_BYTES = 128;
 
+  private static final int WORDS_BYTES = 16;
+  private static final int FEWEST_WORD_COPIES = 32;
+
   private Gather() {}
 
   /**
@@ -245,6 +248,63 @@ public final class Gather {
   }
 
   private static void copyVariable(
+      BaseVariableWidthVector from,
+      int[] indexes,
+      int start,
+      int count,
+      BaseVariableWidthVector to,
+      int at) {
+    int done = copyWords(from, indexes, start, count, to, at);
+    if (done < count || count == 0) {
+      copyInTwoPasses(from, indexes, start + done, count - done, to, at + done);
+    }
+  }
+
+  /** Copies leading strings of up to two words in one pass, and returns how many those were. */
+  private static int copyWords(
+      BaseVariableWidthVector from,
+      int[] indexes,
+      int start,
+      int count,
+      BaseVariableWidthVector to,
+      int at) {
+    int rows = from.getValueCount();
+    if (rows == 0 || count < FEWEST_WORD_COPIES) {
+      return 0;
+    }
+    long sourceOffsets = Vectors.offsets(from);
+    long mean =
+        ((long) Memory.getInt(sourceOffsets + rows * 4L) - Memory.getInt(sourceOffsets)) / rows;
+    int end = at == 0 ? 0 : Memory.getInt(Vectors.offsets(to) + at * 4L);
+    long guess = end + (mean + 1) * count + SLACK_BYTES;
+    if (mean > WORDS_BYTES / 2 || guess > Vectors.MOST_BYTES / 2) {
+      return 0;
+    }
+    Vectors.reserveBytes(to, guess, to.getName());
+    long ends = Vectors.offsets(to) + (at + 1) * 4L;
+    Memory.putInt(ends - 4, end);
+    long source = from.getDataBuffer().memoryAddress();
+    long target = to.getDataBuffer().memoryAddress();
+    int sourceEnd =
+        (int) Math.min(from.getDataBuffer().capacity(), Integer.MAX_VALUE) - WORDS_BYTES;
+    int targetEnd = (int) Math.min(to.getDataBuffer().capacity(), Integer.MAX_VALUE) - WORDS_BYTES;
+    int i = 0;
+    for (; i < count; i++) {
+      long bounds = Memory.getLong(sourceOffsets + indexes[start + i] * 4L);
+      int begin = (int) bounds;
+      int size = (int) (bounds >>> 32) - begin;
+      if (((WORDS_BYTES - size) | (sourceEnd - begin) | (targetEnd - end)) < 0) {
+        break;
+      }
+      Memory.putLong(target + end, Memory.getLong(source + begin));
+      Memory.putLong(target + end + 8, Memory.getLong(source + begin + 8));
+      end += size;
+      Memory.putInt(ends + i * 4L, end);
+    }
+    return i;
+  }
+
+  private static void copyInTwoPasses(
       BaseVariableWidthVector from,
       int[] indexes,
       int start,

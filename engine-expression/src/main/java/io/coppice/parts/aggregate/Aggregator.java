@@ -34,6 +34,22 @@ public abstract class Aggregator implements AutoCloseable {
     return rows <= ALL_OF_ONE.length ? ALL_OF_ONE : Heap.ints(rows);
   }
 
+  /**
+   * The one group of some rows, or -1 if they have several or are left out. Rows that are grouped
+   * by a prefix of the sorting key come in long runs, which are added up in a register.
+   */
+  static int onlyGroup(int[] groups, int first, int size) {
+    int group = groups[first];
+    if (groups[first + size - 1] != group || groups[first + size / 2] != group) {
+      return -1;
+    }
+    int differ = 0;
+    for (int i = first; i < first + size; i++) {
+      differ |= groups[i] ^ group;
+    }
+    return differ == 0 ? group : -1;
+  }
+
   /** The type of the results. */
   public final DataType type() {
     return type;

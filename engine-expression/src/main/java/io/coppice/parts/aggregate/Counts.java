@@ -49,7 +49,19 @@ final class Counts extends Aggregator {
       counts[0] += rows - leftOut;
       return;
     }
-    for (int row = 0; row < rows; row++) {
+    for (int first = 0; first < rows; first += KeyColumns.BLOCK) {
+      int size = Math.min(KeyColumns.BLOCK, rows - first);
+      int only = onlyGroup(groups, first, size);
+      if (only >= 0) {
+        counts[only] += size;
+      } else {
+        countEach(groups, first, first + size, counts);
+      }
+    }
+  }
+
+  private static void countEach(int[] groups, int from, int to, long[] counts) {
+    for (int row = from; row < to; row++) {
       int taken = ~groups[row] >> 31;
       counts[groups[row] & taken] -= taken;
     }

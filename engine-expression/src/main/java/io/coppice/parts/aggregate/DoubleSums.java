@@ -44,10 +44,11 @@ final class DoubleSums extends Aggregator {
     for (int first = 0; first < rows && sums.length > 0; first += KeyColumns.BLOCK) {
       int size = Math.min(KeyColumns.BLOCK, rows - first);
       Numbers.doubles(arguments.get(0), first, size, values);
-      if (several) {
+      int only = several ? onlyGroup(groups, first, size) : 0;
+      if (only < 0) {
         add(values, size, groups, first, sums);
       } else {
-        sums[0] = sum(sums[0], values, size, groups, first);
+        sums[only] = sum(sums[only], values, size, groups, first);
       }
     }
     if (average) {

@@ -57,8 +57,9 @@ final class LongExtremes extends Aggregator {
     for (int first = 0; first < rows; first += KeyColumns.BLOCK) {
       int size = Math.min(KeyColumns.BLOCK, rows - first);
       Numbers.longs(arguments.get(0), type(), first, size, values);
-      if (!several) {
-        takeOfOne(groups, first, size);
+      int only = several ? onlyGroup(groups, first, size) : 0;
+      if (only >= 0) {
+        takeOfOne(only, groups, first, size);
         continue;
       }
       for (int i = 0; i < size; i++) {
@@ -83,13 +84,13 @@ final class LongExtremes extends Aggregator {
     take(0, signed ? value : Integer.toUnsignedLong(value));
   }
 
-  private void takeOfOne(int[] groups, int first, int size) {
+  private void takeOfOne(int group, int[] groups, int first, int size) {
     long[] block = values;
     long order = greatest ? ~flip : flip; // makes the best value the least
     long least = Long.MAX_VALUE;
     int none = -1;
     for (int i = 0; i < size; i++) {
-      int leftOut = groups[first + i];
+      int leftOut = groups[first + i] >> 31;
       long value = (block[i] ^ order) & ~leftOut | Long.MAX_VALUE & leftOut;
       none &= leftOut;
       if (value < least) {
@@ -97,7 +98,7 @@ final class LongExtremes extends Aggregator {
       }
     }
     if (none == 0) {
-      take(0, least ^ order);
+      take(group, least ^ order);
     }
   }
 

@@ -60,10 +60,11 @@ final class LongSums extends Aggregator {
     for (int first = done; first < rows && sums.length > 0; first += KeyColumns.BLOCK) {
       int size = Math.min(KeyColumns.BLOCK, rows - first);
       Numbers.longs(arguments.get(0), argument, first, size, values);
-      if (several) {
+      int only = several ? onlyGroup(groups, first, size) : 0;
+      if (only < 0) {
         add(values, size, groups, first, sums);
       } else {
-        sums[0] += sum(values, size, groups, first);
+        sums[only] += sum(values, size, groups, first);
       }
     }
     if (average) {
@@ -126,11 +127,11 @@ final class LongSums extends Aggregator {
     }
   }
 
-  /** The sum of the values whose group is 0 and not -1. */
+  /** The sum of the values whose group is not -1. */
   private static long sum(long[] values, int size, int[] groups, int first) {
     long sum = 0;
     for (int i = 0; i < size; i++) {
-      sum += values[i] & ~groups[first + i];
+      sum += values[i] & ~(groups[first + i] >> 31);
     }
     return sum;
   }

@@ -7,6 +7,7 @@ import io.coppice.parts.column.Vectors;
 import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.BitVector;
+import org.apache.arrow.vector.DecimalVector;
 import org.apache.arrow.vector.FieldVector;
 
 /**
@@ -42,7 +43,7 @@ sealed interface ArgumentTest {
       implements ArgumentTest {
     @Override
     public boolean takes(FieldVector vector) {
-      return isWhole(vector);
+      return isWhole(vector) || vector instanceof DecimalVector;
     }
 
     @Override
@@ -55,7 +56,8 @@ sealed interface ArgumentTest {
       long span = to - from;
       int flip = others ? 0 : 1;
       int kept = 0;
-      switch (((BaseFixedWidthVector) vector).getTypeWidth()) {
+      long stride = ((BaseFixedWidthVector) vector).getTypeWidth();
+      switch ((int) stride) {
         case 1 -> {
           for (int i = 0; i < count; i++) {
             int row = rows[i];
@@ -83,10 +85,10 @@ sealed interface ArgumentTest {
             kept += above(value - low, span) ^ flip;
           }
         }
-        default -> {
+        default -> { // a decimal of up to 18 digits is its low word
           for (int i = 0; i < count; i++) {
             int row = rows[i];
-            long value = Memory.getLong(data + row * 8L);
+            long value = Memory.getLong(data + row * stride);
             rows[kept] = row;
             kept += above(value - low, span) ^ flip;
           }

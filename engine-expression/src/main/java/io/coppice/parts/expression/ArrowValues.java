@@ -14,6 +14,7 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
 import java.math.BigInteger;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.BaseVariableWidthVector;
@@ -293,32 +294,45 @@ final class ArrowValues {
   private static void writeLongs(
       Values.Longs values, DataType type, long address, int stride, int rows) {
     long[] from = values.values;
-    int mask = values.mask();
+    if (values.constant()) {
+      from = Heap.longs(rows);
+      Arrays.fill(from, values.values[0]);
+    }
     switch (stride) {
-      case 1 -> {
-        for (int i = 0; i < rows; i++) {
-          Memory.putByte(address + i, (byte) from[i & mask]);
-        }
-      }
+      case 1 -> writeBytes(from, address, rows);
       case 2 -> {
         for (int i = 0; i < rows; i++) {
-          Memory.putShort(address + 2L * i, (short) from[i & mask]);
+          Memory.putShort(address + 2L * i, (short) from[i]);
         }
       }
-      case 4 -> {
-        for (int i = 0; i < rows; i++) {
-          Memory.putInt(address + 4L * i, (int) from[i & mask]);
-        }
-      }
-      default -> {
-        boolean decimal = type instanceof DecimalType && stride > 8;
-        for (int i = 0; i < rows; i++) {
-          long value = from[i & mask];
-          Memory.putLong(address + (long) stride * i, value);
-          for (int j = 8; j < stride; j += 8) {
-            Memory.putLong(address + (long) stride * i + j, decimal ? value >> 63 : 0);
-          }
-        }
+      case 4 -> writeInts(from, address, rows);
+      case 8 -> Memory.copy(from, address, rows);
+      default -> writeWide(from, type instanceof DecimalType ? -1 : 0, address, stride, rows);
+    }
+  }
+
+  private static void writeBytes(long[] from, long address, int rows) {
+    for (int i = 0; i < rows; i++) {
+      Memory.putByte(address + i, (byte) from[i]);
+    }
+  }
+
+  private static void writeInts(long[] from, long address, int rows) {
+    for (int i = 0; i < rows; i++) {
+      Memory.putInt(address + 4L * i, (int) from[i]);
+    }
+  }
+
+  /** Values of 16 bytes or more; {@code signs} is -1 to extend their signs, else 0. */
+  private static void writeWide(long[] from, long signs, long address, int stride, int rows) {
+    for (int i = 0; i < rows; i++) {
+      long at = address + (long) stride * i;
+      Memory.putLong(at, from[i]);
+      Memory.putLong(at + 8, from[i] >> 63 & signs);
+    }
+    for (int word = 16; word < stride; word += 8) {
+      for (int i = 0; i < rows; i++) {
+        Memory.putLong(address + (long) stride * i + word, from[i] >> 63 & signs);
       }
     }
   }

@@ -192,8 +192,24 @@ final class ComparisonFunctions {
                   true))
           : Optional.empty();
     }
+    boolean scaled =
+        (type instanceof DecimalType && !Types.big(type) && Types.number(constantType))
+            || (type instanceof DataType.DateTime64Type
+                && TimeComparison.needsFractions(type, constantType));
+    if (scaled) {
+      java.util.function.BiFunction<Values, Values, Order> order = order(call);
+      return StoredBounds.of(
+          variable,
+          sign,
+          type,
+          stored ->
+              variable == 0
+                  ? order.apply(Values.Longs.constant(stored), constant).of(0)
+                  : -order.apply(constant, Values.Longs.constant(stored)).of(0));
+    }
     boolean dates =
-        type == PlainType.DATE
+        type instanceof DataType.DateTime64Type
+            || type == PlainType.DATE
             || type == PlainType.DATE32
             || type instanceof DataType.DateTimeType
             || type instanceof EnumType;
@@ -223,8 +239,8 @@ final class ComparisonFunctions {
       long[] y = right.values;
       int mx = left.mask();
       int my = right.mask();
-      long[] out = new long[count];
       if (ua != ub) {
+        long[] out = new long[count];
         for (int i = 0; i < count; i++) {
           long l = x[i & mx];
           long r = y[i & my];
@@ -234,39 +250,7 @@ final class ComparisonFunctions {
         }
         return new Values.Longs(out, Families.allConstant(args), null);
       }
-      long flip = ua ? Long.MIN_VALUE : 0;
-      switch (sign) {
-        case EQUALS -> {
-          for (int i = 0; i < count; i++) {
-            out[i] = x[i & mx] == y[i & my] ? 1 : 0;
-          }
-        }
-        case NOT_EQUALS -> {
-          for (int i = 0; i < count; i++) {
-            out[i] = x[i & mx] != y[i & my] ? 1 : 0;
-          }
-        }
-        case LESS -> {
-          for (int i = 0; i < count; i++) {
-            out[i] = (x[i & mx] ^ flip) < (y[i & my] ^ flip) ? 1 : 0;
-          }
-        }
-        case LESS_OR_EQUALS -> {
-          for (int i = 0; i < count; i++) {
-            out[i] = (x[i & mx] ^ flip) <= (y[i & my] ^ flip) ? 1 : 0;
-          }
-        }
-        case GREATER -> {
-          for (int i = 0; i < count; i++) {
-            out[i] = (x[i & mx] ^ flip) > (y[i & my] ^ flip) ? 1 : 0;
-          }
-        }
-        case GREATER_OR_EQUALS -> {
-          for (int i = 0; i < count; i++) {
-            out[i] = (x[i & mx] ^ flip) >= (y[i & my] ^ flip) ? 1 : 0;
-          }
-        }
-      }
+      long[] out = PlainLoops.compare(sign, left, right, count, ua);
       return new Values.Longs(out, Families.allConstant(args), null);
     };
   }

@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DecimalType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ArithmeticFunctions.Operation;
 import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.Kernel;
@@ -155,7 +156,16 @@ final class DecimalArithmetic {
       if (!(args[0] instanceof Values.Longs left) || !(args[1] instanceof Values.Longs right)) {
         return any.run(args, rows);
       }
-      long[] out = new long[Families.rows(args, rows)];
+      int count = Families.rows(args, rows);
+      int leftBits = PlainLoops.bits(left) + digitBits(ofLeft);
+      int rightBits = PlainLoops.bits(right) + digitBits(ofRight);
+      int bits = product ? leftBits + rightBits : Math.max(leftBits, rightBits) + 1;
+      if (bits < (ints ? Integer.SIZE : Long.SIZE) - 1) { // nothing can overflow
+        long[] exact =
+            PlainLoops.longs(operation, times(left, ofLeft), times(right, ofRight), count, true);
+        return new Values.Longs(exact, Families.allConstant(args), null);
+      }
+      long[] out = new long[count];
       for (int i = 0; i < out.length; i++) {
         long x = left.values[left.at(i)];
         long y = right.values[right.at(i)];
@@ -185,6 +195,21 @@ final class DecimalArithmetic {
       }
       return new Values.Longs(out, Families.allConstant(args), null);
     };
+  }
+
+  /** The bits that a multiplication with a power of ten adds at most. */
+  private static int digitBits(long factor) {
+    return Long.SIZE - Long.numberOfLeadingZeros(factor - 1);
+  }
+
+  private static Values.Longs times(Values.Longs values, long factor) {
+    if (factor == 1) {
+      return values;
+    }
+    long[] scaled =
+        PlainLoops.longs(
+            Operation.MULTIPLY, values, Values.Longs.constant(factor), values.size(), true);
+    return new Values.Longs(scaled, values.constant(), null);
   }
 
   private static BigInteger value(
@@ -266,6 +291,18 @@ final class DecimalArithmetic {
     int scale = Math.max(Types.scale(a), Types.scale(b));
     BigInteger left = Numbers.power10(scale - Types.scale(a));
     BigInteger right = Numbers.power10(scale - Types.scale(b));
+    if (x instanceof Values.Longs first
+        && y instanceof Values.Longs second
+        && a != PlainType.UINT64
+        && b != PlainType.UINT64) {
+      int room = Math.min(Long.SIZE, Byte.SIZE * Types.width(integer)) - 1;
+      if (PlainLoops.bits(first) + digitBits(left.longValueExact()) < room
+          && PlainLoops.bits(second) + digitBits(right.longValueExact()) < room) {
+        Values.Longs l = times(first, left.longValueExact());
+        Values.Longs r = times(second, right.longValueExact());
+        return row -> Long.compare(l.values[l.at(row)], r.values[r.at(row)]);
+      }
+    }
     return row ->
         comparable(Types.bigAt(x, a, row), left, integer, call)
             .compareTo(comparable(Types.bigAt(y, b, row), right, integer, call));

@@ -77,6 +77,61 @@ final class PlainLoops {
     }
   }
 
+  /** 1 where a comparison holds and 0 elsewhere, without branches. */
+  static long[] compare(
+      ComparisonFunctions.Sign sign,
+      Values.Longs left,
+      Values.Longs right,
+      int count,
+      boolean unsigned) {
+    if (left.constant() && !right.constant()) {
+      return compare(sign.swapped(), right, left, count, unsigned);
+    }
+    long[] out = Arrays.copyOf(left.values, count);
+    long ifLess = sign.holds(-1) ? 1 : 0;
+    long ifEqual = sign.holds(0) ? 1 : 0;
+    long ifGreater = sign.holds(1) ? 1 : 0;
+    long flip = unsigned ? Long.MIN_VALUE : 0;
+    if (right.constant()) {
+      compare(
+          out, right.values[0] ^ flip, flip, ifLess ^ ifGreater, ifEqual ^ ifGreater, ifGreater);
+    } else {
+      compare(out, right.values, flip, ifLess ^ ifGreater, ifEqual ^ ifGreater, ifGreater);
+    }
+    return out;
+  }
+
+  private static void compare(
+      long[] out, long y, long flip, long less, long equal, long otherwise) {
+    for (int i = 0; i < out.length; i++) {
+      out[i] = outcome(out[i] ^ flip, y, less, equal) ^ otherwise;
+    }
+  }
+
+  private static void compare(
+      long[] out, long[] y, long flip, long less, long equal, long otherwise) {
+    for (int i = 0; i < out.length; i++) {
+      out[i] = outcome(out[i] ^ flip, y[i] ^ flip, less, equal) ^ otherwise;
+    }
+  }
+
+  /** {@code less} if x is below y, {@code equal} if they are equal, else 0. */
+  private static long outcome(long x, long y, long less, long equal) {
+    long difference = x - y;
+    long below = (difference ^ ((x ^ y) & (difference ^ x))) >>> 63;
+    long same = (~difference & (difference - 1)) >>> 63;
+    return (below & less) | (same & equal);
+  }
+
+  /** How many bits the values need without their signs: none exceeds 2 to that power in size. */
+  static int bits(Values.Longs values) {
+    long any = 0;
+    for (long value : values.values) {
+      any |= value ^ (value >> 63);
+    }
+    return Long.SIZE - Long.numberOfLeadingZeros(any);
+  }
+
   /** A sum, difference, product or quotient. */
   static double[] doubles(
       Operation operation, Values.Doubles left, Values.Doubles right, int count) {
