@@ -76,3 +76,12 @@ SELECT getMacro('shard');
 -- expect:
 -- 1	0	0
 -- error 139
+
+-- case listed_functions: system.functions has the functions of the planner and of windows, each once
+SELECT name, is_aggregate FROM system.functions WHERE name IN ('arrayJoin', 'rank', 'version') ORDER BY name;
+SELECT count() - uniqExact(name) FROM system.functions;
+-- expect:
+-- arrayJoin	0
+-- rank	1
+-- version	0
+-- 0

@@ -389,3 +389,14 @@ CREATE TEMPORARY TABLE left_over AS SELECT 1 AS k;
 -- 0
 -- error 60
 -- 3
+
+-- case attach_view: ATTACH VIEW undoes DETACH VIEW
+CREATE VIEW v AS SELECT 7 AS n;
+DETACH VIEW v;
+SELECT n FROM v;
+ATTACH VIEW v;
+ATTACH VIEW IF NOT EXISTS v;
+SELECT n FROM v;
+-- expect:
+-- error 60
+-- 7

@@ -15,7 +15,7 @@ import picocli.CommandLine.Spec;
     synopsisSubcommandLabel = "COMMAND",
     footer = {
       "",
-      "Exit status: 0 success, 1 failure, 2 usage error.",
+      "Exit status: 0 success, 1 failure, 2 usage error; local and status have their own.",
       "--debug after any command prints where an error came from."
     })
 final class RootCommand implements Runnable {

@@ -33,6 +33,10 @@ class UnservedTest {
       {"CREATE MATERIALIZED VIEW v REFRESH EVERY 1 HOUR TO t AS SELECT 1", "a refreshable view"},
       {"CREATE DICTIONARY d (a UInt64) PRIMARY KEY a", "a dictionary"},
       {"CREATE FUNCTION f AS (x) -> x + 1", "a function"},
+      {"BEGIN TRANSACTION", "a transaction"},
+      {"ROLLBACK", "a transaction"},
+      {"SELECT * APPLY (toString) FROM numbers(3)", "APPLY"},
+      {"SELECT topK(2)(number) FROM numbers(3)", "aggregate function topK is not supported"},
       {"SELECT untuple((1, 2))", "untuple"},
     };
     try (Engine engine = Engine.open(directory)) {

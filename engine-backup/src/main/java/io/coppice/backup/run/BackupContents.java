@@ -52,7 +52,7 @@ final class BackupContents implements Selection.Listing {
         && !settings.oneShard()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "the backup has %d shards and the target has %d; restore ON CLUSTER, or a shard at a time with the settings shard_num_in_backup and shard_num",
+          "the backup has %d shards and the target has %d; restore ON CLUSTER with as many shards, or a shard at a time with the settings shard_num_in_backup and shard_num",
           count,
           shards);
     }

@@ -31,6 +31,7 @@ final class BaseFunctions {
       return QuantileFunctions.resolve(name, parameters, types, states);
     }
     if (!parameters.isEmpty() && !PARAMETRIC.contains(name)) {
+      resolve(name, List.of(), types, states); // fails if the function itself is not supported
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED, "%s: parameters of this function are not supported yet", name);
     }

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /** The supported functions of single rows, by ClickHouse's names. Immutable after loading. */
 final class FunctionRegistry {
@@ -280,7 +281,7 @@ final class FunctionRegistry {
     }
     String lower = name.toLowerCase(Locale.ROOT);
     Optional<String> hint =
-        FunctionCatalog.names().stream()
+        Stream.concat(functions.keySet().stream(), FunctionCatalog.aggregates().stream())
             .filter(candidate -> distance(candidate.toLowerCase(Locale.ROOT), lower) <= 2)
             .min(
                 java.util.Comparator.<String>comparingInt(

@@ -41,6 +41,7 @@ statement
   | explain
   | createTable
   | createView
+  | attachView
   | databaseStatement
   | tableStatement
   | renameStatement
@@ -197,6 +198,10 @@ createView
     ('(' tableElement (',' tableElement)* ','? ')')?
     (tableClause | viewOption)*
     AS selectUnion (COMMENT comment=STRING)?
+  ;
+
+attachView
+  : ATTACH MATERIALIZED? VIEW (IF NOT EXISTS)? tableName onCluster?
   ;
 
 // A word of POPULATE, DEFINER = user, or SQL SECURITY kind.

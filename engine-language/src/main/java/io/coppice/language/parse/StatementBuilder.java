@@ -95,6 +95,13 @@ final class StatementBuilder {
     if (node.createTable() != null) {
       return createTable(node.createTable());
     }
+    if (node.attachView() != null) {
+      ClickHouseParser.AttachViewContext view = node.attachView();
+      return on(
+          view.onCluster(),
+          new AttachTable(
+              QueryBuilder.tableName(view.tableName()), view.EXISTS() != null, Optional.empty()));
+    }
     if (node.createView() != null) {
       return on(
           node.createView().onCluster(),

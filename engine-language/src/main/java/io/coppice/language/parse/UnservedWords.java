@@ -93,6 +93,12 @@ final class UnservedWords {
         return given(word(i - 2).equals("OFFSET"), "OFFSET … ROWS; without ROWS it is");
       case "REFRESH":
         return given(next.equals("EVERY") || next.equals("AFTER"), "a refreshable view");
+      case "BEGIN", "START":
+        return given(i == 0 && (next.isEmpty() || next.equals("TRANSACTION")), "a transaction");
+      case "COMMIT", "ROLLBACK":
+        return given(i == 0, "a transaction");
+      case "APPLY":
+        return given(word(i - 1).equals("*"), "APPLY after an asterisk");
       case "FILL":
         return given(word(i - 1).equals("WITH"), "WITH FILL");
       case "RECURSIVE":

@@ -7,9 +7,30 @@ import io.coppice.parts.text.DataFormat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 
 /** The tables that tell what this build can do: they change with the library only. Stateless. */
 final class StaticTables {
+  /** Functions that are resolved while a query is planned. */
+  private static final List<String> OF_PLANNER =
+      List.of("arrayJoin", "currentDatabase", "currentUser", "getMacro", "grouping", "version");
+
+  /** ClickHouse lists window functions as aggregate functions. */
+  private static final List<String> OF_WINDOWS =
+      List.of(
+          "cume_dist",
+          "dense_rank",
+          "lag",
+          "lagInFrame",
+          "lead",
+          "leadInFrame",
+          "nth_value",
+          "ntile",
+          "percent_rank",
+          "rank",
+          "row_number");
+
   private StaticTables() {}
 
   static void addTo(Map<String, SystemTables.Source> sources) {
@@ -31,7 +52,12 @@ final class StaticTables {
               .set("origin", "System")
               .set("deterministic", ExpressionCompiler.deterministic(name)));
     }
-    for (String name : AggregateFunctions.served()) {
+    for (String name : OF_PLANNER) {
+      rows.add(new SystemRow().set("name", name).set("origin", "System"));
+    }
+    Set<String> aggregates = new TreeSet<>(AggregateFunctions.served());
+    aggregates.addAll(OF_WINDOWS);
+    for (String name : aggregates) {
       rows.add(new SystemRow().set("name", name).set("is_aggregate", true).set("origin", "System"));
     }
     return rows;

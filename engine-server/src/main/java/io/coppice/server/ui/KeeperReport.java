@@ -4,6 +4,7 @@ import io.coppice.coordination.zookeeper.ZooKeeperEnsemble;
 import io.coppice.engine.Engine;
 import io.coppice.query.status.Fact;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -58,9 +59,7 @@ final class KeeperReport {
               .with("zxid", field(state, "Zxid: "))
               .with("znodes", field(state, "Node count: "))
               // ZooKeeper logs a warning for each word that is not on its allow list.
-              .with(
-                  "digest",
-                  state.contains("-coppice") ? field(send(member, "mntr"), "zk_digest\t") : ""));
+              .with("digest", state.contains("-coppice") ? digest(member) : ""));
     } catch (IOException e) {
       facts.add(Fact.of("keeper", "address", member, "mode", "no answer"));
       facts.add(
@@ -91,5 +90,11 @@ final class KeeperReport {
       socket.getOutputStream().write(word.getBytes(StandardCharsets.US_ASCII));
       return new String(socket.getInputStream().readNBytes(MOST_BYTES), StandardCharsets.UTF_8);
     }
+  }
+
+  /** In hexadecimal, as the keeper's log has it. */
+  private static String digest(String member) throws IOException {
+    String decimal = field(send(member, "mntr"), "zk_digest\t");
+    return decimal.matches("\\d{1,20}") ? "%016x".formatted(new BigInteger(decimal)) : "";
   }
 }
