@@ -400,3 +400,12 @@ SELECT n FROM v;
 -- expect:
 -- error 60
 -- 7
+
+-- case merge_with_aliases: _table names the table of each row, also where 26.7 leaves it empty
+CREATE TABLE t0 (k UInt32, a UInt64 ALIAS k + 1) ENGINE = Null;
+CREATE TABLE t1 (k UInt32, a UInt64 ALIAS k + 1) ENGINE = MergeTree ORDER BY k;
+CREATE TABLE every (k UInt64) ENGINE = Merge(currentDatabase(), '^t[0-9]$');
+INSERT INTO t1 VALUES (6);
+SELECT _table, k FROM every;
+-- expect:
+-- t1	6

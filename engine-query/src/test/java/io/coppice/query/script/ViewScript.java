@@ -72,13 +72,15 @@ final class ViewScript {
                   "SummingMergeTree(v) ORDER BY (k, g)",
                   "Null",
                   "Memory"));
+      // An ALIAS in a Null table makes 26.7 lose _table for the other tables of a Merge table.
+      String alias = engine.equals("Null") ? "" : ", a String ALIAS lower(g)";
       steps.add(
           "CREATE TABLE t%d (k %s, g %s DEFAULT 'none', v Int64%s) ENGINE = %s"
               .formatted(
                   i,
                   any(List.of("UInt32", "UInt64")),
                   any(List.of("String", "LowCardinality(String)")),
-                  any(List.of("", ", m Int64 MATERIALIZED v + 1", ", a String ALIAS lower(g)")),
+                  any(List.of("", ", m Int64 MATERIALIZED v + 1", alias)),
                   engine));
       tables.add("t" + i);
       if (!engine.startsWith("Summing")) {

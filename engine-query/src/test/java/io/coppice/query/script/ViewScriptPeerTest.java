@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ViewScriptPeerTest {
   private static final long SEED = Long.getLong("coppice.seed", 20261226L);
   private static final int SCRIPTS = Integer.getInteger("coppice.view.scripts", 100);
+  private static final int FIRST = Integer.getInteger("coppice.first", 0);
 
   /** Scripts that share a pair of directories: engines slow down with thousands of tables. */
   private static final int TOGETHER = 50;
@@ -47,8 +48,9 @@ class ViewScriptPeerTest {
   @Test
   void scriptsHaveTheSameResultsInEitherDirectory() throws IOException {
     System.out.println("seed: -Dcoppice.seed=" + SEED + ", scripts: " + SCRIPTS);
-    for (int from = 0; from < SCRIPTS; from += TOGETHER) {
-      runTogether(from, Math.min(SCRIPTS, from + TOGETHER), directory.resolve("from" + from));
+    for (int from = FIRST; from < FIRST + SCRIPTS; from += TOGETHER) {
+      runTogether(
+          from, Math.min(FIRST + SCRIPTS, from + TOGETHER), directory.resolve("from" + from));
       new LocalDisk(directory).deleteRecursively("from" + from);
     }
     System.out.printf("%d statements, %d of them errors%n", statements, errors);
