@@ -163,10 +163,11 @@ final class ProjectionScript {
     switch (random.nextInt(some.isEmpty() ? 10 : 12)) {
       case 0 -> steps.add(insert());
       case 1, 2 -> optimize();
-      case 3 ->
-          add(
-              "ALTER TABLE @ UPDATE " + pick("v = v + 3", "s = 's1'", "z = 5", "n = NULL") + where,
-              true);
+      case 3 -> {
+        // What 26.7 leaves under a NULL changes once its JIT has compiled the expression.
+        String assignment = pick("v = v + 3", "s = 's1'", "z = 5", "n = NULL");
+        add("ALTER TABLE @ UPDATE " + assignment + where, !assignment.endsWith("NULL"));
+      }
       case 4 -> add("ALTER TABLE @ DELETE" + where, true);
       case 5 -> {
         add(

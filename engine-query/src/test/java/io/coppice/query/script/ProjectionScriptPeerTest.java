@@ -123,6 +123,7 @@ class ProjectionScriptPeerTest {
     story.clear();
     boolean exact = true;
     for (ProjectionScript.Step step : script.steps()) {
+      exact &= !unmaskPeer(script, step.sql());
       run(step.sql());
       exact &= step.exact();
       // What these leave is seen after the statement that follows.
@@ -140,15 +141,39 @@ class ProjectionScriptPeerTest {
     askPeerOfOurs(script);
     compareAnswers(script);
     for (ProjectionScript.Step step : script.sequel()) {
+      unmaskPeer(script, step.sql());
       run(step.sql());
     }
     compareAnswers(script);
     run("CHECK TABLE " + script.table() + " SETTINGS check_query_single_value_result = 1");
   }
 
+  /**
+   * In a part with deleted rows, 26.7 builds a projection from all rows, or none at all. So it
+   * alone drops those rows before a statement that builds one; returns whether it did.
+   */
+  private boolean unmaskPeer(ProjectionScript script, String sql) {
+    String masked =
+        "SELECT count() FROM system.parts WHERE active AND has_lightweight_delete AND table = '%s'";
+    if (!sql.matches("ALTER TABLE \\w+ (MATERIALIZE|UPDATE|CLEAR COLUMN|APPLY PATCHES).*")
+        || theirs(masked.formatted(script.table())).equals("0")) {
+      return false;
+    }
+    peer.run("ALTER TABLE " + script.table() + " APPLY DELETED MASK");
+    // An empty part has no projections, and would keep its partition from being merged.
+    String empty = "SELECT name FROM system.parts WHERE active AND rows = 0 AND table = '%s'";
+    for (String part : theirs(empty.formatted(script.table())).lines().toList()) {
+      peer.ask(
+          "ALTER TABLE %s DROP PART '%s'".formatted(script.table(), part),
+          "TSV"); // or it is gone already
+    }
+    return true;
+  }
+
   private void run(String sql) throws IOException {
     story.add(sql);
-    assertThat(ours(sql)).as(sql).isEqualTo(theirs(sql));
+    // A lightweight UPDATE of 26.7 that reads a projection changes the wrong rows.
+    assertThat(ours(sql)).as(sql).isEqualTo(theirs(sql.startsWith("UPDATE") ? sql + PLAIN : sql));
   }
 
   private void compareAnswers(ProjectionScript script) throws IOException {
