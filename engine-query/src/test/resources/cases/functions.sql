@@ -85,3 +85,12 @@ SELECT count() - uniqExact(name) FROM system.functions;
 -- rank	1
 -- version	0
 -- 0
+
+-- case runs_of_groups: groups that come in long runs have the sums of their own rows
+CREATE TABLE t (g UInt8, v Int64, f Float64, n Nullable(Int32)) ENGINE = MergeTree ORDER BY g;
+INSERT INTO t SELECT intDiv(number, 5000), number, number / 2, if(number % 5000 < 2500, NULL, -number) FROM numbers(15000);
+SELECT g, count(), sum(v), sum(f), min(v), max(v), count(n), min(n), sumIf(v, v % 2 = 1) FROM t GROUP BY g ORDER BY g;
+-- expect:
+-- 0	5000	12497500	6248750	0	4999	2500	-4999	6250000
+-- 1	5000	37497500	18748750	5000	9999	2500	-9999	18750000
+-- 2	5000	62497500	31248750	10000	14999	2500	-14999	31250000

@@ -342,14 +342,15 @@ CREATE OR REPLACE TABLE c CLONE AS c;
 -- 0
 -- error 48
 
--- case partial_subquery: a subquery that was cut short changes no rows
+-- case partial_subquery: a subquery that may be cut short changes no rows
 CREATE TABLE t (k UInt64) ENGINE = MergeTree ORDER BY k;
 INSERT INTO t VALUES (1), (500);
 SET read_overflow_mode = 'break', max_rows_to_read = 100;
 DELETE FROM t WHERE k NOT IN (SELECT number FROM numbers(1000));
 ALTER TABLE t DELETE WHERE k > (SELECT max(number) FROM numbers(1000));
+DELETE FROM t WHERE k = 1;
 SELECT sum(k) FROM t;
 -- expect:
--- error 158
--- error 158
--- 501
+-- error 36
+-- error 36
+-- 500

@@ -75,10 +75,10 @@ final class MutationSubqueries {
 
   Expression in(Expression expression) {
     Expression constant = in(expression, Set.of());
-    if (context.read().wasCutShort()) {
+    if (context.read().mayBePartial() && !constant.equals(expression)) {
       throw new EngineException(
-          ErrorCode.TOO_MANY_ROWS,
-          "a subquery has reached the limit of its reads; read_overflow_mode = 'break' does not apply to a mutation, which would change the wrong rows");
+          ErrorCode.BAD_ARGUMENTS,
+          "a subquery with read_overflow_mode = 'break' can be partial, and the mutation would change the wrong rows; use 'throw'");
     }
     return constant;
   }

@@ -27,7 +27,7 @@ public final class ReadProgress {
   private final long mostRows;
   private final long mostBytes;
   private final boolean breaks;
-  private volatile boolean cutShort;
+  private volatile boolean anyBreaks;
 
   public ReadProgress(Cancellation cancellation, Runnable progress) {
     this.cancellation = cancellation;
@@ -45,6 +45,9 @@ public final class ReadProgress {
     this.mostRows = mostRows;
     this.mostBytes = mostBytes;
     this.breaks = breaks;
+    if (breaks) {
+      whole.root().anyBreaks = true;
+    }
   }
 
   /**
@@ -67,20 +70,16 @@ public final class ReadProgress {
     return breaks || (whole.isPresent() && whole.get().mayBreak());
   }
 
-  /** Whether a read must end here. The caller then ends it. */
+  /** Whether a read must end here. */
   public boolean exhausted() {
     boolean reached =
         (mostRows > 0 && rows() >= mostRows) || (mostBytes > 0 && bytes() >= mostBytes);
-    if (breaks && reached) {
-      root().cutShort = true;
-      return true;
-    }
-    return whole.isPresent() && whole.get().exhausted();
+    return (breaks && reached) || (whole.isPresent() && whole.get().exhausted());
   }
 
-  /** Whether any read of the statement was ended at a limit. */
-  public boolean wasCutShort() {
-    return root().cutShort;
+  /** Whether any part of the statement so far may end its reads at a limit, here or on a shard. */
+  public boolean mayBePartial() {
+    return root().anyBreaks;
   }
 
   private ReadProgress root() {
