@@ -354,3 +354,17 @@ SELECT sum(k) FROM t;
 -- error 36
 -- error 36
 -- 500
+
+-- case subquery_settings: the SETTINGS clause of a mutation's subquery holds
+CREATE TABLE t (k UInt8) ENGINE = MergeTree ORDER BY k;
+CREATE TABLE r (id UInt8, k UInt8) ENGINE = ReplacingMergeTree ORDER BY id;
+SYSTEM STOP MERGES r;
+INSERT INTO t VALUES (1), (2), (3), (5);
+INSERT INTO r VALUES (7, 1);
+INSERT INTO r VALUES (7, 2);
+DELETE FROM t WHERE k IN (SELECT k FROM r SETTINGS final = 1);
+DELETE FROM t WHERE k = (SELECT sum(k) + 3 FROM r SETTINGS final = 1);
+SELECT k FROM t ORDER BY k;
+-- expect:
+-- 1
+-- 3

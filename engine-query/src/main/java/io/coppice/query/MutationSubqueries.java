@@ -47,7 +47,7 @@ final class MutationSubqueries {
   MutationSubqueries(Context context, TableName table) {
     this.context = context;
     this.table = table;
-    this.planner = QueryPlanner.of(context);
+    this.planner = QueryPlanner.ofSubqueries(context);
   }
 
   /** The statement with constants in its UPDATE and DELETE commands. */

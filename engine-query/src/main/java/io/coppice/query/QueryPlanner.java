@@ -67,6 +67,12 @@ final class QueryPlanner {
     this.values = values;
   }
 
+  /** A planner of subqueries: it applies their SETTINGS clauses. */
+  static QueryPlanner ofSubqueries(Context context) {
+    return new QueryPlanner(context, Map.of(), Map.of(), Set.of(), true);
+  }
+
+  /** A planner of whole statements, whose settings are in the context. */
   static QueryPlanner of(Context context) {
     return new QueryPlanner(context, Map.of(), Map.of(), Set.of(), false);
   }

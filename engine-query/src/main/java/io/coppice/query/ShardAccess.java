@@ -125,12 +125,12 @@ final class ShardAccess implements ShardFunctions.Environment, ShippedSets.Envir
 
   @Override
   public Rows runWhole(Query.Body query) throws IOException {
-    return QueryPlanner.of(context).plan(query);
+    return QueryPlanner.ofSubqueries(context).plan(query);
   }
 
   @Override
   public Rows run(Query.Body query) throws IOException {
-    Rows rows = QueryPlanner.of(context).plan(query);
+    Rows rows = QueryPlanner.ofSubqueries(context).plan(query);
     return new LimitByRows(
         rows, IntStream.range(0, rows.columns().size()).toArray(), 1, 0, context.allocator());
   }

@@ -203,6 +203,9 @@ class ShardedSelectTest {
     refused(
         ErrorCode.TOO_MANY_ROWS,
         () -> ask("SELECT sum(id) FROM t SETTINGS max_rows_to_read = 1500"));
+    String limited = "(SELECT number AS id FROM numbers(99) SETTINGS max_rows_to_read = 9)";
+    refused(
+        ErrorCode.TOO_MANY_ROWS, () -> ask("SELECT count() FROM t WHERE id GLOBAL IN " + limited));
     String partial =
         "SELECT max(id) FROM dist.t SETTINGS max_rows_to_read = 1500, read_overflow_mode = 'break'";
     refused(ErrorCode.BAD_ARGUMENTS, () -> ask("DELETE FROM share.t WHERE id > (" + partial + ")"));
