@@ -350,3 +350,20 @@ SELECT _part FROM old ORDER BY k;
 -- expect:
 -- 20200105_20200105_1_1_0
 -- 20200205_20200205_2_2_0
+
+-- case settings_in_union: each query of a UNION has its own SETTINGS, and the last ones hold for the statement
+CREATE TABLE r (id UInt8, k UInt8) ENGINE = ReplacingMergeTree ORDER BY id;
+SYSTEM STOP MERGES r;
+INSERT INTO r VALUES (1, 1);
+INSERT INTO r VALUES (1, 5);
+SELECT sum(k) FROM (SELECT k FROM r UNION ALL SELECT k FROM r SETTINGS final = 1);
+SELECT sum(k) FROM (SELECT k FROM r SETTINGS final = 1 UNION ALL SELECT k FROM r);
+SELECT sum(k) FROM r SETTINGS final = 1 UNION ALL SELECT 5;
+SELECT sum(k) FROM r UNION ALL SELECT sum(k) FROM r SETTINGS final = 1, max_execution_time = 600;
+-- expect:
+-- 11
+-- 11
+-- 5
+-- 5
+-- 5
+-- 5

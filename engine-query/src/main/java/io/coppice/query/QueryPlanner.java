@@ -157,8 +157,7 @@ final class QueryPlanner {
     Heap.taking(PLAN_BYTES);
     context.read().cancellation().check();
     if (!(body instanceof Select select)) {
-      return new QueryPlanner(context, queries, values, own, true)
-          .union((Query.Union) body, analysis);
+      return union((Query.Union) body, analysis);
     }
     if (!nested || select.settings().isEmpty()) {
       return new SelectAnalyzer(context, with(select.with()), select, analysis).analyze();
@@ -194,10 +193,16 @@ final class QueryPlanner {
         union.operands().get(0) instanceof Select first ? first.with() : List.of();
     List<PlanNode> parts = new ArrayList<>();
     for (Query.Body operand : union.operands()) {
-      parts.add(
-          operand instanceof Select select && select.with().isEmpty()
-              ? new SelectAnalyzer(context, with(shared), select, analysis).analyze()
-              : with(shared).analyze(operand, analysis));
+      // The SETTINGS clause at the end of a statement is in the context already.
+      boolean applied = !nested && parts.size() == union.operands().size() - 1;
+      QueryPlanner planner = with(shared);
+      if (operand instanceof Select select
+          && select.with().isEmpty()
+          && (applied || select.settings().isEmpty())) {
+        parts.add(new SelectAnalyzer(context, planner, select, analysis).analyze());
+      } else {
+        parts.add(planner.analyze(operand, analysis));
+      }
     }
     List<OutputColumn> columns = commonColumns(parts);
     List<PlanNode> inputs = new ArrayList<>(List.of(parts.get(0)));
