@@ -129,3 +129,14 @@ SELECT k, count() OVER (ORDER BY k RANGE BETWEEN 1 FOLLOWING AND 6 FOLLOWING) FR
 -- 2	1
 -- 7	0
 -- \N	1
+
+-- case distinct_from: IS NOT DISTINCT FROM matches NULL with NULL
+CREATE TABLE t (k UInt8, s Nullable(String)) ENGINE = Memory;
+INSERT INTO t VALUES (1, 'a'), (2, NULL);
+SELECT a.k, b.k FROM t a JOIN t b ON a.s IS NOT DISTINCT FROM b.s ORDER BY 1;
+SELECT s IS DISTINCT FROM 'a', k IS NOT DISTINCT FROM 1 + 1 AND 1 FROM t ORDER BY k;
+-- expect:
+-- 1	1
+-- 2	2
+-- 0	0
+-- 1	1

@@ -464,6 +464,7 @@ value
   // UPDATE a = 1 IN PARTITION (2) WHERE …: no function of that name.
   | value {_input.LA(2) != PARTITION || !_input.LT(3).getText().equals("(")}? GLOBAL? NOT? IN value # inValue
   | value IS NOT? NULL                                                         # isNullValue
+  | value IS NOT? DISTINCT FROM value                                          # distinctValue
   | primary                                                                    # primaryValue
   ;
 

@@ -319,6 +319,12 @@ final class TreeBuilder {
       String function = in.NOT() == null ? name : name.equals("in") ? "notIn" : "globalNotIn";
       return FunctionCall.operator(function, left, set);
     }
+    if (node instanceof ClickHouseParser.DistinctValueContext distinct) {
+      Expression right = value(distinct.value(1));
+      return distinct.NOT() == null
+          ? FunctionCall.of("isDistinctFrom", left, right)
+          : FunctionCall.operator("isNotDistinctFrom", left, right);
+    }
     ClickHouseParser.IsNullValueContext isNull = (ClickHouseParser.IsNullValueContext) node;
     return FunctionCall.operator(isNull.NOT() == null ? "isNull" : "isNotNull", left);
   }
