@@ -409,3 +409,25 @@ INSERT INTO t1 VALUES (6);
 SELECT _table, k FROM every;
 -- expect:
 -- t1	6
+
+-- case types_that_break_a_view: MODIFY COLUMN refuses a type with which every insert would fail
+CREATE TABLE src (k UInt8, v UInt64) ENGINE = MergeTree ORDER BY k;
+CREATE TABLE agg (k UInt8, n UInt64, s AggregateFunction(max, UInt64)) ENGINE = Memory;
+CREATE MATERIALIZED VIEW feed TO agg AS SELECT k, sum(v) AS n, maxState(v) AS s FROM src GROUP BY k;
+ALTER TABLE src MODIFY COLUMN v String;
+ALTER TABLE src MODIFY COLUMN v UInt32;
+CREATE TABLE raw (k UInt8) ENGINE = Null;
+CREATE TABLE sink (k UInt8) ENGINE = Null;
+CREATE MATERIALIZED VIEW pass TO sink AS SELECT k FROM raw;
+ALTER TABLE sink MODIFY COLUMN k Array(UInt8);
+ALTER TABLE sink MODIFY COLUMN k UInt16;
+INSERT INTO raw VALUES (1);
+ALTER TABLE feed MODIFY QUERY SELECT k, sum(v) AS n, maxState(toUInt64(v)) AS s FROM src GROUP BY k;
+ALTER TABLE src MODIFY COLUMN v UInt32;
+INSERT INTO src VALUES (1, 7);
+SELECT sum(n), maxMerge(s) FROM agg;
+-- expect:
+-- error 524
+-- error 524
+-- error 524
+-- 7	7

@@ -11,16 +11,20 @@ import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.TableName;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.table.ColumnDefinition;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -260,12 +264,14 @@ final class ViewDefinitions {
   }
 
   /**
-   * Refuses to drop or rename a column that a materialized view reads.
+   * Refuses to drop or rename a column that a materialized view reads, and a type with which a view
+   * would fail.
    *
    * @throws EngineException ALTER_OF_COLUMN_IS_FORBIDDEN naming the view
    */
   void checkAlter(Storage table, List<Alter.Command> commands) {
     ViewRules.check(table.name(), commands, tables.unserved());
+    checkTypes(table, commands);
     for (ViewStorage view : tables.materializedViewsOf(table.name())) {
       for (Alter.Command command : commands) {
         if (ViewRules.removed(command).filter(column -> reads(view, table, column)).isPresent()) {
@@ -277,6 +283,64 @@ final class ViewDefinitions {
               view.name().text());
         }
       }
+    }
+  }
+
+  private void checkTypes(Storage table, List<Alter.Command> commands) {
+    Map<String, DataType> types = new HashMap<>();
+    for (Alter.Command command : commands) {
+      if (command instanceof Alter.ModifyColumn modify) {
+        modify.column().type().ifPresent(type -> types.put(modify.column().name(), type));
+      }
+    }
+    if (types.isEmpty()) {
+      return;
+    }
+    List<ColumnDefinition> altered =
+        table.columns().stream()
+            .map(
+                c ->
+                    new ColumnDefinition(
+                        c.name(),
+                        types.getOrDefault(c.name(), c.type()),
+                        c.codec(),
+                        c.defaultKind(),
+                        c.expression()))
+            .toList();
+    Optional<TableName> name = Optional.of(table.name());
+    for (Storage storage : tables.storages()) {
+      if (storage instanceof ViewStorage view
+          && (view.source().equals(name) || view.target().equals(name))
+          && failure(view, Storage::columns).isEmpty()) {
+        Optional<EngineException> failure =
+            failure(view, one -> one.name().equals(table.name()) ? altered : one.columns());
+        if (failure.isPresent()) {
+          throw EngineException.of(
+              ErrorCode.ALTER_OF_COLUMN_IS_FORBIDDEN,
+              "table %s: with the new type, the materialized view %s would fail every insert: %s; change the view with MODIFY QUERY first, or detach it",
+              table.name().text(),
+              view.name().text(),
+              failure.get().getMessage());
+        }
+      }
+    }
+  }
+
+  /** Why a materialized view cannot be planned if its source and target have these columns. */
+  private Optional<EngineException> failure(
+      ViewStorage view, Function<Storage, List<ColumnDefinition>> columnsOf) {
+    Optional<ManagedStorage> source = view.source().flatMap(tables::findAnywhere);
+    Optional<ManagedStorage> target = view.target().flatMap(tables::findAnywhere);
+    try {
+      if (source.isPresent() && target.isPresent()) {
+        columns(
+            view.query(),
+            Optional.of(noRows(source.get().name(), columnsOf.apply(source.get()))),
+            insertable(columnsOf.apply(target.get())));
+      }
+      return Optional.empty();
+    } catch (EngineException e) {
+      return Optional.of(e);
     }
   }
 
