@@ -71,7 +71,7 @@ public final class SqlViewQueries implements ViewQueries {
 
   /** A planner that honours the query's own SETTINGS. */
   private static QueryPlanner planner(Context context) {
-    return QueryPlanner.of(context).with(List.of());
+    return QueryPlanner.ofSubqueries(context);
   }
 
   @Override

@@ -41,8 +41,7 @@ final class ViewSource extends DeclaredSource {
     Rows rows;
     try {
       Relation whole =
-          QueryPlanner.of(context)
-              .with(List.of())
+          QueryPlanner.ofSubqueries(context)
               .relation(new Select.Source.Subquery(query, Optional.empty()), analysis);
       PlanNode plan = ((PlanNode.Subquery) whole).input();
       for (String name : needed) {

@@ -17,7 +17,6 @@ import io.coppice.query.exec.Rows;
 import io.coppice.query.settings.InsertSetting;
 import io.coppice.query.settings.Settings;
 import java.io.IOException;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -70,7 +69,7 @@ final class ViewStatements {
       return QueryResult.written(0);
     }
     // The source is opened before the view exists, so no row of a concurrent insert comes twice.
-    try (Rows rows = QueryPlanner.of(context.inside(name)).with(List.of()).plan(view.body())) {
+    try (Rows rows = QueryPlanner.ofSubqueries(context.inside(name)).plan(view.body())) {
       Storage made = engine.createStorage(create, allowing);
       try {
         return QueryResult.inserted(populate(made, rows));
