@@ -18,7 +18,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Stream;
 
 /** The supported functions of single rows, by ClickHouse's names. Immutable after loading. */
 final class FunctionRegistry {
@@ -281,11 +280,14 @@ final class FunctionRegistry {
     }
     String lower = name.toLowerCase(Locale.ROOT);
     Optional<String> hint =
-        Stream.concat(functions.keySet().stream(), FunctionCatalog.aggregates().stream())
+        FunctionCatalog.names().stream()
             .filter(candidate -> distance(candidate.toLowerCase(Locale.ROOT), lower) <= 2)
             .min(
                 java.util.Comparator.<String>comparingInt(
                         candidate -> distance(candidate.toLowerCase(Locale.ROOT), lower))
+                    .thenComparing(
+                        candidate ->
+                            !functions.containsKey(FunctionCatalog.canonicalName(candidate)))
                     .thenComparing(candidate -> candidate));
     return EngineException.of(
         ErrorCode.UNKNOWN_FUNCTION,

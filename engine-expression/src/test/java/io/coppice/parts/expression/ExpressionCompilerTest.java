@@ -232,6 +232,8 @@ class ExpressionCompilerTest {
         .isInstanceOfSatisfying(
             EngineException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.UNKNOWN_FUNCTION))
         .hasMessageContaining("perhaps toYYYYMM");
+    assertThatThrownBy(() -> compile("lcasee('A')")).hasMessageContaining("perhaps lcase");
+    assertThatThrownBy(() -> compile("hostNme()")).hasMessageContaining("perhaps hostName");
     assertThatThrownBy(() -> compile("sum(u)")).hasMessageContaining("aggregate");
     assertThatThrownBy(() -> compile("geoDistance(u, u, u, u)"))
         .hasMessageContaining("not supported yet");
