@@ -3,11 +3,10 @@ package io.coppice.bench;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.coppice.base.time.TimeSource;
+import io.coppice.fixtures.peer.FreePorts;
 import io.coppice.keeper.Keeper;
 import io.coppice.keeper.KeeperSettings;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,7 +34,7 @@ final class KeeperProcesses implements AutoCloseable {
 
   KeeperProcesses(Kind kind, Path directory) throws IOException {
     this.kind = kind;
-    List<Integer> free = freePorts(9);
+    List<Integer> free = FreePorts.next(9);
     ports.addAll(free.subList(0, 3));
     for (int i = 0; i < 3; i++) {
       Path own = Files.createDirectories(directory.resolve(kind + "-" + i));
@@ -56,20 +55,6 @@ final class KeeperProcesses implements AutoCloseable {
       free.forEach(port -> command.add(port.toString()));
       processes.add(
           new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start());
-    }
-  }
-
-  private static List<Integer> freePorts(int count) throws IOException {
-    List<ServerSocket> sockets = new ArrayList<>();
-    try {
-      while (sockets.size() < count) {
-        sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-      }
-      return sockets.stream().map(ServerSocket::getLocalPort).toList();
-    } finally {
-      for (ServerSocket socket : sockets) {
-        socket.close();
-      }
     }
   }
 

@@ -11,6 +11,7 @@ import io.coppice.coordination.Read;
 import io.coppice.coordination.SessionLostException;
 import io.coppice.coordination.zookeeper.ZooKeeperEnsemble;
 import io.coppice.coordination.zookeeper.ZooKeeperSettings;
+import io.coppice.fixtures.peer.FreePorts;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Files;
@@ -118,7 +119,7 @@ class KilledKeeperTest {
 
   private void run(int kindCount) throws Exception {
     System.out.println("seed: -Dcoppice.seed=" + SEED);
-    ports.addAll(StablePorts.find(6));
+    ports.addAll(FreePorts.next(6));
     for (int i = 0; i < 3; i++) {
       start(i);
     }

@@ -104,7 +104,7 @@ class LocalWordsTest {
   @Test
   @Tag("slow")
   void whateverIsReadIsWhatPicocliReads() {
-    long seed = new Random().nextLong();
+    long seed = Long.getLong("coppice.seed", 20261226L);
     Random random = new Random(seed);
     List<String> names =
         new CommandLine(command())

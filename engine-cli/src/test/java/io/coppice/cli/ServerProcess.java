@@ -3,10 +3,9 @@ package io.coppice.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.coppice.base.time.TimeSource;
+import io.coppice.fixtures.peer.FreePorts;
 import java.io.IOException;
 import java.net.HttpURLConnection;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,11 +16,11 @@ import java.util.concurrent.Callable;
 final class ServerProcess {
   private final Path directory;
   final String name;
-  private final int httpPort = freePort();
-  final int tcpPort = freePort();
+  private final int httpPort = FreePorts.next();
+  final int tcpPort = FreePorts.next();
   private Process process;
 
-  ServerProcess(Path directory, String name) throws IOException {
+  ServerProcess(Path directory, String name) {
     this.directory = directory;
     this.name = name;
   }
@@ -65,12 +64,6 @@ final class ServerProcess {
       throw new IOException(name + ": " + new String(http.getErrorStream().readAllBytes(), UTF_8));
     }
     return new String(http.getInputStream().readAllBytes(), UTF_8).strip();
-  }
-
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
-    }
   }
 
   static void eventually(Callable<String> attempt) throws Exception {

@@ -4,6 +4,7 @@ import static io.coppice.fixtures.peer.BrowserPeer.quoted;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.fixtures.peer.BrowserPeer;
+import io.coppice.fixtures.peer.FreePorts;
 import io.coppice.keeper.Keeper;
 import io.coppice.query.Session;
 import io.coppice.server.CoppiceServer;
@@ -52,7 +53,7 @@ class StatusPagePeerTest {
   }
 
   private void start(Keeper keeper) throws IOException {
-    ports = StablePorts.find(4);
+    ports = FreePorts.next(4);
     shared =
         ServerConfig.NONE
             .with("zookeeper/hosts", "127.0.0.1:" + keeper.port())

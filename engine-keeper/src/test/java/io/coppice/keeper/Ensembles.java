@@ -2,17 +2,13 @@ package io.coppice.keeper;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.fixtures.peer.FreePorts;
 import java.io.IOException;
-import java.net.BindException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -24,22 +20,13 @@ import java.util.stream.IntStream;
 final class Ensembles implements AutoCloseable {
   final Map<Integer, Keeper> running = new TreeMap<>();
   private final Path directory;
-  private final List<Integer> ports = new ArrayList<>();
+  private final List<Integer> ports = FreePorts.next(8);
   private final UnaryOperator<KeeperSettings> adjusted;
 
   /** Reserves ports for four members, and starts none. */
-  Ensembles(Path directory, UnaryOperator<KeeperSettings> adjusted) throws IOException {
+  Ensembles(Path directory, UnaryOperator<KeeperSettings> adjusted) {
     this.directory = directory;
     this.adjusted = adjusted;
-    // Below the range of outgoing connections, which could otherwise take the port of a stopped
-    // member.
-    for (int port = 20_000 + new Random().nextInt(10_000); ports.size() < 8; port++) {
-      try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-        ports.add(socket.getLocalPort());
-      } catch (BindException inUse) {
-        port += 10;
-      }
-    }
   }
 
   /** A store with a key for 127.0.0.1 and the password "password". */

@@ -1,9 +1,9 @@
 package io.coppice.s3;
 
 import io.coppice.base.time.TimeSource;
+import io.coppice.fixtures.peer.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,9 +19,7 @@ final class S3Server implements AutoCloseable {
   private final Process process;
 
   S3Server(Path directory) throws IOException {
-    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      port = free.getLocalPort();
-    }
+    port = FreePorts.next();
     bucket = Files.createDirectories(directory.resolve("s3/bucket"));
     Path log = directory.resolve("s3proxy.log");
     Path properties =

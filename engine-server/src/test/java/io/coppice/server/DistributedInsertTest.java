@@ -4,10 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.ErrorCode;
+import io.coppice.fixtures.peer.FreePorts;
 import io.coppice.fixtures.peer.SocketProxy;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -123,10 +122,7 @@ class DistributedInsertTest {
 
   @Test
   void replicaAtTheOwnPortIsLocal() throws IOException {
-    int port;
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      port = socket.getLocalPort();
-    }
+    int port = FreePorts.next();
     String yaml =
         "remote_servers: {c: {shard: [{replica: {host: 127.0.0.1, port: %d}},".formatted(port)
             + " {weight: 0, replica: {host: 127.0.0.2, port: %d}}]}}".formatted(port);
@@ -179,10 +175,7 @@ class DistributedInsertTest {
 
   @Test
   void serversThatPointToEachOtherEndAtTheDepthLimit() throws IOException {
-    int port;
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      port = socket.getLocalPort();
-    }
+    int port = FreePorts.next();
     String yaml =
         "remote_servers: {c: {shard: {replica: {host: 127.0.0.1, default_database: default, port: %d}}}}";
     Client server = client(start("one", yaml.formatted(port), port));

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.fixtures.Sweep;
+import io.coppice.fixtures.peer.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,10 +40,7 @@ class KeeperServerTest {
   /** Covers ClickHouse's issues 8337 and 9479, in which each statement left a watch. */
   @Test
   void aServerReplicatesThroughItsOwnKeeperAndItsWatchesDoNotGrowWithDdl() throws IOException {
-    int port;
-    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      port = free.getLocalPort();
-    }
+    int port = FreePorts.next();
     ServerConfig config =
         config(
             """

@@ -15,6 +15,7 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.RandomQueries;
 import io.coppice.fixtures.Sweep;
+import io.coppice.fixtures.peer.FreePorts;
 import io.coppice.fixtures.peer.SocketProxy;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.query.InputTable;
@@ -22,8 +23,6 @@ import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -62,9 +61,7 @@ class ShardedSelectTest {
               i == 1 ? "remote_url_allow_hosts: {host_regexp: '127\\.0\\.0\\.1:\\d+'}" : ""));
       ShardedRows.createShare(http(i)::sql, i, 3);
     }
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      closedPort = socket.getLocalPort();
-    }
+    closedPort = FreePorts.next();
     proxy = new SocketProxy(port(2));
     Replica dead = Replica.at("127.0.0.1", closedPort);
     Replica proxied = Replica.at("127.0.0.1", Integer.parseInt(proxy.address().split(":", 2)[1]));

@@ -1,9 +1,9 @@
 package io.coppice.simulation;
 
+import io.coppice.fixtures.peer.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -28,9 +28,8 @@ final class ThreeServers implements AutoCloseable {
   ThreeServers(Path directory, String address) throws IOException {
     System.setProperty("zookeeper.admin.enableServer", "false");
     Map<Long, QuorumPeer.QuorumServer> members = new HashMap<>();
-    List<ServerSocket> reserved = new ArrayList<>();
     for (long id = 1; id <= 3; id++) {
-      members.put(id, new QuorumPeer.QuorumServer(id, reserve(reserved), reserve(reserved)));
+      members.put(id, new QuorumPeer.QuorumServer(id, freeAddress(), freeAddress()));
     }
     for (long id = 1; id <= 3; id++) {
       Path files = Files.createDirectories(directory.resolve("server" + id));
@@ -49,17 +48,12 @@ final class ThreeServers implements AutoCloseable {
               LIMIT_TICKS,
               clients));
     }
-    for (ServerSocket socket : reserved) {
-      socket.close();
-    }
     servers.forEach(QuorumPeer::start);
     leader();
   }
 
-  private static InetSocketAddress reserve(List<ServerSocket> reserved) throws IOException {
-    ServerSocket socket = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
-    reserved.add(socket);
-    return (InetSocketAddress) socket.getLocalSocketAddress();
+  private static InetSocketAddress freeAddress() {
+    return new InetSocketAddress(InetAddress.getLoopbackAddress(), FreePorts.next());
   }
 
   List<Integer> ports() {
