@@ -170,7 +170,7 @@ public final class TopScanRows implements Rows {
     try (TopRows best = new TopRows(keyColumns, order, limit, allocator);
         FieldVector positions = new BigIntVector("position", allocator)) {
       for (int taken;
-          (taken = tasksTaken.getAndIncrement()) < tasks.count() && !progress.exhausted(); ) {
+          !progress.exhausted() && (taken = tasksTaken.getAndIncrement()) < tasks.count(); ) {
         // Times and ids tend to grow with the scan, so their greatest values are at its end.
         int task = order.get(0).descending() ? tasks.count() - 1 - taken : taken;
         long bytes = rows.uncompressedBytes() + probe.uncompressedBytes();
