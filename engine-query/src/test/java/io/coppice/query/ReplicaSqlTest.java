@@ -254,7 +254,8 @@ class ReplicaSqlTest {
   @Test
   @SuppressWarnings("deprecation") // the method of a release must keep working
   void attachAnewDetachesAllPartsAndCommitsThemAgain() throws IOException {
-    a.run("INSERT INTO t VALUES (1, 1)");
+    // A replica that may fetch would get the detached part back from the other one.
+    a.run("SYSTEM STOP FETCHES t", "INSERT INTO t VALUES (1, 1)");
     Table table = a.engine.table("t");
     List<Long> between = new ArrayList<>();
     table

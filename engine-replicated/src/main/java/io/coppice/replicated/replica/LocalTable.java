@@ -109,7 +109,8 @@ public interface LocalTable {
   Optional<String> emptyPart(PartName name) throws IOException;
 
   /**
-   * Detaches all parts as they read now, runs something, and attaches them again.
+   * Detaches all parts as they read now, runs something, and attaches them again. The replica must
+   * not fetch meanwhile: it would get the detached parts back, and have their rows twice.
    *
    * @deprecated it cannot be resumed after a crash; SYSTEM RESTORE REPLICA no longer calls it
    */
