@@ -55,24 +55,18 @@ final class InsertPipeline {
   TableInsert begin(InsertSettings settings) {
     admit(settings);
     waitForParts(settings);
-    String temporary = table.temporary();
     table.begin();
     underWay.incrementAndGet();
     boolean begun = false;
     try {
       TableState.Present present = table.present();
-      long window = target.deduplicationWindow();
       TableInsert insert =
-          new TableInsert(
-              table.directory(),
-              temporary,
-              target.commit(temporary, present, settings),
-              target.builder(
-                  in -> builder(present.definition(), in, window, settings, Surroundings.system()),
-                  temporary),
-              this::end,
-              statistics,
-              window > 0);
+          open(
+              present,
+              settings,
+              target.deduplicationWindow(),
+              temporary -> target.commit(temporary, present, settings),
+              this::end);
       begun = true;
       return insert;
     } finally {
@@ -80,6 +74,30 @@ final class InsertPipeline {
         end();
       }
     }
+  }
+
+  /** Begins the insert that writes the rows of others, which are admitted and under way. */
+  TableInsert beginGroup(TableState.Present present, Function<String, TableInsert.Commit> commit) {
+    return open(present, InsertSettings.DEFAULT, 0, commit, () -> {});
+  }
+
+  private TableInsert open(
+      TableState.Present present,
+      InsertSettings settings,
+      long window,
+      Function<String, TableInsert.Commit> commit,
+      Runnable release) {
+    String temporary = table.temporary();
+    return new TableInsert(
+        table.directory(),
+        temporary,
+        commit.apply(temporary),
+        target.builder(
+            in -> builder(present.definition(), in, window, settings, Surroundings.system()),
+            temporary),
+        release,
+        statistics,
+        window > 0);
   }
 
   private void end() {

@@ -1,5 +1,6 @@
 package io.coppice.engine;
 
+import io.coppice.base.check.Check;
 import io.coppice.base.disk.Disk;
 import io.coppice.engine.store.DeduplicationLog;
 import io.coppice.language.expression.Literal;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
 
 /** Numbers, deduplicates and commits the inserts of a table that is not replicated. Thread-safe. */
 final class LocalInserts {
@@ -64,7 +66,7 @@ final class LocalInserts {
       throws IOException {
     if (blocks.isEmpty()) {
       return new TableInsert.Committed(
-          commit(temporary, written, List.of(), known, false), List.of(), 0);
+          commit(temporary, written, List.of(), known, false, this::numbered), List.of(), 0);
     }
     synchronized (deduplication) {
       deduplication.window(remembered());
@@ -79,7 +81,7 @@ final class LocalInserts {
           freshBlocks.add(blocks.get(i));
         }
       }
-      List<PartName> names = commit(temporary, fresh, freshBlocks, known, true);
+      List<PartName> names = commit(temporary, fresh, freshBlocks, known, true, this::numbered);
       List<PartName> all = new ArrayList<>();
       List<String> holders = new ArrayList<>();
       int next = 0;
@@ -95,12 +97,26 @@ final class LocalInserts {
     }
   }
 
+  /** Puts the part of a group of inserts into the table, with a block number for each of them. */
+  TableInsert.Committed commitGroup(
+      String temporary, List<WrittenPart> written, int inserts, long known) throws IOException {
+    Check.invariant(written.size() == 1, "a group of inserts has %d parts", written.size());
+    UnaryOperator<PartName> merged =
+        name -> {
+          long first = table.nextBlocks(inserts);
+          return new PartName(name.partition(), first, first + inserts - 1, 1);
+        };
+    return new TableInsert.Committed(
+        commit(temporary, written, List.of(), known, false, merged), List.of(), 0);
+  }
+
   private List<PartName> commit(
       String temporary,
       List<WrittenPart> written,
       List<String> blocks,
       long known,
-      boolean recorded)
+      boolean recorded,
+      UnaryOperator<PartName> numbering)
       throws IOException {
     List<Part> prepared = new ArrayList<>();
     List<PartName> names = new ArrayList<>();
@@ -108,7 +124,7 @@ final class LocalInserts {
     try {
       List<DeduplicationLog.Entry> entries = new ArrayList<>();
       for (WrittenPart part : written) {
-        names.add(table.arriving().add(() -> numbered(part.name())));
+        names.add(table.arriving().add(() -> numbering.apply(part.name())));
         if (recorded) {
           entries.add(new DeduplicationLog.Entry(blocks.get(entries.size()), last(names)));
         }

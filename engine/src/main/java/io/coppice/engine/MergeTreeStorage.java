@@ -26,6 +26,7 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
   private static final int PARTS_PER_UNSEEN_INSERT = 32;
 
   private final LocalInserts localInserts;
+  private final InsertGroups groups = new InsertGroups(this::beginGroup);
   private final AtomicInteger unseenInserts = new AtomicInteger();
 
   MergeTreeStorage(TableState table, StorageContext context) throws IOException {
@@ -78,14 +79,18 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
       @Override
       public TableInsert.Committed run(List<WrittenPart> written, TableInsert.Blocks blocks)
           throws IOException {
-        TableInsert.Committed committed =
-            localInserts.commit(temporary, written, blocks.ids(), begun.lastMutation());
-        if (inserts().underWay() > 1
-            && blocks.ownFiles()
-            && begun.definition().settings().fsyncAfterInsert()) {
-          localInserts.offer(committed.parts(), begun.lastMutation());
-        }
-        return committed;
+        return offered(
+            localInserts.commit(temporary, written, blocks.ids(), begun.lastMutation()),
+            blocks,
+            begun);
+      }
+
+      @Override
+      public InsertResult finish(PartBuilder builder, TableInsert.Finish alone) throws IOException {
+        boolean merging = context.resources().config().backgroundThreads() > 0 && !merges.stopped();
+        return merging && inserts().underWay() > InsertGroups.WRITERS
+            ? groups.finish(begun, builder, alone)
+            : alone.run();
       }
 
       @Override
@@ -98,6 +103,29 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
                 written.stream().map(WrittenPart::name).toList()));
       }
     };
+  }
+
+  private TableInsert beginGroup(TableState.Present begun, int count) {
+    return inserts()
+        .beginGroup(
+            begun,
+            temporary ->
+                (written, blocks) ->
+                    offered(
+                        localInserts.commitGroup(temporary, written, count, begun.lastMutation()),
+                        blocks,
+                        begun));
+  }
+
+  /** Lets concurrent inserts share the synced files of a committed one. */
+  private TableInsert.Committed offered(
+      TableInsert.Committed committed, TableInsert.Blocks blocks, TableState.Present begun) {
+    if (inserts().underWay() > 1
+        && blocks.ownFiles()
+        && begun.definition().settings().fsyncAfterInsert()) {
+      localInserts.offer(committed.parts(), begun.lastMutation());
+    }
+    return committed;
   }
 
   // Merges and mutations

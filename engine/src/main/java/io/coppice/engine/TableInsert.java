@@ -1,5 +1,6 @@
 package io.coppice.engine;
 
+import io.coppice.base.check.Check;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.hash.Hash128;
 import io.coppice.base.hash.SipHash;
@@ -37,11 +38,25 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
   private Map<String, String> sourceHolders = Map.of();
   private List<String> holders = List.of();
   private boolean built;
+
+  /** Whether the rows went to a group, and so must not be written from here. */
+  private boolean grouped;
+
   private boolean closed;
+
+  /** A way to put the rows of an insert into the table. */
+  interface Finish {
+    InsertResult run() throws IOException;
+  }
 
   /** Puts parts that were written into the table. */
   interface Commit {
     Committed run(List<WrittenPart> written, Blocks blocks) throws IOException;
+
+    /** Finishes an insert that feeds no view and does not deduplicate; others may join it. */
+    default InsertResult finish(PartBuilder builder, Finish alone) throws IOException {
+      return alone.run();
+    }
 
     /** Where parts lie that the commit only has to rename; empty for a replicated table. */
     default Optional<JointCommits.Staged> staged(List<WrittenPart> written) {
@@ -140,8 +155,29 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
    */
   @Override
   public InsertResult finish() throws IOException {
+    Check.argument(!grouped, "the insert is finished already");
+    if (built || deduplicated || views().isPresent()) {
+      return finishAlone();
+    }
+    grouped = true;
+    try {
+      return commit.finish(builder, this::finishAlone);
+    } finally {
+      if (grouped) {
+        closeBuilder();
+      }
+    }
+  }
+
+  private InsertResult finishAlone() throws IOException {
+    grouped = false;
     prepare();
     return commit();
+  }
+
+  /** Adds the rows of another insert of its group. */
+  void addPending(PartBuilder other) throws IOException {
+    builder.addPending(other);
   }
 
   @Override

@@ -332,6 +332,11 @@ final class TableState {
     return lastBlock.incrementAndGet();
   }
 
+  /** The first of that many consecutive block numbers. */
+  long nextBlocks(int count) {
+    return lastBlock.getAndAdd(count) + 1;
+  }
+
   /** A name for the directory of an insert. */
   String temporary() {
     return "tmp_insert_" + inserts.incrementAndGet();

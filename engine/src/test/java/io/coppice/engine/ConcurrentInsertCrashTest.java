@@ -24,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -51,7 +52,8 @@ class ConcurrentInsertCrashTest {
   private enum Fault {
     NONE,
     TABLE_DIRECTORY_NOT_SYNCED,
-    SHARED_FILE_NOT_SYNCED
+    SHARED_FILE_NOT_SYNCED,
+    GROUP_NOT_SYNCED
   }
 
   @BeforeAll
@@ -70,13 +72,21 @@ class ConcurrentInsertCrashTest {
 
   @Test
   void acknowledgedRowsOfConcurrentInsertsSurviveAPowerCut() throws IOException {
-    sweep(Fault.NONE, Sweep.size(15, 100));
+    sweep(Fault.NONE, Sweep.size(15, 100), false);
+  }
+
+  @Test
+  void acknowledgedRowsOfGroupedInsertsSurviveAPowerCut() throws IOException {
+    assertThat(sweep(Fault.NONE, Sweep.size(15, 100), true)).as("parts of groups").isPositive();
+    assertThatThrownBy(() -> sweep(Fault.GROUP_NOT_SYNCED, 200, true))
+        .isInstanceOf(AssertionError.class)
+        .hasMessageContaining("acknowledged rows");
   }
 
   @Test
   void aMissingSyncIsCaught() {
     for (Fault fault : List.of(Fault.TABLE_DIRECTORY_NOT_SYNCED, Fault.SHARED_FILE_NOT_SYNCED)) {
-      assertThatThrownBy(() -> sweep(fault, 200))
+      assertThatThrownBy(() -> sweep(fault, 200, false))
           .isInstanceOf(AssertionError.class)
           .hasMessageContaining("acknowledged rows");
     }
@@ -132,21 +142,28 @@ class ConcurrentInsertCrashTest {
     }
   }
 
-  private static void sweep(Fault fault, int cuts) throws IOException {
+  /**
+   * @param grouping whether inserts form groups, for which merges must be allowed
+   * @return how many parts of groups were found after the cuts
+   */
+  private static long sweep(Fault fault, int cuts, boolean grouping) throws IOException {
+    int inserters = grouping ? 2 * THREADS : THREADS;
+    long groups = 0;
     System.out.printf("concurrent inserts, fault %s: -Dcoppice.seed=%d%n", fault, SEED);
     Random random = new Random(SEED);
-    ExecutorService threads = Executors.newFixedThreadPool(THREADS);
+    ExecutorService threads = Executors.newFixedThreadPool(inserters);
     try {
       for (int cut = 0; cut < cuts; cut++) {
         SimDisk disk = new SimDisk(random.nextLong());
         Set<Long> acknowledged = ConcurrentHashMap.newKeySet();
         try (Engine engine = open(disk)) {
-          engine.createTable(CREATE);
+          engine.createTable(CREATE + " SETTINGS min_parts_to_merge_at_once = 50");
         }
-        try (Engine engine = open(with(fault, disk))) {
+        EngineConfig config = EngineConfig.on(with(fault, disk)).withThreads(1);
+        try (Engine engine = Engine.open(config.withBackgroundThreads(grouping ? 1 : 0))) {
           disk.crashAt(disk.operations() + random.nextInt(THREADS * OPERATIONS_PER_THREAD));
           List<CompletableFuture<Void>> all = new ArrayList<>();
-          for (long thread = 0; thread < THREADS; thread++) {
+          for (long thread = 0; thread < inserters; thread++) {
             long first = thread * INSERTS;
             all.add(
                 CompletableFuture.runAsync(
@@ -158,6 +175,7 @@ class ConcurrentInsertCrashTest {
           List<Long> rows = EngineTest.read(engine.table("t"), engine.allocator(), "a");
           assertThat(rows).as("acknowledged rows, cut %d", cut).doesNotHaveDuplicates();
           assertThat(acknowledged).as("acknowledged rows, cut %d", cut).isSubsetOf(rows);
+          groups += engine.table("t").parts().stream().filter(p -> p.name().level() > 0).count();
           if (fault == Fault.NONE) {
             assertThat(engine.table("t").loadReport().broken()).isEmpty();
           }
@@ -166,6 +184,7 @@ class ConcurrentInsertCrashTest {
     } finally {
       threads.shutdown();
     }
+    return groups;
   }
 
   private static void insertUntilCut(Engine engine, SimDisk disk, long first, Set<Long> done) {
@@ -181,6 +200,7 @@ class ConcurrentInsertCrashTest {
 
   /** The disk with a planted fault. Other threads get their turn after each sync of a directory. */
   private static Disk with(Fault fault, Disk disk) {
+    AtomicBoolean groupRenamed = new AtomicBoolean();
     return (Disk)
         Proxy.newProxyInstance(
             Disk.class.getClassLoader(),
@@ -190,8 +210,14 @@ class ConcurrentInsertCrashTest {
               if (method.getName().equals("within")) {
                 return new SubDisk((Disk) proxy, path);
               }
+              if (method.getName().equals("rename")) {
+                groupRenamed.set(arguments[1].toString().matches(".*/all_\\d+_\\d+_1"));
+              }
               if (method.getName().equals("syncDirectory")) {
-                if (fault != Fault.TABLE_DIRECTORY_NOT_SYNCED || path.contains("tmp_insert")) {
+                boolean skipped =
+                    fault == Fault.TABLE_DIRECTORY_NOT_SYNCED
+                        || (fault == Fault.GROUP_NOT_SYNCED && groupRenamed.get());
+                if (!skipped || path.contains("tmp_insert")) {
                   disk.syncDirectory(path);
                 }
                 LockSupport.parkNanos(100_000);

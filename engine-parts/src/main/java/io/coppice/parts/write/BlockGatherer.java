@@ -188,6 +188,12 @@ final class BlockGatherer implements AutoCloseable {
     }
   }
 
+  /** The rows that wait for their block to fill, if they are within these limits. */
+  Optional<BlockAccumulator> pending(int mostRows, long mostBytes) {
+    boolean small = gathered.rows() <= mostRows && gatheredBytes <= mostBytes;
+    return small && place != Place.APART ? Optional.of(gathered) : Optional.empty();
+  }
+
   /** Hands over what is left, and returns when all is taken. */
   void finish() throws IOException {
     if (place == Place.APART) {

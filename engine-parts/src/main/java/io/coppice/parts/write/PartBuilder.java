@@ -336,6 +336,45 @@ public final class PartBuilder implements AutoCloseable {
     }
   }
 
+  /** How many rows were added. */
+  public long rowCount() {
+    return rowsAdded;
+  }
+
+  /**
+   * The partition of the rows added so far, if they are all of one partition, are within these
+   * limits, and none is written yet.
+   */
+  public Optional<String> pendingPartition(int mostRows, long mostBytes) {
+    try {
+      return pending(mostRows, mostBytes)
+          .map(block -> writer.rowsByPartition(block.finish(), block.rows()).keySet())
+          .filter(ids -> ids.size() == 1)
+          .map(ids -> ids.iterator().next());
+    } catch (OutOfMemoryException | OversizedAllocationException e) {
+      throw DirectMemory.lacking(e, "building parts of table " + table.name());
+    }
+  }
+
+  private Optional<BlockAccumulator> pending(int mostRows, long mostBytes) {
+    return gatherer
+        .pending(mostRows, mostBytes)
+        .filter(block -> block.rows() > 0 && block.rows() == rowsAdded);
+  }
+
+  /**
+   * Copies the rows of another builder of the same definition, with the defaults that it has filled
+   * in. They stay in the current block, whatever its size.
+   *
+   * @param other has a {@link #pendingPartition}, and is not used by its thread meanwhile
+   */
+  public void addPending(PartBuilder other) throws IOException {
+    Check.argument(other.columns.equals(columns), "the builders have different columns");
+    BlockAccumulator block = other.pending(Integer.MAX_VALUE, Long.MAX_VALUE).orElseThrow();
+    rowsAdded += block.rows();
+    gatherer.add(block.finish(), block.rows(), 0, false);
+  }
+
   /** Writes what is left and says which parts were written, in the order of their numbers. */
   public List<WrittenPart> finish() throws IOException {
     try {
