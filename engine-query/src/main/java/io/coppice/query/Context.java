@@ -11,6 +11,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.text.FormatSettings;
+import io.coppice.parts.write.Workers;
 import io.coppice.query.exec.GroupResources;
 import io.coppice.query.exec.ReadProgress;
 import io.coppice.query.exec.SortRows;
@@ -143,10 +144,15 @@ record Context(
         column -> filter.flatMap(condition -> Conditions.values(this, condition, column)));
   }
 
+  /** The engine's threads, but no more than {@code max_threads}. */
+  Workers workers() {
+    return engine.workers().atMost(Settings.maxThreads(settings).orElse(Long.MAX_VALUE));
+  }
+
   /** What GROUP BY and DISTINCT may use. */
   GroupResources groupResources() {
     return new GroupResources(
-        engine.workers(),
+        workers(),
         SpillThreshold.ofGroupBy(settings, allocator),
         this::spillFiles,
         read,
@@ -162,7 +168,7 @@ record Context(
   SortRows.Resources sortResources() {
     return new SortRows.Resources(
         allocator,
-        engine.workers(),
+        workers(),
         SpillThreshold.ofSort(settings, allocator),
         spillFiles(),
         read.cancellation(),

@@ -100,7 +100,7 @@ final class Pipeline implements Source {
     Rows rows = read.source().open(read.names(), read.condition());
     opened = true;
     return new HoldingRows(
-        over(rows, context.engine().workers(), context.read()::refuseIfCancelled), this::release);
+        over(rows, context.workers(), context.read()::refuseIfCancelled), this::release);
   }
 
   private Rows over(Rows input, Workers workers, Runnable check) {

@@ -18,8 +18,8 @@ import io.coppice.query.plan.Needed;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.ReadOrder;
 import io.coppice.query.plan.Source;
+import io.coppice.query.settings.Settings;
 import java.io.IOException;
-import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -196,11 +196,8 @@ final class ReadExplanation {
   }
 
   private int threads() {
-    return Optional.ofNullable(context.settings().get("max_threads"))
-        .flatMap(Expression::integerValue)
-        .map(BigInteger::intValue)
-        .filter(number -> number > 0)
-        .orElse(context.engine().config().threads());
+    long threads = Settings.maxThreads(context.settings()).orElse(context.workers().threads());
+    return (int) Math.min(Integer.MAX_VALUE, threads);
   }
 
   private static boolean determined(Expression element, Set<String> keys) {

@@ -97,6 +97,7 @@ final class SettingChanges {
     return Settings.number(current, Settings.READONLY) == 1
         && SettingsRegistry.ofQueries().get(name).status() == RegisteredSetting.Status.HONOURED
         && !OF_PRESENTATION.contains(name)
+        && !name.equals("max_threads") // it can only lower the engine's number
         && FormatSetting.named(name).isEmpty()
         // Drivers send settings of inserts with every request; they do nothing for a reader.
         && InsertSetting.named(name).filter(one -> one != InsertSetting.MAX_BLOCK).isEmpty();

@@ -23,6 +23,7 @@ import io.coppice.parts.set.Part;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.write.Workers;
 import io.coppice.query.exec.Batches;
 import io.coppice.query.exec.FilterRows;
 import io.coppice.query.exec.FixedRows;
@@ -209,7 +210,7 @@ final class TableSource implements Source {
             order.keys(),
             probed(order),
             order.limit(),
-            context.engine().workers(),
+            context.workers(),
             context.read(),
             context.allocator()),
         context.allocator());
@@ -393,7 +394,9 @@ final class TableSource implements Source {
         ReplicationSettings.consistent(table, context.settings())
             ? table.scanConsistent()
             : table.scan();
-    return scan.columns(names)
+    Workers workers = context.workers();
+    return scan.on(workers.executor(), workers.threads())
+        .columns(names)
         .database(database())
         .in(context.surroundings())
         .usingConditionCache(Settings.flag(context.settings(), Settings.CONDITION_CACHE));

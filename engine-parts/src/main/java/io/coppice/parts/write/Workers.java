@@ -46,6 +46,16 @@ public final class Workers {
     return threads;
   }
 
+  /** Where the work of other threads than the asking one is done. */
+  public Executor executor() {
+    return executor;
+  }
+
+  /** These, but no more than so many. */
+  public Workers atMost(long most) {
+    return most >= threads ? this : most > 1 ? new Workers(executor, (int) most) : NONE;
+  }
+
   /** Whether there are threads besides the one that asks. */
   public boolean several() {
     return threads > 1;

@@ -16,6 +16,7 @@ import java.time.ZoneId;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 
 /** The settings of a session, read by ClickHouse's names. Stateless. */
@@ -102,6 +103,16 @@ public final class Settings {
   public static long number(Map<String, Literal> settings, String name, long otherwise) {
     Literal value = settings.get(name);
     return value == null ? otherwise : new SettingValue(name, value).whole();
+  }
+
+  /** {@code max_threads}, unless it is 0 or {@code auto}. */
+  public static OptionalLong maxThreads(Map<String, Literal> settings) {
+    Literal value = settings.get("max_threads");
+    boolean auto =
+        value == null
+            || (value instanceof Literal.StringLiteral text && text.value().contains("auto"));
+    long threads = auto ? 0 : number(settings, "max_threads");
+    return threads > 0 ? OptionalLong.of(threads) : OptionalLong.empty();
   }
 
   /** Whether a Bool setting is on. */
