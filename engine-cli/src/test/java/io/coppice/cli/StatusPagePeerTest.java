@@ -44,7 +44,11 @@ class StatusPagePeerTest {
         showsTablesAsText();
         runsAndCancelsQueries();
         seesAShardStopAndComeBack();
-        assertThat(browser.run("return errors.join('\\n')")).isEmpty();
+        // The server cuts the response of a killed query. The browser logs that if it sees the cut
+        // before its own abort, which can happen to each of the two cancelled queries.
+        assertThat(browser.run("return errors.join('\\n')").lines())
+            .allMatch(line -> line.matches(".*ERR_INCOMPLETE_CHUNKED_ENCODING .*query_id=ui-.*"))
+            .hasSizeLessThanOrEqualTo(2);
         showsErrorsAtTheirPosition();
       } finally {
         servers.forEach(CoppiceServer::close);
