@@ -55,6 +55,7 @@ final class InsertGroups {
       PartBuilder builder,
       TableInsert.Finish alone,
       CompletableFuture<TableInsert.Finish> next) {
+    @SuppressWarnings("ReferenceEquality") // each change of a table makes a new entry
     boolean fits(Member other) {
       return begun.entry() == other.begun.entry()
           && begun.lastMutation() == other.begun.lastMutation();
