@@ -65,6 +65,7 @@
     <test.heap>-Xmx1536m</test.heap>
     <!-- Quick tests end before the optimizing compiler would pay. -->
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
+    <test.jit.long/>
     <test.flags/>
     <test.tmpdir>${java.io.tmpdir}</test.tmpdir>
     <test.groups/>
@@ -758,7 +759,7 @@
       <properties>
         <test.groups>peer</test.groups>
         <test.excludedGroups>hunt</test.excludedGroups>
-        <test.jit/>
+        <test.jit>${test.jit.long}</test.jit>
       </properties>
     </profile>
     <profile>
@@ -767,7 +768,7 @@
       <properties>
         <test.groups>slow,sweep</test.groups>
         <test.excludedGroups>peer,hunt</test.excludedGroups>
-        <test.jit/>
+        <test.jit>${test.jit.long}</test.jit>
         <coppice.sweep>long</coppice.sweep>
       </properties>
     </profile>

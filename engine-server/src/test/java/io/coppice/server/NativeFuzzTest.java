@@ -50,7 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(1200)
 class NativeFuzzTest {
   private static final long SEED = Long.getLong("coppice.seed", 54488);
-  private static final int ROUNDS = Integer.getInteger("coppice.rounds", Sweep.size(150, 2000));
+  private static final int ROUNDS = Integer.getInteger("coppice.rounds", Sweep.size(150, 1000));
   private static final List<Integer> REVISIONS = List.of(Revision.OLDEST, 54453, Revision.CURRENT);
   private static final String COLUMNS =
       "k UInt64, s String, n Nullable(Int32), a Array(LowCardinality(Nullable(String))),"

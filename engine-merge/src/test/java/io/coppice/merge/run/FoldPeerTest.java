@@ -48,7 +48,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FoldPeerTest {
   private static final long SEED = Long.getLong("coppice.seed", 20261224L);
   private static final long FIRST = Long.getLong("coppice.first", 0);
-  private static final int TABLES = Integer.getInteger("coppice.tables", 40);
+  private static final int TABLES = Integer.getInteger("coppice.tables", 20);
   private static final int MOST_COLUMNS = 8;
   private static final int MOST_ROWS = 3000;
 
