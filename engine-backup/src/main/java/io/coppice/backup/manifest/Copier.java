@@ -10,17 +10,10 @@ import java.util.function.LongConsumer;
 
 /** Reads files through one buffer and hashes them on the way. Confined to one thread. */
 public final class Copier {
-  private static final int SMALL_BYTES = 1 << 16;
+  /** Small enough to stay in the processor's cache between reading, hashing and writing. */
+  private static final int BUFFER_BYTES = 1 << 18;
 
-  /** Large writes let the file cache use large pages. */
-  private static final int LARGE_BYTES = 1 << 21;
-
-  /**
-   * Some processors copy slowly between addresses that have nearly equal offsets in their pages.
-   */
-  private static final int PAGE_BYTES = 4096;
-
-  private ByteBuffer buffer = aligned(SMALL_BYTES);
+  private final ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
   private final FileHash hash = new FileHash();
   private final LongConsumer progress;
 
@@ -29,12 +22,6 @@ public final class Copier {
    */
   public Copier(LongConsumer progress) {
     this.progress = progress;
-  }
-
-  private static ByteBuffer aligned(int sizeBytes) {
-    return ByteBuffer.allocateDirect(sizeBytes + PAGE_BYTES)
-        .alignedSlice(PAGE_BYTES)
-        .slice(0, sizeBytes);
   }
 
   /** Starts the hash of another file. */
@@ -53,12 +40,9 @@ public final class Copier {
    * @return how many were there
    */
   public long copy(ReadableByteChannel in, long sizeBytes, ByteSink sink) throws IOException {
-    if (sizeBytes > LARGE_BYTES / 4 && buffer.capacity() < LARGE_BYTES) {
-      buffer = aligned(LARGE_BYTES);
-    }
     long done = 0;
     while (done < sizeBytes) {
-      buffer.clear().limit((int) Math.min(buffer.capacity(), sizeBytes - done));
+      buffer.clear().limit((int) Math.min(BUFFER_BYTES, sizeBytes - done));
       int count = in.read(buffer);
       if (count < 0) {
         break;
