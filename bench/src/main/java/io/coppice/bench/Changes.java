@@ -30,7 +30,7 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  * rows are folded, each key is in two of them.
  *
  * <pre>
- * bench/run Changes [--rows 600000] [--rounds 5] [--threads 2] [--only NAME] [--no-chdb]
+ * bench/run Changes [--rows 600000] [--rounds 5] [--threads 2] [--only TABLE|FINAL] [--no-chdb]
  * </pre>
  *
  * <p>Neither waits for the disk. Both engines start from the same files, linked to a new table for
@@ -224,11 +224,15 @@ public final class Changes {
   }
 
   private boolean wanted(Kind kind) {
-    return options.only().isEmpty() || options.only().get().equals(kind.table());
+    return options
+        .only()
+        .map(only -> only.equals(kind.table()) || only.equals("FINAL"))
+        .orElse(true);
   }
 
   private void measure(Kind kind, Deed deed, Session session, ChdbPeer peer) throws IOException {
-    if (!wanted(kind)) {
+    if (!wanted(kind)
+        || (options.only().equals(Optional.of("FINAL")) && !deed.name().equals("FINAL"))) {
       return;
     }
     double ours = Double.MAX_VALUE;

@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import io.coppice.base.error.Closing;
 import io.coppice.engine.Table;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -7,7 +8,9 @@ import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.type.DataType;
+import io.coppice.merge.run.FinalRanges;
 import io.coppice.merge.run.FinalRead;
+import io.coppice.merge.run.KeyRanges;
 import io.coppice.merge.run.MergeOptions;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.scan.PartStreams;
@@ -18,6 +21,7 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.query.exec.FilterRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.ProjectRows;
+import io.coppice.query.exec.RangeRows;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.exec.ScanRows;
 import io.coppice.query.explain.WrittenFilter;
@@ -35,6 +39,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import org.apache.arrow.memory.BufferAllocator;
 
 /**
  * A table whose rows are read as a merge of all parts would leave them. Of a condition, what all
@@ -48,8 +53,8 @@ final class FinalSource implements Source {
   private static final int BATCH_ROWS = 8192;
 
   private final Context context;
-  private final Table table;
   private final TableDefinition definition;
+  private final MergeOptions options;
   private final TableSource plain;
   private final Optional<Expression> before;
 
@@ -58,7 +63,9 @@ final class FinalSource implements Source {
    */
   FinalSource(Context context, Table table, TableSource plain, Optional<Expression> before) {
     this.context = context;
-    this.table = table;
+    this.options =
+        MergeOptions.of(table.create().settings())
+            .withRollups(context.engine().config().graphiteRollups());
     this.definition = plain.definition();
     this.plain = plain;
     this.before = before;
@@ -206,19 +213,56 @@ final class FinalSource implements Source {
     Scan scan = scan(columns, filter).batchRows(BATCH_ROWS).readingAhead(true);
     plain.checkLimits(columns, scan);
     scan = filter.isPresent() ? scan.nearKey(filter.get()) : scan;
-    PartStreams parts = scan.openParts(false, Integer.MAX_VALUE, context.allocator()).orElseThrow();
-    boolean apart = Settings.flag(context.settings(), APART);
-    FinalRead read =
-        FinalRead.of(
-            parts,
-            definition,
-            columns,
-            !apart,
-            MergeOptions.of(table.create().settings())
-                .withRollups(context.engine().config().graphiteRollups()),
-            context.surroundings(),
-            context.allocator());
-    return new ScanRows(columns(columns), read, context.read());
+    Scan.Source.Held held = scan.hold();
+    List<AutoCloseable> owned = new ArrayList<>(List.of(held.lease()));
+    try {
+      Rows rows = new HoldingRows(merged(scan.over(held.parts()), columns), held.lease());
+      owned.clear();
+      return rows;
+    } finally {
+      Closing.all(owned);
+    }
+  }
+
+  /** Large reads are divided by key, unless they may have to end at an exact row. */
+  private Rows merged(Scan scan, List<String> columns) throws IOException {
+    BufferAllocator allocator = context.allocator();
+    PartStreams parts = openParts(scan, allocator);
+    List<AutoCloseable> unused = new ArrayList<>(List.of(parts));
+    try {
+      KeyRanges keys = new KeyRanges(definition, scan.markCache(), allocator);
+      List<KeyRanges.Range> ranges =
+          context.read().mayBreak() ? List.of() : FinalRanges.of(parts, acrossPartitions(), keys);
+      if (ranges.size() < 2) {
+        unused.clear();
+        return new ScanRows(columns(columns), merge(parts, columns, allocator), context.read());
+      }
+      return new RangeRows(
+          columns(columns),
+          ranges,
+          (range, own) ->
+              merge(openParts(scan.granules(range.granules()), own), columns, own)
+                  .within(range.bounds()),
+          context.workers(),
+          context.read(),
+          allocator);
+    } finally {
+      Closing.all(unused);
+    }
+  }
+
+  private static PartStreams openParts(Scan scan, BufferAllocator allocator) throws IOException {
+    return scan.openParts(false, Integer.MAX_VALUE, allocator).orElseThrow();
+  }
+
+  private boolean acrossPartitions() {
+    return !Settings.flag(context.settings(), APART);
+  }
+
+  private FinalRead merge(PartStreams parts, List<String> columns, BufferAllocator allocator)
+      throws IOException {
+    return FinalRead.of(
+        parts, definition, columns, acrossPartitions(), options, context.surroundings(), allocator);
   }
 
   private static Optional<Expression> all(List<Expression> conditions) {

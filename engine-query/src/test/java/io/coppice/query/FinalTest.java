@@ -165,6 +165,26 @@ class FinalTest {
   }
 
   @Test
+  void theKeyIsComputedInUtcWhateverTheSessionsZone() {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
+      Session session = new Session(engine);
+      ask(
+          session,
+          engine,
+          "CREATE TABLE r (t DateTime, v UInt8) ENGINE = ReplacingMergeTree ORDER BY toDate(t)");
+      ask(session, engine, "INSERT INTO r VALUES ('2026-01-01 01:00:00', 1)");
+      ask(session, engine, "INSERT INTO r VALUES ('2026-01-01 23:00:00', 2)");
+      ask(session, engine, "INSERT INTO r VALUES ('2026-01-02 01:00:00', 3)");
+      assertThat(
+              ask(
+                  session,
+                  engine,
+                  "SELECT v FROM r FINAL SETTINGS session_timezone = 'Asia/Tokyo'"))
+          .isEqualTo("2\n3");
+    }
+  }
+
+  @Test
   void aTableThatMergesNothingHasNoFinal() {
     try (Engine engine = Engine.open(EngineConfig.at(directory))) {
       Session session = new Session(engine);

@@ -19,6 +19,7 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDependencies;
 import io.coppice.parts.write.TableKeys;
 import java.io.IOException;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -68,6 +69,7 @@ public final class FinalRead implements BatchStream {
 
   private final int[] places;
   private final Schema schema;
+  private Optional<KeyTrimmer> trimmer = Optional.empty();
   private Optional<SortedMerge> merge = Optional.empty();
   private Optional<MergedBlock> block = Optional.empty();
   private VectorSchemaRoot batch;
@@ -84,13 +86,14 @@ public final class FinalRead implements BatchStream {
     this.parts = parts;
     this.table = table;
     this.options = options;
-    this.surroundings = surroundings;
+    this.surroundings = surroundings.in(ZoneOffset.UTC); // the zone in which parts are sorted
     this.allocator = allocator;
     Map<String, ColumnDefinition> known = known(table);
     this.columns = columns(table, wanted).stream().map(known::get).toList();
     Map<String, DataType> stored = new LinkedHashMap<>();
     table.storedColumns().forEach(c -> stored.put(c.name(), c.type()));
-    TableKeys keys = new TableKeys(table, ExpressionCompiler.of(stored).in(surroundings).forKeys());
+    TableKeys keys =
+        new TableKeys(table, ExpressionCompiler.of(stored).in(this.surroundings).forKeys());
     this.order = new KeyOrder(table, keys);
     this.places = wanted.stream().mapToInt(name -> columns.indexOf(known.get(name))).toArray();
     this.schema =
@@ -107,14 +110,29 @@ public final class FinalRead implements BatchStream {
     this.groups = merged.values().iterator();
   }
 
-  /** Whether rows of different partitions have different keys. */
-  private static boolean apart(TableDefinition table) {
-    return table.partitionKey().stream().allMatch(element -> byKey(table, element));
+  /** Whether partitions are merged with each other: it is asked for, and they can share a key. */
+  static boolean together(TableDefinition table, boolean acrossPartitions) {
+    return acrossPartitions
+        && !table.partitionKey().stream().allMatch(element -> byKey(table, element));
+  }
+
+  /** Keeps only a range of keys. It is called before any read, and closes this if it fails. */
+  public FinalRead within(KeyBounds bounds) throws IOException {
+    if (bounds.length() > 0) {
+      try {
+        trimmer = Optional.of(new KeyTrimmer(bounds, table, allocator));
+      } finally {
+        if (trimmer.isEmpty()) {
+          close();
+        }
+      }
+    }
+    return this;
   }
 
   private SortedMerge merge(List<Batches> streams) {
     return new SortedMerge(
-        streams,
+        streams.stream().map(rows -> trimmer.map(to -> to.trim(rows)).orElse(rows)).toList(),
         columns,
         order,
         BLOCK_ROWS,
@@ -143,7 +161,7 @@ public final class FinalRead implements BatchStream {
       Surroundings surroundings,
       BufferAllocator allocator)
       throws IOException {
-    boolean together = acrossPartitions && !apart(table);
+    boolean together = together(table, acrossPartitions);
     return open(parts, table, wanted, together, options, surroundings, allocator);
   }
 
@@ -304,6 +322,7 @@ public final class FinalRead implements BatchStream {
     List<AutoCloseable> all = new ArrayList<>();
     all.add(this::release);
     merge.ifPresent(all::add);
+    trimmer.ifPresent(all::add);
     all.add(parts);
     all.add(allocator);
     Closing.all(all);

@@ -13,6 +13,7 @@ import java.util.List;
 public final class PartStreams implements AutoCloseable {
   private final ScanReport chosen;
   private final List<LoadedPart> parts;
+  private final List<List<GranuleRange>> granules;
   private final List<BatchStream> streams;
   private final AutoCloseable[] owned;
   private boolean closed;
@@ -25,10 +26,12 @@ public final class PartStreams implements AutoCloseable {
   PartStreams(
       ScanReport chosen,
       List<LoadedPart> parts,
+      List<List<GranuleRange>> granules,
       List<BatchStream> streams,
       AutoCloseable... owned) {
     this.chosen = chosen;
     this.parts = List.copyOf(parts);
+    this.granules = List.copyOf(granules);
     this.streams = List.copyOf(streams);
     this.owned = owned.clone();
   }
@@ -40,6 +43,11 @@ public final class PartStreams implements AutoCloseable {
   /** The part of each stream. */
   public List<LoadedPart> parts() {
     return parts;
+  }
+
+  /** The granules of each stream, in ascending ranges. */
+  public List<List<GranuleRange>> granules() {
+    return granules;
   }
 
   /** What was read of all parts and left out so far, of which {@code rowsReturned} were given. */

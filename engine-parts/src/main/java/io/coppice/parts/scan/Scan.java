@@ -403,6 +403,11 @@ public final class Scan {
     return with(w -> w.marks = cache);
   }
 
+  /** The cache of marks and primary indexes that the scan uses. */
+  public MarkCache markCache() {
+    return wishes.marks;
+  }
+
   /** What to release when the stream is closed: the lease of the snapshot that the parts are of. */
   public Scan releasing(AutoCloseable held) {
     return with(w -> w.lease = held);
@@ -497,6 +502,9 @@ public final class Scan {
               new PartStreams(
                   opening.chosen().report(),
                   ofParts.values().stream().map(tasks -> tasks.get(0).part()).toList(),
+                  ofParts.values().stream()
+                      .map(tasks -> tasks.stream().flatMap(task -> task.ranges().stream()).toList())
+                      .toList(),
                   streams(opening, ofParts.values(), reversed),
                   opening.lease(),
                   opening.allocator()));

@@ -11,7 +11,6 @@ import io.coppice.parts.expression.Aliases;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.scan.BatchStream;
-import io.coppice.parts.scan.KeyPrefixes;
 import io.coppice.parts.scan.PartStreams;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.scan.ScanReport;
@@ -37,16 +36,13 @@ final class MergedBatches implements BatchStream {
   private final BufferAllocator allocator;
   private final Schema schema;
   private final List<TypedExpression> outputs;
-  private final List<TypedExpression> key;
   private final Optional<TypedExpression> late;
   private final List<FieldVector> owned = new ArrayList<>();
-  private Optional<KeyPrefixes> from = Optional.empty();
-  private Optional<KeyPrefixes> to = Optional.empty();
   private BatchStream merged;
   private VectorSchemaRoot batch;
   private long rowsLeft;
 
-  private MergedBatches(ScanSpec spec, int keyLength, long limit, BufferAllocator allocator) {
+  private MergedBatches(ScanSpec spec, long limit, BufferAllocator allocator) {
     TableDefinition table = spec.definition();
     Map<String, DataType> types = new LinkedHashMap<>();
     table.storedColumns().forEach(column -> types.put(column.name(), column.type()));
@@ -57,7 +53,6 @@ final class MergedBatches implements BatchStream {
         spec.columns().stream()
             .map(name -> compiler.compile(Aliases.expand(table, Expression.Identifier.of(name))))
             .toList();
-    this.key = KeyPrefixes.expressions(table).subList(0, keyLength);
     this.late =
         Optional.of(spec.late())
             .filter(all -> !all.isEmpty())
@@ -68,27 +63,18 @@ final class MergedBatches implements BatchStream {
   static BatchStream open(
       Scan scan, ScanSpec spec, Slice slice, long limit, BufferAllocator allocator)
       throws IOException {
-    MergedBatches stream = new MergedBatches(spec, slice.keyLength(), limit, allocator);
+    MergedBatches stream = new MergedBatches(spec, limit, allocator);
     TableDefinition table = spec.merged();
     List<String> columns = spec.mergedColumns();
     MergeOptions options =
         MergeOptions.of(spec.table().create().settings()).withRollups(spec.rollups());
-    try {
-      stream.from =
-          slice.from().map(key -> KeyPrefixes.decode(key, table, slice.keyLength(), allocator));
-      stream.to =
-          slice.to().map(key -> KeyPrefixes.decode(key, table, slice.keyLength(), allocator));
-      PartStreams parts = scan.openParts(false, Integer.MAX_VALUE, allocator).orElseThrow();
-      stream.merged =
-          spec.sorted()
-              ? FinalRead.inKeyOrder(parts, table, columns, options, spec.surroundings(), allocator)
-              : FinalRead.of(parts, table, columns, true, options, spec.surroundings(), allocator);
-      return stream;
-    } finally {
-      if (stream.merged == null) {
-        stream.closeBounds();
-      }
-    }
+    PartStreams parts = scan.openParts(false, Integer.MAX_VALUE, allocator).orElseThrow();
+    FinalRead read =
+        spec.sorted()
+            ? FinalRead.inKeyOrder(parts, table, columns, options, spec.surroundings(), allocator)
+            : FinalRead.of(parts, table, columns, true, options, spec.surroundings(), allocator);
+    stream.merged = read.within(slice.bounds());
+    return stream;
   }
 
   @Override
@@ -100,7 +86,7 @@ final class MergedBatches implements BatchStream {
   public boolean next() throws IOException {
     release();
     while (rowsLeft > 0 && merged.next()) {
-      VectorSchemaRoot rows = withinBounds(merged.batch());
+      VectorSchemaRoot rows = merged.batch();
       if (late.isPresent() && rows.getRowCount() > 0) {
         rows = take(rows, late.get().filter(rows).stream().toArray());
       }
@@ -124,36 +110,6 @@ final class MergedBatches implements BatchStream {
     return false;
   }
 
-  private VectorSchemaRoot withinBounds(VectorSchemaRoot rows) {
-    List<FieldVector> keys = new ArrayList<>();
-    for (TypedExpression element : key) {
-      FieldVector stored =
-          element instanceof TypedExpression.ColumnReference column
-              ? rows.getVector(column.name())
-              : null;
-      keys.add(stored != null ? stored : own(element.evaluate(rows, allocator)));
-    }
-    int count = rows.getRowCount();
-    int start = from.map(bound -> firstAtLeast(bound, keys, count)).orElse(0);
-    int end = to.map(bound -> firstAtLeast(bound, keys, count)).orElse(count);
-    return end - start == count ? rows : take(rows, IntStream.range(start, end).toArray());
-  }
-
-  /** The rows of a merged batch are in the order of the key. */
-  private static int firstAtLeast(KeyPrefixes bound, List<FieldVector> keys, int count) {
-    int low = 0;
-    int high = count;
-    while (low < high) {
-      int middle = (low + high) >>> 1;
-      if (bound.compare(0, keys, middle) > 0) {
-        low = middle + 1;
-      } else {
-        high = middle;
-      }
-    }
-    return low;
-  }
-
   private VectorSchemaRoot take(VectorSchemaRoot rows, int[] wanted) {
     if (wanted.length == rows.getRowCount()) {
       return rows;
@@ -175,11 +131,6 @@ final class MergedBatches implements BatchStream {
     owned.clear();
   }
 
-  private void closeBounds() {
-    from.ifPresent(KeyPrefixes::close);
-    to.ifPresent(KeyPrefixes::close);
-  }
-
   @Override
   public VectorSchemaRoot batch() {
     return batch;
@@ -192,6 +143,6 @@ final class MergedBatches implements BatchStream {
 
   @Override
   public void close() throws IOException {
-    Closing.all(this::release, this::closeBounds, merged);
+    Closing.all(this::release, merged);
   }
 }

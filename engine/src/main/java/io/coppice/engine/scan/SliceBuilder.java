@@ -1,9 +1,9 @@
 package io.coppice.engine.scan;
 
+import io.coppice.merge.run.KeyBounds;
 import io.coppice.parts.scan.GranuleRange;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /** Collects the granules of a split, which are added part after part in ascending order. */
 final class SliceBuilder {
@@ -12,13 +12,8 @@ final class SliceBuilder {
   private double sizeBytes;
 
   void add(SplitPlanner.Chosen of, int granule) {
-    share(of, granule);
     rowCount += of.part().rowsIn(granule);
     sizeBytes += of.part().rowsIn(granule) * of.rowBytes();
-  }
-
-  /** Adds a granule whose rows are counted in the estimates of another split. */
-  void share(SplitPlanner.Chosen of, int granule) {
     if (pieces.isEmpty() || !pieces.get(pieces.size() - 1).part().name().equals(of.ref().name())) {
       pieces.add(new Slice.Piece(of.ref(), new ArrayList<>()));
     }
@@ -35,7 +30,7 @@ final class SliceBuilder {
     return (long) sizeBytes;
   }
 
-  Slice build(int keyLength, Optional<byte[]> from, Optional<byte[]> to) {
-    return new Slice(pieces, keyLength, from, to, rowCount, sizeBytes());
+  Slice build() {
+    return new Slice(pieces, KeyBounds.ALL, rowCount, sizeBytes());
   }
 }

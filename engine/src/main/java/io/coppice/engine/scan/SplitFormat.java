@@ -8,6 +8,7 @@ import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.BackupLocation;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.text.ByteText;
+import io.coppice.merge.run.KeyBounds;
 import io.coppice.parts.scan.GranuleRange;
 import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.table.TableDefinition;
@@ -78,9 +79,9 @@ final class SplitFormat {
         slice.pieces(),
         piece ->
             out.part(piece.part()).list(piece.ranges(), r -> out.int32(r.from()).int32(r.to())));
-    out.int32(slice.keyLength());
-    out.list(slice.from().stream().toList(), out::bytes)
-        .list(slice.to().stream().toList(), out::bytes);
+    out.int32(slice.bounds().length());
+    out.list(slice.bounds().from().stream().toList(), out::bytes)
+        .list(slice.bounds().to().stream().toList(), out::bytes);
     out.int64(slice.rowCount()).int64(slice.sizeBytes());
     return out.int32(checksum(out.written.toByteArray(), out.written.size())).written.toByteArray();
   }
@@ -184,9 +185,10 @@ final class SplitFormat {
                   () ->
                       new Slice.Piece(
                           part(), list(() -> new GranuleRange(in.getInt(), in.getInt())))),
-              in.getInt(),
-              list(this::bytes).stream().findFirst(),
-              list(this::bytes).stream().findFirst(),
+              new KeyBounds(
+                  in.getInt(),
+                  list(this::bytes).stream().findFirst(),
+                  list(this::bytes).stream().findFirst()),
               in.getLong(),
               in.getLong());
       return new Split(spec, Optional.of(location), slice, Optional.empty());

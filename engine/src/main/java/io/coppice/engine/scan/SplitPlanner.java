@@ -1,6 +1,7 @@
 package io.coppice.engine.scan;
 
 import io.coppice.engine.store.Patches;
+import io.coppice.merge.run.KeyRanges;
 import io.coppice.parts.inspect.PartSizes;
 import io.coppice.parts.scan.GranuleRange;
 import io.coppice.parts.scan.LoadedPart;
@@ -40,7 +41,7 @@ final class SplitPlanner {
             && chosen.stream().noneMatch(one -> one.part().masked());
     List<Slice> slices =
         spec.merging()
-            ? KeySlices.divide(chosen, spec.merged(), splitBytes, snapshot)
+            ? divideByKey(chosen)
             : divide(chosen, counted ? spec.limit() : Long.MAX_VALUE);
     Map<String, LoadedPart> loaded = new HashMap<>();
     Set<String> names = new TreeSet<>();
@@ -114,6 +115,25 @@ final class SplitPlanner {
     return Math.max(1, bytes / part.rowCount());
   }
 
+  private List<Slice> divideByKey(List<Chosen> chosen) throws IOException {
+    Map<String, PartRef> refs = new HashMap<>();
+    List<KeyRanges.Input> inputs = new ArrayList<>();
+    for (Chosen one : chosen) {
+      refs.put(one.part().name(), one.ref());
+      inputs.add(new KeyRanges.Input(one.part(), one.ranges(), one.rowBytes()));
+    }
+    KeyRanges keys = new KeyRanges(spec.merged(), snapshot.marks(), snapshot.allocator());
+    List<Slice> slices = new ArrayList<>();
+    for (KeyRanges.Range range : keys.divide(inputs, splitBytes)) {
+      List<Slice.Piece> pieces = new ArrayList<>();
+      range
+          .granules()
+          .forEach((part, ranges) -> pieces.add(new Slice.Piece(refs.get(part), ranges)));
+      slices.add(new Slice(pieces, range.bounds(), range.rowCount(), range.weight()));
+    }
+    return slices;
+  }
+
   /** Cuts the granules, in the order of their parts, until they have {@code mostRows} rows. */
   private List<Slice> divide(List<Chosen> chosen, long mostRows) {
     List<Slice> slices = new ArrayList<>();
@@ -125,14 +145,14 @@ final class SplitPlanner {
           open.add(one, granule);
           rows += one.part().rowsIn(granule);
           if (open.sizeBytes() >= splitBytes) {
-            slices.add(open.build(0, Optional.empty(), Optional.empty()));
+            slices.add(open.build());
             open = new SliceBuilder();
           }
         }
       }
     }
     if (open.sizeBytes() > 0) {
-      slices.add(open.build(0, Optional.empty(), Optional.empty()));
+      slices.add(open.build());
     }
     return slices;
   }
