@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
@@ -30,11 +31,11 @@ import org.apache.arrow.vector.util.OversizedAllocationException;
  * <p>Confined to one thread. The caller closes it.
  */
 public final class Runs<S extends BatchSink> implements AutoCloseable {
-  /** Runs of a large scan, about. */
-  private static final int RUNS = 8;
+  /** A run takes one in so many of the batches that are left, within these bounds. */
+  private static final int SHARE = 8;
 
-  /** Batches of a run at least, where there are so many. */
   private static final int FEWEST_BATCHES = 4;
+  private static final int MOST_BATCHES = 64;
 
   private final BufferAllocator allocator;
   private final AutoCloseable lease;
@@ -80,7 +81,7 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
         readers,
         sinks,
         tasks,
-        Math.max(FEWEST_BATCHES, (tasks.size() + RUNS - 1) / RUNS),
+        cut(tasks, Runs::tapering),
         executor,
         ahead,
         chosen);
@@ -93,7 +94,7 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
       Supplier<GranuleReader> readers,
       Supplier<S> sinks,
       List<GranuleReader.Task> tasks,
-      int runBatches,
+      List<List<GranuleReader.Task>> runs,
       Optional<Executor> executor,
       int ahead,
       ScanReport chosen) {
@@ -103,17 +104,28 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
     this.readers = readers;
     this.sinks = sinks;
     this.tasks = tasks;
-    this.runs = cut(tasks, runBatches);
+    this.runs = runs;
     // What is one run is done sooner by the thread that waits for it.
     this.executor = runs.size() > 1 ? executor : Optional.empty();
     this.ahead = ahead;
     this.chosen = chosen;
   }
 
-  private static List<List<GranuleReader.Task>> cut(List<GranuleReader.Task> tasks, int size) {
+  /** Runs get shorter, so that threads end together. A large scan has runs for many threads. */
+  private static int tapering(int batchesLeft) {
+    return Math.max(FEWEST_BATCHES, Math.min(MOST_BATCHES, (batchesLeft + SHARE - 1) / SHARE));
+  }
+
+  /**
+   * @param size of the next run, from the number of batches that are left
+   */
+  private static List<List<GranuleReader.Task>> cut(
+      List<GranuleReader.Task> tasks, IntUnaryOperator size) {
     List<List<GranuleReader.Task>> runs = new ArrayList<>();
-    for (int from = 0; from < tasks.size(); from += size) {
-      runs.add(tasks.subList(from, Math.min(tasks.size(), from + size)));
+    for (int from = 0; from < tasks.size(); ) {
+      int to = Math.min(tasks.size(), from + size.applyAsInt(tasks.size() - from));
+      runs.add(tasks.subList(from, to));
+      from = to;
     }
     return runs;
   }
@@ -166,7 +178,7 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
             readers,
             others,
             tasks,
-            runBatches,
+            cut(tasks, left -> runBatches),
             executor,
             ahead,
             chosen);
