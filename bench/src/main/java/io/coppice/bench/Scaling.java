@@ -5,6 +5,7 @@ import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.peer.ChdbPeer;
+import io.coppice.parts.write.Workers;
 import io.coppice.query.Session;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -14,6 +15,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.concurrent.FutureTask;
 
 /**
  * How the queries of {@link WebAnalytics} scale with a second thread, and with ten times the rows.
@@ -23,7 +25,8 @@ import java.util.Set;
  * </pre>
  *
  * <p>The variants of a query take turns in one JVM, and the least time of each counts. Without
- * {@code --only}, it runs the scans and aggregations that read the whole table.
+ * {@code --only}, it runs the scans and aggregations that read the whole table. The limit is the
+ * speed-up that the machine gives to two independent queries with one thread each.
  */
 public final class Scaling {
   private static final String WHOLE_TABLE =
@@ -64,12 +67,13 @@ public final class Scaling {
     BenchData.deleteRecursively(root);
     out.printf(Locale.ROOT, "%,d rows, least of %d rounds%n", rows, rounds);
     out.println(
-        "| | one thread, ms | two, ms | speed-up | chDB's speed-up | time of ten times the rows |");
-    out.println("|---|---|---|---|---|---|");
+        "| | one thread, ms | two, ms | speed-up | limit | chDB's speed-up | time of ten times the rows |");
+    out.println("|---|---|---|---|---|---|---|");
     try (Engine large = open(root.resolve("large"));
         Engine small = open(root.resolve("small"));
         ChdbPeer peer = withChdb ? ChdbPeer.start(root.resolve("chdb")) : null) {
       Session whole = loaded(large, rows);
+      Session other = new Session(large);
       Session tenth = loaded(small, rows / 10);
       if (peer != null) {
         loading(rows).forEach(peer::run);
@@ -77,7 +81,7 @@ public final class Scaling {
       List<double[]> all = new ArrayList<>();
       for (Query query : Visits.queries()) {
         if (only.contains(Integer.toString(query.number()))) {
-          all.add(measure(query.sql(), whole, tenth, peer));
+          all.add(measure(query.sql(), whole, other, tenth, peer));
           print(query.number() + " " + query.name(), all.get(all.size() - 1));
         }
       }
@@ -109,7 +113,7 @@ public final class Scaling {
     return session;
   }
 
-  private double[] measure(String query, Session whole, Session tenth, ChdbPeer peer)
+  private double[] measure(String query, Session whole, Session other, Session tenth, ChdbPeer peer)
       throws IOException {
     String one = query + " SETTINGS max_threads = 1";
     String two = query + " SETTINGS max_threads = 2";
@@ -119,7 +123,8 @@ public final class Scaling {
             () -> Answers.millis(two, whole),
             () -> Answers.millis(two, tenth),
             () -> peer == null ? Double.NaN : Answers.millis(one, peer),
-            () -> peer == null ? Double.NaN : Answers.millis(two, peer));
+            () -> peer == null ? Double.NaN : Answers.millis(two, peer),
+            () -> bothAtOnce(one, whole, other));
     for (double spent = 0; spent < warmUpSeconds * 1000; ) {
       spent += variants.get(0).millis() + variants.get(1).millis() + variants.get(2).millis();
     }
@@ -133,15 +138,25 @@ public final class Scaling {
     return least;
   }
 
+  private static double bothAtOnce(String query, Session first, Session second) throws IOException {
+    long start = System.nanoTime();
+    FutureTask<Double> beside = new FutureTask<>(() -> Answers.millis(query, second));
+    new Thread(beside).start();
+    Answers.millis(query, first);
+    Workers.end(beside);
+    return (System.nanoTime() - start) / 1e6;
+  }
+
   private void print(String name, double[] ms) {
     out.println(
         String.format(
                 Locale.ROOT,
-                "| %s | %.1f | %.1f | %.2f | %.2f | %.1f |",
+                "| %s | %.1f | %.1f | %.2f | %.2f | %.2f | %.1f |",
                 name,
                 ms[0],
                 ms[1],
                 ms[0] / ms[1],
+                2 * ms[0] / ms[5],
                 ms[3] / ms[4],
                 ms[1] / ms[2])
             .replace("NaN ", ""));
