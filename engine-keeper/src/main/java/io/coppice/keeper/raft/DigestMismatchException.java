@@ -30,7 +30,7 @@ public final class DigestMismatchException extends EngineException {
         String.format(
             Locale.ROOT,
             "digest mismatch after %s %s at log index %d (term %d, zxid 0x%x): this keeper has %016x, %s %016x (digest version %d)."
-                + " It has stopped. 'coppice keeper diff' names the znodes that differ; start it with --recover to rejoin",
+                + " It has stopped. 'coppice keeper diff' names the znodes that differ; start it with --recover to rejoin, or restore its directory from a copy if it runs alone",
             stage,
             Command.decode(command).describe(),
             entry.index(),

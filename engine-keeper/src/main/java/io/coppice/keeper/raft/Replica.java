@@ -168,7 +168,7 @@ public final class Replica {
     } else if (disk.exists(Evidence.DIRECTORY) && !config.recover()) {
       throw EngineException.of(
           ErrorCode.CHECKSUM_DOESNT_MATCH,
-          "this keeper stopped at a digest mismatch, see %s; 'coppice keeper diff' names the znodes that differ; start it with --recover to rejoin",
+          "this keeper stopped at a digest mismatch, see %s; 'coppice keeper diff' names the znodes that differ; start it with --recover to rejoin, or restore its directory from a copy if it runs alone",
           disk.describe(Evidence.DIRECTORY));
     }
   }
