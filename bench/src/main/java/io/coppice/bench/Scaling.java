@@ -21,12 +21,13 @@ import java.util.concurrent.FutureTask;
  * How the queries of {@link WebAnalytics} scale with a second thread, and with ten times the rows.
  *
  * <pre>
- * bench/run Scaling [--rows 5000000] [--warm-up 2] [--rounds 5] [--only 3,17] [--no-chdb]
+ * bench/run Scaling [--rows 5000000] [--seconds 8] [--rounds 5] [--only 3,17] [--no-chdb]
  * </pre>
  *
- * <p>The variants of a query take turns in one JVM, and the least time of each counts. Without
- * {@code --only}, it runs the scans and aggregations that read the whole table. The limit is the
- * speed-up that the machine gives to two independent queries with one thread each.
+ * <p>The variants of a query take turns in one JVM for at least so many seconds and rounds, and the
+ * least time of each counts. Without {@code --only}, it runs the scans and aggregations that read
+ * the whole table. The limit is the speed-up that the machine gives to two independent queries with
+ * one thread each.
  */
 public final class Scaling {
   private static final String WHOLE_TABLE =
@@ -34,7 +35,7 @@ public final class Scaling {
 
   private final PrintStream out;
   private long rows = 5_000_000;
-  private double warmUpSeconds = 2;
+  private double seconds = 8;
   private int rounds = 5;
   private Set<String> only = Set.of(WHOLE_TABLE.split(",", -1));
   private boolean withChdb = true;
@@ -48,7 +49,7 @@ public final class Scaling {
     for (int i = 0; i < arguments.length; i++) {
       switch (arguments[i]) {
         case "--rows" -> rows = Long.parseLong(arguments[++i]);
-        case "--warm-up" -> warmUpSeconds = Double.parseDouble(arguments[++i]);
+        case "--seconds" -> seconds = Double.parseDouble(arguments[++i]);
         case "--rounds" -> rounds = Integer.parseInt(arguments[++i]);
         case "--only" -> only = Set.of(arguments[++i].split(",", -1));
         case "--no-chdb" -> withChdb = false;
@@ -65,7 +66,7 @@ public final class Scaling {
   void run() throws IOException {
     Path root = BenchData.directory().resolve("scaling");
     BenchData.deleteRecursively(root);
-    out.printf(Locale.ROOT, "%,d rows, least of %d rounds%n", rows, rounds);
+    out.printf(Locale.ROOT, "%,d rows, least of %d rounds or more%n", rows, rounds);
     out.println(
         "| | one thread, ms | two, ms | speed-up | limit | chDB's speed-up | time of ten times the rows |");
     out.println("|---|---|---|---|---|---|---|");
@@ -125,12 +126,10 @@ public final class Scaling {
             () -> peer == null ? Double.NaN : Answers.millis(one, peer),
             () -> peer == null ? Double.NaN : Answers.millis(two, peer),
             () -> bothAtOnce(one, whole, other));
-    for (double spent = 0; spent < warmUpSeconds * 1000; ) {
-      spent += variants.get(0).millis() + variants.get(1).millis() + variants.get(2).millis();
-    }
     double[] least = new double[variants.size()];
     Arrays.fill(least, Double.POSITIVE_INFINITY);
-    for (int round = 0; round < rounds; round++) {
+    long end = System.nanoTime() + (long) (seconds * 1e9);
+    for (int round = 0; round < rounds || System.nanoTime() - end < 0; round++) {
       for (int i = 0; i < least.length; i++) {
         least[i] = Math.min(least[i], variants.get(i).millis());
       }

@@ -58,7 +58,7 @@ class BenchmarksRunTest {
   void scalingRunsAndPrintsARowEach() throws Exception {
     System.setProperty("coppice.bench.dir", data.toString());
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    String options = "--rows 2000 --warm-up 0 --rounds 1 --only 3,16 --no-chdb";
+    String options = "--rows 2000 --seconds 0 --rounds 1 --only 3,16 --no-chdb";
     new Scaling(new PrintStream(out, true, StandardCharsets.UTF_8), options.split(" ", -1)).run();
     assertThat(out.toString(StandardCharsets.UTF_8))
         .contains("| 3 sum", "| 16 by visitor", "| geometric mean");
