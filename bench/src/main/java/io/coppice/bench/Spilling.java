@@ -20,12 +20,12 @@ import java.util.Locale;
  * </pre>
  *
  * <p>Each query runs once in each engine, and the answers must be equal. Coppice gets only the
- * limit. chDB is also told when to spill.
+ * limit. chDB fails with that limit, so it has none and spills from 150 MB on.
  */
 public final class Spilling {
   private static final String LIMIT = " SETTINGS max_threads = 2, max_memory_usage = 500000000";
   private static final String THRESHOLDS =
-      ", max_bytes_before_external_group_by = 150000000, max_bytes_before_external_sort ="
+      " SETTINGS max_threads = 2, max_bytes_before_external_group_by = 150000000, max_bytes_before_external_sort ="
           + " 150000000, max_bytes_ratio_before_external_sort = 0";
 
   private Spilling() {}
@@ -67,7 +67,7 @@ public final class Spilling {
     long start = System.nanoTime();
     String ours = Answers.text(query + LIMIT, new Session(engine), engine.allocator());
     long between = System.nanoTime();
-    byte[] answer = peer.query(query + LIMIT + THRESHOLDS, "TSV");
+    byte[] answer = peer.query(query + THRESHOLDS, "TSV");
     double theirSeconds = (System.nanoTime() - between) / 1e9;
     double ourSeconds = (between - start) / 1e9;
     String theirs = new String(answer, StandardCharsets.UTF_8);
