@@ -27,7 +27,7 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  * time of each engine counts, chDB's as its own call takes.
  *
  * <pre>
- * bench/run Queries [--scale 1] [--rounds 7] [--threads 2] [--only NAME] [--no-chdb] [--no-duckdb]
+ * bench/run Queries [--scale 1] [--rounds 7] [--threads 2] [--only NAME|load] [--no-chdb] [--no-duckdb]
  * </pre>
  *
  * <p>Before a query counts each engine is asked it for four seconds, unless one round is all that
@@ -105,7 +105,7 @@ public final class Queries {
 
   private void measure(QuerySet set, BufferAllocator allocator, ChdbPeer peer, DuckDbTables duckdb)
       throws IOException, SQLException {
-    if (options.only().isPresent()
+    if (!withLoads()
         && !options.only().get().equals(set.table())
         && set.questions().stream().noneMatch(q -> q.name().equals(options.only().get()))) {
       return;
@@ -113,7 +113,7 @@ public final class Queries {
     Path file = set.file(options.scale(), allocator);
     double theirs = peer == null ? Double.NaN : load(peer, set, file);
     double third = duckdb == null ? Double.NaN : load(duckdb, set, file);
-    if (options.only().isEmpty()) {
+    if (withLoads()) {
       load(set, file, theirs, third, Durability.DURABLE).close();
     }
     try (Engine engine = load(set, file, theirs, third, Durability.FAST)) {
@@ -174,8 +174,8 @@ public final class Queries {
   /** The least time of loads, of which the first few seconds don't count, as with questions. */
   private final class Least {
     private double millis = Double.MAX_VALUE;
-    private double warm = options.only().isPresent() ? WARM_UP_MILLIS : 0;
-    private int rounds = options.only().isPresent() ? 1 : LOADS;
+    private double warm = withLoads() ? 0 : WARM_UP_MILLIS;
+    private int rounds = withLoads() ? LOADS : 1;
 
     boolean more() {
       return rounds > 0;
@@ -285,5 +285,9 @@ public final class Queries {
     double ratio = theirs / ours;
     String verdict = Double.isNaN(ratio) ? "" : ratio >= bar ? "ok" : "below " + bar;
     out.printf("%-28s %12.2f %12.2f %12.2f %8.2f  %s%n", name, ours, theirs, third, ratio, verdict);
+  }
+
+  private boolean withLoads() {
+    return options.only().map("load"::equals).orElse(true);
   }
 }
