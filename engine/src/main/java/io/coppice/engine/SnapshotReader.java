@@ -12,6 +12,7 @@ import io.coppice.parts.set.PartSnapshot;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -81,7 +82,14 @@ final class SnapshotReader {
         }
       }
       held = true;
-      return new Scan.Source.Held(loaded, () -> release(snapshot));
+      AtomicBoolean open = new AtomicBoolean(true);
+      return new Scan.Source.Held(
+          loaded,
+          () -> {
+            if (open.getAndSet(false)) {
+              release(snapshot);
+            }
+          });
     } finally {
       if (!held) {
         release(snapshot);
