@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.time.SimTime;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.Sweep;
@@ -13,6 +14,7 @@ import io.coppice.language.parse.Parser;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.text.TextBuffer;
 import io.coppice.parts.text.ValueText;
@@ -162,7 +164,10 @@ class AwkwardArgumentsTest {
       assertThat(table.next()).isTrue();
       Map<String, DataType> types = new HashMap<>();
       table.columns().forEach(column -> types.put(column.name(), column.type()));
-      ExpressionCompiler compiler = ExpressionCompiler.of(types);
+      // On the machine's clock, sleep() would take most of this test's time.
+      Surroundings simulated =
+          new Surroundings(new SimTime(1_700_000_000_000L), new Random(SEED), ZoneOffset.UTC);
+      ExpressionCompiler compiler = ExpressionCompiler.of(types).in(simulated);
       for (String function : ExpressionCompiler.functions()) {
         Trial call =
             given -> {
