@@ -321,6 +321,41 @@ SELECT sum(v) FROM t SETTINGS force_optimize_projection = 1;
 -- expect:
 -- 6
 
+-- case patches_stay_in_their_table: a copied patch part changed the rows of the target's part with the same name
+CREATE TABLE t (k Int8, v Int8) ENGINE = MergeTree ORDER BY k SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1;
+CREATE TABLE e AS t;
+INSERT INTO t VALUES (1, 1), (2, 2), (3, 3);
+INSERT INTO e VALUES (11, 11), (12, 12);
+UPDATE t SET v = 100 WHERE k = 2;
+ALTER TABLE e ATTACH PARTITION ALL FROM t;
+SELECT arraySort(groupArray((k, v))) FROM e;
+DELETE FROM t WHERE k = 1 SETTINGS lightweight_delete_mode = 'lightweight_update';
+ALTER TABLE t UPDATE v = 30 WHERE k = 3;
+CREATE TABLE c CLONE AS t;
+SELECT arraySort(groupArray((k, v))) FROM c;
+SELECT count() FROM system.parts WHERE table != 't' AND name LIKE 'patch%';
+-- expect:
+-- [(1,1),(2,100),(3,3),(11,11),(12,12)]
+-- [(2,100),(3,30)]
+-- 0
+
+-- case drop_patched_part: writing the patches renamed the part, so the statement did not find it
+CREATE TABLE t (k Int8, v Int8) ENGINE = MergeTree ORDER BY k SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1, max_bytes_to_merge_at_max_space_in_pool = 0;
+INSERT INTO t VALUES (1, 1);
+INSERT INTO t VALUES (2, 2);
+UPDATE t SET v = 100 WHERE k = 1;
+ALTER TABLE t DROP PART 'all_1_1_0';
+SELECT arraySort(groupArray((k, v))) FROM t;
+UPDATE t SET v = 20 WHERE k = 2;
+ALTER TABLE t DETACH PART 'all_2_2_0_3';
+SELECT count() FROM t;
+ALTER TABLE t ATTACH PARTITION ALL;
+SELECT arraySort(groupArray((k, v))) FROM t;
+-- expect:
+-- [(2,2)]
+-- 0
+-- [(2,20)]
+
 -- case clone_as: the clone has the rows of that moment, and a clone that fails is not left behind
 CREATE TABLE t (p Int8, k Int8, PROJECTION s (SELECT sum(k))) ENGINE = MergeTree PARTITION BY p ORDER BY k;
 INSERT INTO t VALUES (1, 1), (2, 2);

@@ -16,6 +16,7 @@ import io.coppice.language.statement.OptimizeTable;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.UpdateRows;
+import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.VirtualColumns;
 import io.coppice.parts.set.Part;
@@ -260,14 +261,47 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
   }
 
   private void alterParts(Alter.Command command, Map<String, Literal> settings) throws IOException {
-    writePatches();
-    if (command instanceof Alter.ReplacePartition other) {
-      context.tables().mergeTree(other.from()).writePatches();
-    }
-    if (!partitionCommands.runOnFiles(table, command, settings)) {
-      changeParts(command, settings);
-    }
+    AbstractMergeTreeStorage source =
+        command instanceof Alter.ReplacePartition other
+            ? context.tables().mergeTree(other.from())
+            : this;
+    // An update between these steps would stay behind when its part leaves the table.
+    source.updates.paused(
+        () -> {
+          List<Part> before = table.partSet().active();
+          writePatches();
+          source.writePatches();
+          if (!partitionCommands.runOnFiles(table, command, settings)) {
+            changeParts(renamed(command, before), settings);
+          }
+        });
     deleteDropped();
+  }
+
+  /** The command for the name that its part has since its patches were written. */
+  private Alter.Command renamed(Alter.Command command, List<Part> before) {
+    if (command instanceof Alter.DropPartition drop) {
+      return new Alter.DropPartition(renamed(drop.partition(), before), drop.detached());
+    }
+    return command instanceof Alter.DetachPartition detach
+        ? new Alter.DetachPartition(renamed(detach.partition(), before))
+        : command;
+  }
+
+  private PartitionId renamed(PartitionId partition, List<Part> before) {
+    if (!(partition instanceof PartitionId.Part named)) {
+      return partition;
+    }
+    PartName old = PartitionCommands.partName(table, named.name());
+    if (before.stream().noneMatch(part -> part.name().equals(old))) {
+      return partition;
+    }
+    return table.partSet().active().stream()
+        .map(Part::name)
+        .filter(now -> now.covers(old) && now.level() == old.level())
+        .<PartitionId>map(now -> new PartitionId.Part(now.text()))
+        .findFirst()
+        .orElse(partition);
   }
 
   /** The table that MOVE PARTITION names. It must be of the same kind as this one. */

@@ -13,9 +13,11 @@ import io.coppice.language.type.DataType;
 import io.coppice.merge.mutate.MutationOptions;
 import io.coppice.merge.mutate.MutationTask;
 import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.format.ColumnsFile;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.Scan;
+import io.coppice.parts.scan.VirtualColumns;
 import io.coppice.parts.set.PartSetSettings;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
@@ -24,11 +26,13 @@ import io.coppice.parts.table.TableDependencies;
 import io.coppice.parts.write.PartChange;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Makes a part that comes from outside a table fit the table's present definition. It applies the
@@ -60,6 +64,7 @@ final class PartAdaptation {
     try {
       LoadedPart part = open(from, name);
       List<Command> commands = commands(part, history.missedBy(detached));
+      commands.addAll(dropRowIds(part.columns().keySet()));
       if (!commands.isEmpty()) {
         rewrite(part, from, to, commands);
       }
@@ -69,19 +74,48 @@ final class PartAdaptation {
     }
   }
 
-  /** Computes the TTL times of a part of another table again, in its directory in this one. */
+  /**
+   * Adapts a part of another table, in its directory in this one. Its TTL times are computed again.
+   */
   void copied(TableState source, String directory, PartName name) throws IOException {
-    if (definition.ttl().isEmpty()
-        || DetachedHistory.ttlRules(source.create())
+    adopted(directory, name);
+    if (!definition.ttl().isEmpty()
+        && !DetachedHistory.ttlRules(source.create())
             .equals(DetachedHistory.ttlRules(table.create()))) {
-      return;
+      replace(directory, name, List.of(new Alter.MaterializeTtl(Optional.empty())));
     }
+  }
+
+  /** Adapts a part that has the table's columns, in its temporary directory. */
+  void adopted(String directory, PartName name) throws IOException {
+    String file = directory + "/" + ColumnsFile.NAME;
+    ColumnsFile stored =
+        ColumnsFile.read(table.directory().readAll(file, ColumnsFile.LIMIT_BYTES), file);
+    List<Command> commands =
+        dropRowIds(stored.columns().stream().map(ColumnsFile.Column::name).toList());
+    if (!commands.isEmpty()) {
+      replace(directory, name, commands);
+    }
+  }
+
+  /**
+   * A patch finds a row of a merged part by its block number and offset. Stored ones from elsewhere
+   * can equal those of other rows here, so the part gets them from its new name instead. Replicated
+   * tables have no patches of ours, and their parts keep the bytes that ClickHouse expects.
+   */
+  private List<Command> dropRowIds(Collection<String> stored) {
+    if (Replication.of(table.create())) {
+      return List.of();
+    }
+    return Stream.of(VirtualColumns.BLOCK_NUMBER, VirtualColumns.BLOCK_OFFSET)
+        .filter(name -> stored.contains(name) && definition.column(name).isEmpty())
+        .<Command>map(name -> new Alter.DropElement(Alter.Element.COLUMN, name, true))
+        .toList();
+  }
+
+  private void replace(String directory, PartName name, List<Command> commands) throws IOException {
     String adapted = table.temporary();
-    rewrite(
-        open(directory, name),
-        directory,
-        adapted,
-        List.of(new Alter.MaterializeTtl(Optional.empty())));
+    rewrite(open(directory, name), directory, adapted, commands);
     table.directory().deleteRecursively(directory);
     table.directory().rename(adapted, directory);
     table.directory().syncDirectory("");

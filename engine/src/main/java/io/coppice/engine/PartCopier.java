@@ -3,7 +3,10 @@ package io.coppice.engine;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.SecondNames;
 import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.catalog.Layout;
+import io.coppice.engine.store.Patches;
 import io.coppice.language.statement.Alter;
 import io.coppice.merge.mutate.MutationOptions;
 import io.coppice.merge.mutate.MutationTask;
@@ -37,6 +40,20 @@ final class PartCopier {
         .flatMap(mutation -> mutation.commands().orElseThrow().stream())
         .filter(command -> table.concerns(command, part.name(), present.definition()))
         .toList();
+  }
+
+  /**
+   * Refuses to let a part leave the table without a lightweight UPDATE that it has yet to get. A
+   * plain table writes its patches first; a replica cannot.
+   */
+  void requireNoPatches(Part part) {
+    if (!Patches.of(part.name(), table.partSet().active(), Long.MAX_VALUE).isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.SUPPORT_IS_DISABLED,
+          "part %s of table %s has lightweight updates that are not written into it; run ALTER TABLE … APPLY PATCHES first",
+          part.name(),
+          table.name().text());
+    }
   }
 
   /**

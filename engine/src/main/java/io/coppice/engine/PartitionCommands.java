@@ -144,6 +144,7 @@ final class PartitionCommands {
       String directory = CLONING + name.text();
       temporary.add(path(to, directory));
       root.deleteRecursively(path(to, directory));
+      new PartCopier(from).requireNoPatches(part);
       new PartCopier(from).copy(part, root, path(to, directory));
       new PartAdaptation(to).copied(from, directory, name);
       place(to, directory, name);
@@ -151,6 +152,7 @@ final class PartitionCommands {
 
     /** A copy goes to {@code detached/}. */
     void detach(TableState table, Part part) throws IOException {
+      new PartCopier(table).requireNoPatches(part);
       PartSet.Clone clone = table.partSet().cloneToDetached(part);
       temporary.add(path(table, clone.path()));
       if (!new PartCopier(table)
@@ -340,6 +342,11 @@ final class PartitionCommands {
     return withRows(table, partition.map(p -> meant(table, p)).orElse(name -> true));
   }
 
+  /** The parts whose rows go to another table. A patch part would change other rows there. */
+  private static List<Part> leaving(TableState table, PartitionId partition) {
+    return withRows(table, meant(table, partition).and(name -> !name.patch()));
+  }
+
   static PartName partName(TableState table, String text) {
     Optional<PartName> name =
         table.definition().oldSyntax() ? PartName.tryParseWithDays(text) : PartName.tryParse(text);
@@ -410,7 +417,24 @@ final class PartitionCommands {
   }
 
   List<String> attachable(TableState table, PartitionId partition) throws IOException {
-    List<String> found = detached(table, partition, false);
+    List<String> found = new ArrayList<>();
+    for (String directory : detached(table, partition, false)) {
+      if (!detachedPart(table, directory).patch()) {
+        found.add(directory);
+      } else if (partition instanceof PartitionId.All) {
+        System.getLogger(PartitionCommands.class.getName())
+            .log(
+                System.Logger.Level.WARNING,
+                "{0}: the patch part detached/{1} is not attached, so its updates are not applied",
+                table.name().text(),
+                directory);
+      } else {
+        throw EngineException.of(
+            ErrorCode.SUPPORT_IS_DISABLED,
+            "can't attach the patch part detached/%s: it refers to parts by their former names",
+            directory);
+      }
+    }
     return partition instanceof PartitionId.Part
         ? found
         : ActiveParts.of(found, Optional.empty()).active();
@@ -461,7 +485,9 @@ final class PartitionCommands {
         List.of(table),
         change -> {
           Map<PartName, PartName> names = new LinkedHashMap<>();
+          PartAdaptation adaptation = new PartAdaptation(table);
           for (Map.Entry<PartName, String> part : parts.entrySet()) {
+            adaptation.adopted(part.getValue(), part.getKey());
             names.put(part.getKey(), change.attach(table, part.getValue(), part.getKey()));
           }
           change.renames.putAll(receipt.prepare(names));
@@ -480,7 +506,9 @@ final class PartitionCommands {
           for (Part part : withRows(table, name -> replacing)) {
             change.drop(table, part);
           }
+          PartAdaptation adaptation = new PartAdaptation(table);
           for (Map.Entry<PartName, String> part : parts.entrySet()) {
+            adaptation.adopted(part.getValue(), part.getKey());
             names.add(change.attach(table, part.getValue(), part.getKey()));
           }
         });
@@ -520,7 +548,7 @@ final class PartitionCommands {
       refuseAll(replace.partition(), "REPLACE");
     }
     checkAlike(from, table);
-    List<Part> source = chosen(from, Optional.of(replace.partition()));
+    List<Part> source = leaving(from, replace.partition());
     if (replace.replace() && source.isEmpty()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
@@ -564,7 +592,7 @@ final class PartitionCommands {
         to,
         () -> {
           checkAlike(table, to);
-          List<Part> source = chosen(table, Optional.of(move.partition()));
+          List<Part> source = leaving(table, move.partition());
           change(
               List.of(table, to),
               change -> {

@@ -271,6 +271,7 @@ final class ReplicatedPartitions {
               && part.loaded().orElseThrow().rowCount() > 0) {
             String directory = replica.registry().temporary("tmp_replace_from", part.name());
             directories.add(directory);
+            new PartCopier(from).requireNoPatches(part);
             new PartCopier(from).copy(part, root, Layout.store(table.uuid()) + "/" + directory);
             new PartAdaptation(table).copied(from, directory, part.name());
             parts.add(taken(directory, part.name(), false));

@@ -105,6 +105,20 @@ final class TableUpdates {
     }
   }
 
+  /** Runs work while updates wait. */
+  void paused(IoAction work) throws IOException {
+    if (obstacle().isPresent()) {
+      work.run();
+      return;
+    }
+    turn.lock();
+    try {
+      work.run();
+    } finally {
+      turn.unlock();
+    }
+  }
+
   private void patch(Alter.Update update) throws IOException {
     TableDefinition now = table.definition();
     RowRules.checkUpdate(now, update);
