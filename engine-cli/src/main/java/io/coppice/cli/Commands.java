@@ -19,16 +19,15 @@ final class Commands {
   /**
    * Reads the arguments and runs the command that they ask for.
    *
-   * @param debug whether errors say where they come from
    * @return the exit status, before the output's own
    */
-  static int run(Shell shell, boolean debug, String... arguments) {
+  static int run(Shell shell, String... arguments) {
     CommandLine line = line(shell, arguments.length == 0 ? "" : arguments[0]);
     PrintWriter out = new PrintWriter(shell.out(), true, StandardCharsets.UTF_8);
     line.setOut(out);
     line.setErr(new PrintWriter(shell.err(), true, StandardCharsets.UTF_8));
     line.setParameterExceptionHandler((e, given) -> misused(shell, e));
-    line.setExecutionExceptionHandler((e, command, parsed) -> Main.failed(shell, e, debug));
+    line.setExecutionExceptionHandler((e, command, parsed) -> Main.failed(shell, e));
     line.registerConverter(Path.class, Commands::path);
     int status = line.execute(arguments);
     out.flush();

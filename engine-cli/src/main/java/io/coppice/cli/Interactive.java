@@ -102,8 +102,10 @@ final class Interactive {
         terminal.flush();
       }
     } catch (EngineException e) {
+      statements.trace(e);
       tell(terminal, Statements.text(e));
     } catch (IOException e) {
+      statements.trace(e);
       tell(terminal, Words.of(e));
     }
   }

@@ -48,7 +48,7 @@ public final class Main {
    * @return the exit status
    */
   static int run(Shell shell, String... arguments) {
-    boolean debug = List.of(arguments).contains("--debug");
+    shell.debug(List.of(arguments).contains("--debug"));
     String[] given =
         Arrays.stream(arguments).filter(a -> !a.equals("--debug")).toArray(String[]::new);
     String asked = given.length == 0 ? "" : given[0];
@@ -60,18 +60,17 @@ public final class Main {
       Ahead.begin();
     }
     Optional<LocalOptions> local = LocalWords.read(given);
-    return shell.finish(
-        local.isPresent() ? local(shell, debug, local.get()) : Commands.run(shell, debug, given));
+    return shell.finish(local.isPresent() ? local(shell, local.get()) : Commands.run(shell, given));
   }
 
   private static final String LOG_FORMAT = "java.util.logging.SimpleFormatter.format";
   private static final String LOG_TIME = "%1$tFT%1$tT.%1$tL%1$tz ";
 
-  private static int local(Shell shell, boolean debug, LocalOptions options) {
+  private static int local(Shell shell, LocalOptions options) {
     try {
       return new LocalRun(shell, options, options.settings()).run();
     } catch (IOException | RuntimeException e) {
-      return failed(shell, e, debug);
+      return failed(shell, e);
     }
   }
 
@@ -83,11 +82,9 @@ public final class Main {
   }
 
   /** Tells what a command threw; gives the exit status for it. */
-  static int failed(Shell shell, Exception thrown, boolean debug) {
+  static int failed(Shell shell, Exception thrown) {
     Exception e = thrown instanceof UncheckedIOException u ? u.getCause() : thrown;
-    if (debug) {
-      e.printStackTrace(shell.err());
-    }
+    shell.trace(e);
     if (shell.failed()) {
       return 0; // the results could not be written, or whoever reads has seen enough: finish()
       // tells

@@ -24,6 +24,7 @@ final class Shell {
   private final boolean outTerminal;
   private final boolean inTerminal;
   private final Set<String> noted = new HashSet<>();
+  private boolean debug;
 
   Shell(InputStream in, OutputStream out, PrintStream err, boolean terminal) {
     this(in, out, err, terminal, false, false);
@@ -56,6 +57,17 @@ final class Shell {
         Boolean.getBoolean("coppice.terminal"),
         Boolean.getBoolean("coppice.terminal.out"),
         Boolean.getBoolean("coppice.terminal.in"));
+  }
+
+  void debug(boolean on) {
+    debug = on;
+  }
+
+  /** Prints the stack trace of an error, if the command has {@code --debug}. */
+  void trace(Exception error) {
+    if (debug) {
+      error.printStackTrace(err);
+    }
   }
 
   InputStream in() {

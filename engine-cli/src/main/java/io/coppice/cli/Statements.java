@@ -75,6 +75,11 @@ final class Statements {
    */
   record Done(boolean gaveRows, long rows) {}
 
+  /** Prints where an error came from, under {@code --debug}. */
+  void trace(Exception error) {
+    shell.trace(error);
+  }
+
   /** The same with progress told, as a shell does. */
   Statements watched() {
     return new Statements(shell, engine, session, format, time, true);
@@ -165,6 +170,7 @@ final class Statements {
   /** Tells an error as ClickHouse does; gives the exit status for it. */
   static int failed(Shell shell, EngineException e) {
     shell.flush();
+    shell.trace(e);
     shell.err().println(text(e));
     int status = e.code().number() & 0xFF;
     return status == 0 ? Main.WRONG : status;

@@ -77,6 +77,14 @@ class LocalCommandTest {
   }
 
   @Test
+  void debugShowsWhereAStatementFailed() {
+    Cli.Result result = local("", "--debug", "-q", "SELECT * FROM nosuch");
+
+    assertThat(result.status()).isEqualTo(60);
+    assertThat(result.err()).contains("\tat io.coppice.").endsWith(" (UNKNOWN_TABLE)\n");
+  }
+
+  @Test
   void statementsComeFromStdinAndFilesToo() throws Exception {
     Path script = directory.resolve("script.sql");
     Files.writeString(script, "SELECT 1;\nSELECT 'a;b'\n;\n");
