@@ -9,7 +9,7 @@ import java.nio.file.Path;
 public class LateFlights {
   public static void main(String[] arguments) throws Exception {
     record Late(String origin, long flights) {}
-    try (Engine engine = Engine.open(Path.of(arguments[0]))) { // a data directory, made if need be
+    try (Engine engine = Engine.open(Path.of(arguments[0]))) { // a new data directory
       Session session = new Session(engine);
       String columns = "(origin String, delay Int16)";
       session.update("CREATE TABLE f " + columns + " ENGINE = MergeTree ORDER BY origin");
