@@ -12,6 +12,7 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -28,14 +29,18 @@ class MovedPatchesTest {
   private Engine engine;
   private Session session;
 
-  @BeforeEach
-  void open() throws IOException {
+  private void openEngine() {
     engine =
         Engine.open(
             EngineConfig.at(directory.resolve("data"))
                 .withBackgroundThreads(0)
                 .withDurability(Durability.FAST));
     session = new Session(engine);
+  }
+
+  @BeforeEach
+  void open() throws IOException {
+    openEngine();
     run(
         "CREATE TABLE t (k Int32, v Int32, INDEX i v TYPE minmax, PROJECTION p (SELECT sum(v)))"
             + " ENGINE = MergeTree ORDER BY k SETTINGS enable_block_number_column = 1,"
@@ -124,29 +129,52 @@ class MovedPatchesTest {
     assertThat(texts("SELECT name FROM system.detached_parts")).containsExactly(patch);
   }
 
-  /** An update between writing the patches and the copy was neither copied nor kept. */
+  /** A replica gets patches from ClickHouse and cannot write them into its parts. */
   @Test
-  void aCopyHasEveryUpdateAndIsNeverRefusedForOne() throws IOException {
+  void aReplicaRefusesToCopyAPartWithoutItsPatches() throws IOException {
+    run("INSERT INTO t VALUES (1, 1)", "UPDATE t SET v = 100 WHERE k = 1");
+    engine.close();
+    Path definition = directory.resolve("data/metadata/default/t.sql");
+    Files.writeString(
+        definition,
+        Files.readString(definition).replace("= MergeTree", "= ReplicatedMergeTree('/t', 'r')"));
+    openEngine();
+
+    assertThatThrownBy(() -> run("ALTER TABLE e ATTACH PARTITION tuple() FROM t"))
+        .hasMessageContaining("APPLY PATCHES");
+    assertThat(rows("e")).isEmpty();
+  }
+
+  /** An update between writing the patches and moving the part stayed behind, and was lost. */
+  @Test
+  void noUpdateIsLostWhileItsPartMoves() throws IOException {
     run("INSERT INTO t VALUES (1, 0)");
-    int updates = 40;
-    CompletableFuture<Void> updating =
+    CompletableFuture<Void> moving =
         CompletableFuture.runAsync(
             () -> {
               Session other = new Session(engine);
               try {
-                for (int i = 0; i < updates; i++) {
-                  other.update("UPDATE t SET v = v + 1 WHERE k = 1");
+                for (int i = 0; i < 12; i++) {
+                  other.update("ALTER TABLE t MOVE PARTITION tuple() TO TABLE e");
+                  other.update("ALTER TABLE e MOVE PARTITION tuple() TO TABLE t");
                 }
               } catch (IOException e) {
                 throw new UncheckedIOException(e);
               }
             });
-    do {
-      int seen = session.query(int.class, "SELECT v FROM t").get(0);
-      run("ALTER TABLE e REPLACE PARTITION tuple() FROM t");
-      assertThat(session.query(int.class, "SELECT v FROM e").get(0)).isBetween(seen, updates);
-    } while (!updating.isDone());
-    updating.join();
-    assertThat(rows("t")).containsExactly("1:" + updates);
+    int seen = 0;
+    try {
+      while (!moving.isDone()) {
+        run("UPDATE t SET v = v + 1 WHERE k = 1");
+        // There is no row while the part is away.
+        for (int value : session.query(int.class, "SELECT v FROM t")) {
+          assertThat(value).isGreaterThanOrEqualTo(seen);
+          seen = value;
+        }
+      }
+    } finally {
+      moving.join();
+    }
+    assertThat(session.query(int.class, "SELECT v FROM t").get(0)).isGreaterThanOrEqualTo(seen);
   }
 }

@@ -75,6 +75,11 @@ final class ReplicatedPartitions {
   void drop(PartitionId partition, boolean detach, Awaited awaited) {
     if (detach) {
       requireMutated(partition, awaited);
+      Predicate<PartName> meant =
+          PartitionIds.meant(table.definition(), partition, table.allocator());
+      table.partSet().active().stream()
+          .filter(part -> meant.test(part.name()))
+          .forEach(new PartCopier(table)::requireNoPatches);
     }
     if (partition instanceof PartitionId.Part named) {
       protocol
