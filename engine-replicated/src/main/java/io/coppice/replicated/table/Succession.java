@@ -56,6 +56,9 @@ final class Succession implements Tenures {
   private volatile Optional<EngineException> failure = Optional.empty();
   private volatile Runnable stopServing = () -> {};
 
+  /** The thread that is making an attempt, if one is. */
+  private volatile Optional<Thread> attempting = Optional.empty();
+
   /** Confined to the duty. */
   private int failures;
 
@@ -131,6 +134,7 @@ final class Succession implements Tenures {
     }
     failure = Optional.empty();
     long attempt = begun.incrementAndGet();
+    attempting = Optional.of(Thread.currentThread());
     try {
       if (!closed) {
         begin(replica.ensemble().session());
@@ -157,6 +161,7 @@ final class Succession implements Tenures {
       failure = Optional.of(replica.typed(e));
       activating.wakeIn(BACKOFF.after(++failures));
     } finally {
+      attempting = Optional.empty();
       concluded = attempt;
       replica.progress().raise();
       replica.news().raise();
@@ -233,8 +238,14 @@ final class Succession implements Tenures {
     return wired.map(Wired::tenure).filter(Tenure::enter);
   }
 
-  /** Waits until it is active, or an attempt that began after this call has failed. */
+  /**
+   * Waits until it is active, or an attempt that began after this call has failed. The work of an
+   * attempt, such as a restore that rewrites parts, does not wait for itself.
+   */
   void awaitAttempt() {
+    if (attempting.equals(Optional.of(Thread.currentThread()))) {
+      return;
+    }
     long before = begun.get();
     activating.wake();
     replica.progress().await(LIMIT, () -> closed || now().isPresent() || concluded > before);

@@ -8,6 +8,7 @@ import io.coppice.coordination.sim.Fault;
 import io.coppice.fixtures.Sweep;
 import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -236,6 +237,23 @@ class RestoreStoriesTest extends TwoReplicas {
     b.sql("ALTER TABLE t RENAME COLUMN w TO z SETTINGS alter_sync = 2");
     endsWith(1);
     assertThat(a.sql("SELECT z FROM t")).containsExactly("1");
+  }
+
+  /** The restore waited two minutes for its own attempt to become active, for each such part. */
+  @Test
+  void aRestartedReplicaRestoresPartsThatAnAlterHasNotReached() {
+    create();
+    a.sql("INSERT INTO t VALUES (0, 1, 1), (1, 2, 2)");
+    world.settle();
+    world.everywhere("SYSTEM STOP MERGES");
+    a.sql("ALTER TABLE t MODIFY COLUMN v Int64 SETTINGS alter_sync = 0");
+    seconds(5);
+    world.loseZnodes();
+    a.start();
+    b.start();
+    a.sql(Duration.ofSeconds(30), RESTORE);
+    b.sql(Duration.ofSeconds(30), RESTORE);
+    endsWith(1, 2);
   }
 
   @Test
