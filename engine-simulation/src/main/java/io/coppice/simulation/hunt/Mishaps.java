@@ -166,6 +166,11 @@ final class Mishaps {
   void newcomer() {
     cast.pause(5);
     SimReplica newcomer = cast.machine("new");
+    // The definition that it copies may lag behind an ALTER.
+    ErrorCode[] outdated =
+        plot.has(Feature.PROJECTIONS)
+            ? new ErrorCode[] {ErrorCode.INCOMPATIBLE_COLUMNS, ErrorCode.METADATA_MISMATCH}
+            : new ErrorCode[] {ErrorCode.INCOMPATIBLE_COLUMNS};
     for (String table : plot.tables()) {
       insist(
           () -> {
@@ -178,7 +183,7 @@ final class Mishaps {
                             .create()
                             .text()
                             .replaceFirst("^\\w+ TABLE", "CREATE TABLE IF NOT EXISTS"),
-                        ErrorCode.INCOMPATIBLE_COLUMNS)
+                        outdated)
                     .isPresent();
           });
     }
