@@ -484,6 +484,24 @@ class HttpInterfaceTest {
   }
 
   @Test
+  void theConnectionOfARefusedFormServesTheNextRequest() throws IOException {
+    start("");
+    String field = "--B\r\nContent-Disposition: form-data; name=e\r\n\r\n";
+    String next = "GET /?query=SELECT+6*7 HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n";
+    for (String form : List.of(field + "x".repeat(1_100_000) + "\r\n--B--\r\n", field, "row")) {
+      String head =
+          "POST / HTTP/1.1\r\nHost: x\r\nContent-Type: multipart/form-data; boundary=B\r\n"
+              + "Content-Length: %d\r\n\r\n".formatted(form.length());
+      try (Socket socket = new Socket(client.address().getHost(), client.address().getPort())) {
+        socket.getOutputStream().write(bytes(head + form + next));
+        assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+            .contains("BAD_ARGUMENTS")
+            .endsWith("42\n");
+      }
+    }
+  }
+
+  @Test
   void aClientThatSendsAllBeforeItReadsGetsTheErrorOfItsFirstRow() throws IOException {
     start("");
     byte[] rows = bytes("too\tmany\n".repeat(4_000_000));

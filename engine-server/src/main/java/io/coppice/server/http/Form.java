@@ -16,6 +16,7 @@ import org.eclipse.jetty.http.MultiPartConfig;
 import org.eclipse.jetty.http.MultiPartFormData;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.util.Attributes;
 
 /** A body of {@code multipart/form-data}, whose fields count as those of the URL. Stateless. */
 final class Form {
@@ -42,13 +43,14 @@ final class Form {
    *     BAD_ARGUMENTS
    */
   static Map<String, String> fields(Request request) throws IOException {
-    // Jetty's parser would fail the request with the form, and nobody could read the rest.
+    // Jetty's parser gets neither the request's content nor its attributes. After a bad form, it
+    // would fail the former, and a failure kept in the latter closes the connection unannounced.
     byte[] body = Content.Source.asInputStream(request).readNBytes(MOST_BYTES + 1);
     Map<String, String> fields = new LinkedHashMap<>();
     try (MultiPartFormData.Parts parts =
         MultiPartFormData.getParts(
             Content.Source.from(ByteBuffer.wrap(body)),
-            request,
+            new Attributes.Mapped(),
             request.getHeaders().get(HttpHeader.CONTENT_TYPE),
             IN_MEMORY)) {
       for (MultiPart.Part part : parts) {
