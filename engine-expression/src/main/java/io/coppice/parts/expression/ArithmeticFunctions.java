@@ -217,7 +217,10 @@ final class ArithmeticFunctions {
           Values.Longs right = (Values.Longs) args[1];
           int count = Families.rows(args, rows);
           long[] out =
-              PlainLoops.longs(operation, left, right, count, Types.signed(a) || Types.signed(b));
+              ConstantDivision.applies(operation, left, right, a, b)
+                  ? ConstantDivision.of(
+                      operation, left.values, count, right.values[0], Types.signed(a))
+                  : PlainLoops.longs(operation, left, right, count);
           if (out == null) {
             out = new long[count];
             longs(operation, left, right, out, a, b);

@@ -162,7 +162,7 @@ final class DecimalArithmetic {
       int bits = product ? leftBits + rightBits : Math.max(leftBits, rightBits) + 1;
       if (bits < (ints ? Integer.SIZE : Long.SIZE) - 1) { // nothing can overflow
         long[] exact =
-            PlainLoops.longs(operation, times(left, ofLeft), times(right, ofRight), count, true);
+            PlainLoops.longs(operation, times(left, ofLeft), times(right, ofRight), count);
         return new Values.Longs(exact, Families.allConstant(args), null);
       }
       long[] out = new long[count];
@@ -207,8 +207,7 @@ final class DecimalArithmetic {
       return values;
     }
     long[] scaled =
-        PlainLoops.longs(
-            Operation.MULTIPLY, values, Values.Longs.constant(factor), values.size(), true);
+        PlainLoops.longs(Operation.MULTIPLY, values, Values.Longs.constant(factor), values.size());
     return new Values.Longs(scaled, values.constant(), null);
   }
 

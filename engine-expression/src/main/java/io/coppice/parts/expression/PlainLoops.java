@@ -10,15 +10,11 @@ import java.util.Arrays;
 final class PlainLoops {
   private PlainLoops() {}
 
-  /** A sum, difference or product, or an unsigned division by a constant; null for all else. */
-  static long[] longs(
-      Operation operation, Values.Longs left, Values.Longs right, int count, boolean signed) {
-    boolean sumLike =
-        operation == Operation.PLUS
-            || operation == Operation.MINUS
-            || operation == Operation.MULTIPLY;
-    boolean divides = operation.intDiv() || operation.modulo();
-    if (!sumLike && !(divides && !signed && right.constant() && right.values[0] > 0)) {
+  /** A sum, difference or product; null for all else. */
+  static long[] longs(Operation operation, Values.Longs left, Values.Longs right, int count) {
+    if (operation != Operation.PLUS
+        && operation != Operation.MINUS
+        && operation != Operation.MULTIPLY) {
       return null;
     }
     long[] out = Arrays.copyOf(left.values, count); // a copy is not filled with zeros first
@@ -39,25 +35,10 @@ final class PlainLoops {
       for (int i = 0; i < out.length; i++) {
         out[i] += added;
       }
-    } else if (operation == Operation.MULTIPLY) {
+    } else {
       for (int i = 0; i < out.length; i++) {
         out[i] *= y;
       }
-    } else {
-      divide(out, y, operation.modulo());
-    }
-  }
-
-  /** Unsigned division by a multiplication with the reciprocal, which falls short by at most 1. */
-  private static void divide(long[] out, long divisor, boolean remainder) {
-    long reciprocal = Long.divideUnsigned(-1L, divisor);
-    for (int i = 0; i < out.length; i++) {
-      long x = out[i];
-      long quotient =
-          Math.multiplyHigh(x, reciprocal) + ((x >> 63) & reciprocal) + ((reciprocal >> 63) & x);
-      long over = x - quotient * divisor - divisor;
-      long right = over >> 63;
-      out[i] = remainder ? over + (right & divisor) : quotient + 1 + right;
     }
   }
 
