@@ -178,6 +178,11 @@ public final class ValueComparator {
         return Long.compareUnsigned(Long.reverseBytes(u), Long.reverseBytes(v));
       }
     }
+    if (common >= 8) { // the last word overlaps bytes that are equal
+      long u = Long.reverseBytes(Memory.getLong(p + common - 8));
+      long v = Long.reverseBytes(Memory.getLong(q + common - 8));
+      return u == v ? Integer.compare(n, m) : Long.compareUnsigned(u, v);
+    }
     for (; i < common; i++) {
       int c = Integer.compare(Memory.getByte(p + i) & 0xFF, Memory.getByte(q + i) & 0xFF);
       if (c != 0) {

@@ -18,6 +18,8 @@ import java.util.Arrays;
  * <p>Immutable; any thread may use it.
  */
 public final class Regex {
+  private static final int SAMPLE = 32;
+
   private final String text;
   private final boolean bytewise;
   private final Pattern pattern;
@@ -97,8 +99,10 @@ public final class Regex {
   /** Finds matches in one text after another. Positions count characters. For one thread. */
   final class Search {
     private final Backtracking.Text counted = new Backtracking.Text();
+
+    /** Sees each new text without a reset, because {@code find(int)} resets it. */
     private final java.util.regex.Matcher quick =
-        simple == null ? null : simple.pattern.matcher("");
+        simple == null ? null : simple.pattern.matcher(counted);
 
     /** RE2/J's matcher of the text, or null while the JDK's is used. */
     private Matcher linear;
@@ -109,15 +113,21 @@ public final class Regex {
     /** Whether each character is one byte. */
     private boolean narrow;
 
+    /** How many texts in a row were not ruled out by the required bytes. */
+    private int passed;
+
     boolean isFoundIn(byte[] value, int from, int to) {
       return plain ? hasRequired(value, from, to) : begin(value, from, to) && find(0);
     }
 
     /** Goes to another text; false if it cannot have a match. */
     boolean begin(byte[] value, int from, int to) {
-      if (!hasRequired(value, from, to)) {
+      // While the required bytes rule out nothing, they are only sampled.
+      if ((passed < SAMPLE || passed % SAMPLE == 0) && !hasRequired(value, from, to)) {
+        passed = 0;
         return false;
       }
+      passed++;
       bytes = value;
       first = from;
       linear = null;
@@ -129,8 +139,6 @@ public final class Regex {
       }
       if (linear == null && quick == null) {
         linear = pattern.matcher(counted.toString());
-      } else if (linear == null) {
-        quick.reset(counted);
       }
       return true;
     }
