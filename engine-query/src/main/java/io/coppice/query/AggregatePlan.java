@@ -22,6 +22,7 @@ import io.coppice.query.exec.GroupStates;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.exec.RunStates;
+import io.coppice.query.plan.ReadOrder;
 import io.coppice.query.plan.Source;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -217,6 +218,17 @@ final class AggregatePlan {
             : GroupRows.ofRows(source.open(columns(), where), compiledKeys, aggregates, resources);
     Rows rows = new GroupRows(all, keyColumns, aggregates);
     return counted > 0 ? new AddedCounts(rows, counted) : rows;
+  }
+
+  /** The groups of a table's rows, which are read in the order of some of the keys. */
+  Rows openInOrder(Source source, Optional<Expression> where, ReadOrder order) throws IOException {
+    List<String> read = columns();
+    GroupResources resources = context.groupResources();
+    Rows rows = source.openOrdered(read, where, order);
+    return new GroupRows(
+        GroupRows.ofSortedRows(rows, order.keysAmong(read), compiledKeys, aggregates, resources),
+        keyColumns,
+        aggregates);
   }
 
   /** The one group of rows of which only the number is asked. */

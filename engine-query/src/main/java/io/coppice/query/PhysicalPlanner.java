@@ -207,7 +207,7 @@ final class PhysicalPlanner {
         && sets.kind() == Select.Subtotals.Kind.GROUPING_SETS) {
       return over(piped(node), groups -> new FallbackRows(groups, ofNoRows(node, sets)));
     }
-    if (PipelinePlanner.ends(node.input())) {
+    if (PipelinePlanner.ends(node.input()) || node.order().isPresent()) {
       return piped(node);
     }
     if (!(node.input() instanceof PlanNode.Read read)) {
@@ -228,6 +228,10 @@ final class PhysicalPlanner {
   }
 
   private Rows piped(PlanNode.Aggregate node) throws IOException {
+    if (node.input() instanceof PlanNode.Read read && read.order().isPresent()) {
+      return compiled(node, read.source().types())
+          .openInOrder(read.source(), read.condition(), read.order().get());
+    }
     AggregatePlan groups = compiled(node, node.input().types());
     try (Pipeline input = pipelines.of(node.input())) {
       return groups.open(input, Optional.empty());

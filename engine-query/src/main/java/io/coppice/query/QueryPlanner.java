@@ -139,7 +139,8 @@ final class QueryPlanner {
   private Rows open(Analyzer analyzer) throws IOException {
     Analysis analysis = new Analysis(false);
     try {
-      PlanNode plan = Optimizer.optimize(analyzer.analyze(analysis), context::compiler);
+      PlanNode plan =
+          Optimizer.optimize(analyzer.analyze(analysis), context.settings(), context::compiler);
       return new HoldingRows(new PhysicalPlanner(context).open(plan), analysis);
     } catch (IOException | RuntimeException | Error e) {
       analysis.close();
@@ -149,7 +150,7 @@ final class QueryPlanner {
 
   /** The plan that {@link #plan} would run. Subqueries in expressions are run. */
   PlanNode optimized(Query.Body body, Analysis analysis) throws IOException {
-    return Optimizer.optimize(analyze(body, analysis), context::compiler);
+    return Optimizer.optimize(analyze(body, analysis), context.settings(), context::compiler);
   }
 
   private PlanNode analyze(Query.Body body, Analysis analysis) throws IOException {

@@ -200,7 +200,10 @@ final class SelectExplanation {
       PlanStep step =
           read.orElseThrow()
               .step(indexes, byPartition(), piped() ? from.names().size() : itemCount);
-      return from.order().map(order -> sorting(order, step)).orElse(step);
+      return from.order()
+          .filter(order -> find(PlanNode.Aggregate.class).isEmpty())
+          .map(order -> sorting(order, step))
+          .orElse(step);
     }
     List<PlanStep> steps = inputs.stream().map(one -> one.step(indexes)).toList();
     if (input instanceof PlanNode.Join join) {
@@ -286,14 +289,16 @@ final class SelectExplanation {
     return PlanStep.over(input, early ? "Limit (preliminary LIMIT)" : "Limit", count, offset);
   }
 
+  private List<String> elements(ReadOrder order) {
+    return order.keys().stream()
+        .map(
+            key ->
+                text(order.expressions().get(key.column())) + (key.descending() ? " DESC" : " ASC"))
+        .toList();
+  }
+
   private PlanStep sorting(ReadOrder order, PlanStep input) {
-    List<String> elements =
-        order.keys().stream()
-            .map(
-                key ->
-                    text(order.expressions().get(key.column()))
-                        + (key.descending() ? " DESC" : " ASC"))
-            .toList();
+    List<String> elements = elements(order);
     List<String> details = new ArrayList<>();
     if (order.keyOrder().isPresent()) {
       List<String> prefix = elements.subList(0, order.keyOrder().get().elements());
@@ -354,6 +359,7 @@ final class SelectExplanation {
         return new PlanStep("AggregatingProjection", List.of(), List.of(rows, input));
       }
     }
+    groups.order().ifPresent(order -> details.add("Order: " + String.join(", ", elements(order))));
     details.add("Skip merging: " + (input.equals(rows) && byPartition() ? 1 : 0));
     return new PlanStep("Aggregating", details, List.of(input));
   }

@@ -42,7 +42,6 @@ import io.coppice.query.plan.Source;
 import io.coppice.query.settings.ReplicationSettings;
 import io.coppice.query.settings.Settings;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -175,10 +174,7 @@ final class TableSource implements Source {
     if (order.keyOrder().isEmpty()) {
       return top(names, filter, order);
     }
-    List<SortKey> keys = new ArrayList<>();
-    for (SortKey key : order.keys()) {
-      keys.add(key.at(names.indexOf(((Identifier) order.expressions().get(key.column())).name())));
-    }
+    List<SortKey> keys = order.keysAmong(names);
     Optional<Rows> merged =
         mergeParts(names, filter, order.keyOrder().orElseThrow(), keys, order.limit());
     return merged.isPresent() ? merged.get() : sorted(names, filter, keys, order.limit());

@@ -60,7 +60,8 @@ final class ViewSource extends DeclaredSource {
       plan = pruned(plan, needed.stream().map(names::indexOf).toList()).orElse(plan);
       rows =
           new HoldingRows(
-              new PhysicalPlanner(context).open(Optimizer.optimize(plan, context::compiler)),
+              new PhysicalPlanner(context)
+                  .open(Optimizer.optimize(plan, context.settings(), context::compiler)),
               analysis);
     } catch (IOException | RuntimeException | Error e) {
       analysis.close();

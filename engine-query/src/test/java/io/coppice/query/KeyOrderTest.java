@@ -1,6 +1,7 @@
 package io.coppice.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.engine.Engine;
@@ -11,7 +12,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** ORDER BY that begins as the sorting key: rows as of sorting them all, of which few are read. */
+/** ORDER BY and GROUP BY that begin as the sorting key: the same answers from fewer rows. */
 class KeyOrderTest {
   private static final List<String> KEYS =
       List.of("a, s, v", "a DESC, s", "s, a DESC", "v", "n, a", "f, s", "s DESC, v DESC");
@@ -41,6 +42,8 @@ class KeyOrderTest {
           "a, s, v, n, f");
   private static final List<String> TAILS =
       List.of("", " LIMIT 7", " LIMIT 5 OFFSET 40", " LIMIT 3 WITH TIES", " LIMIT 2 BY s");
+
+  private static final String IN_ORDER = " SETTINGS optimize_aggregation_in_order = 1";
 
   private static Engine engine(int threads) throws IOException {
     return Engine.open(
@@ -88,6 +91,86 @@ class KeyOrderTest {
         }
         assertThat(engine.allocator().getAllocatedMemory()).isZero();
       }
+    }
+  }
+
+  @Test
+  void groupsInKeyOrderAreThoseOfTheHashTable() throws IOException {
+    long seed = Long.getLong("coppice.seed", 20261227L);
+    System.out.println("seed: -Dcoppice.seed=" + seed);
+    Random random = new Random(seed);
+    int inOrder = 0;
+    for (String key :
+        List.of("a, s, v", "a DESC, s", "s, a DESC", "n, a", "f, s", "c, v", "a % 3, s")) {
+      try (Engine engine = engine(1 + random.nextInt(3))) {
+        Session session = new Session(engine);
+        session
+            .execute(
+                "CREATE TABLE t (a Int32, s String, v UInt64, n Nullable(Int8), f Float64, c LowCardinality(String)) ENGINE = MergeTree ORDER BY (%s) SETTINGS allow_nullable_key = 1"
+                    .formatted(key))
+            .close();
+        for (int part = 0; part < 3; part++) {
+          session
+              .execute(
+                  ("INSERT INTO t SELECT number * %1$d %% 17, toString(number * %1$d %% 53), number * %1$d %% 201,"
+                          + " if(number %% 4 = 0, NULL, number %% 7), [nan, -0., 0., 1.5][number %% 4 + 1],"
+                          + " toString(number %% 11) FROM numbers(%2$d)")
+                      .formatted(1 + random.nextInt(5000), 1 + random.nextInt(25_000)))
+              .close();
+        }
+        for (String keys : List.of("a", "s", "s, a", "v, a", "n", "f, s", "c", "s WITH TOTALS")) {
+          String where =
+              List.of("", "WHERE a = 3", "WHERE v > 50", "WHERE v > 999").get(random.nextInt(4));
+          String sql =
+              "SELECT toString((%1$s)) AS k, count(), sum(length(s)), uniqExact(v), max(c) FROM t %2$s GROUP BY %3$s ORDER BY k"
+                  .formatted(keys.replace(" WITH TOTALS", ""), where, keys);
+          assertThat(Texts.tsv(session, engine.allocator(), sql + IN_ORDER))
+              .as("key %s: %s", key, sql)
+              .isEqualTo(Texts.tsv(session, engine.allocator(), sql));
+          String plan = Texts.tsv(session, engine.allocator(), "EXPLAIN " + sql + IN_ORDER);
+          inOrder += plan.contains("Order: ") ? 1 : 0;
+        }
+        assertThat(engine.allocator().getAllocatedMemory()).isZero();
+      }
+    }
+    assertThat(inOrder).isGreaterThanOrEqualTo(12);
+  }
+
+  @Test
+  void groupsInKeyOrderNeedLittleMemoryAndALimitEndsTheRead() throws IOException {
+    try (Engine engine = engine(2)) {
+      Session session = new Session(engine);
+      session
+          .execute("CREATE TABLE t (a UInt8, k UInt64) ENGINE = MergeTree ORDER BY (a, k)")
+          .close();
+      session
+          .execute("INSERT INTO t SELECT number % 2, intDiv(number, 4) FROM numbers(1000000)")
+          .close();
+      String groups = "SELECT count(), sum(c) FROM (SELECT count() AS c FROM t GROUP BY %s)";
+      String small = ", max_memory_usage = 8000000, max_bytes_ratio_before_external_group_by = 0";
+      assertThat(
+              Texts.tsv(session, engine.allocator(), groups.formatted("a, k") + IN_ORDER + small))
+          .isEqualTo("500000\t1000000");
+      assertThatThrownBy(
+              () ->
+                  Texts.tsv(
+                      session,
+                      engine.allocator(),
+                      groups.formatted("a, k") + " SETTINGS max_threads = 1" + small))
+          .hasMessageContaining("memory");
+      // One value of the sorted key has so many groups that they spill.
+      assertThat(
+              Texts.tsv(
+                  session,
+                  engine.allocator(),
+                  groups.formatted("a, k + 1")
+                      + IN_ORDER
+                      + ", max_bytes_before_external_group_by = 1000000"))
+          .isEqualTo("500000\t1000000");
+      String first = "SELECT k, count(), sum(throwIf(k > 200000)) FROM t GROUP BY a, k LIMIT 2";
+      assertThat(Texts.tsv(session, engine.allocator(), first + IN_ORDER))
+          .isEqualTo("0\t2\t0\n1\t2\t0");
+      assertThat(engine.allocator().getAllocatedMemory()).isZero();
     }
   }
 

@@ -74,6 +74,16 @@ public final class GroupRows implements Rows {
     return ofRows(rows, keys, aggregates, GroupResources.inMemory(read, allocator));
   }
 
+  /** The states of rows that are sorted by some of the keys; the rows are taken over. */
+  public static States ofSortedRows(
+      Rows rows,
+      List<SortKey> order,
+      List<TypedExpression> keys,
+      List<Aggregate> aggregates,
+      GroupResources resources) {
+    return new SortedStates(rows, order, new Grouping(keys, aggregates), resources);
+  }
+
   @Override
   public List<OutputColumn> columns() {
     return columns;

@@ -1,7 +1,9 @@
 package io.coppice.query.plan;
 
+import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.query.settings.Settings;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -14,9 +16,12 @@ public final class Optimizer {
    * The plan that runs.
    *
    * @param compilers gives the statement's compiler for columns
+   * @param settings of the statement
    */
   public static PlanNode optimize(
-      PlanNode analyzed, Function<Map<String, DataType>, ExpressionCompiler> compilers) {
+      PlanNode analyzed,
+      Map<String, Literal> settings,
+      Function<Map<String, DataType>, ExpressionCompiler> compilers) {
     List<Rule> rules =
         List.of(
             new FilterPushdown(),
@@ -24,6 +29,9 @@ public final class Optimizer {
             new UseProjections(),
             new SortLimit(),
             new ReadInKeyOrder(compilers),
+            Settings.flag(settings, "optimize_aggregation_in_order")
+                ? new AggregateInKeyOrder(compilers)
+                : node -> node,
             new ReadTopRows(),
             new LimitPushdown(),
             new ReadSizes(),

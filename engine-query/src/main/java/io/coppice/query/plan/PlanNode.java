@@ -180,6 +180,11 @@ public sealed interface PlanNode {
                               .noneMatch(argument -> compiler.typeOf(argument).nullable()));
     }
 
+    /** The order of some of the keys, if the table is read in it. */
+    public Optional<ReadOrder> order() {
+      return input instanceof Read read ? read.order() : Optional.empty();
+    }
+
     Aggregate by(Method other) {
       return new Aggregate(input, keys, calls, columns, other);
     }

@@ -1,6 +1,7 @@
 package io.coppice.query.plan;
 
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.query.exec.KeyOrder;
 import io.coppice.query.exec.SortKey;
 import java.util.ArrayList;
@@ -33,6 +34,13 @@ public record ReadOrder(
       expressions.add(project.items().get(key.column()).expression());
     }
     return new ReadOrder(expressions, keys, sort.limit(), Optional.empty());
+  }
+
+  /** The keys of an order by columns, numbered by their places among these names. */
+  public List<SortKey> keysAmong(List<String> names) {
+    return keys.stream()
+        .map(key -> key.at(names.indexOf(((Identifier) expressions.get(key.column())).name())))
+        .toList();
   }
 
   ReadOrder by(KeyOrder order) {
