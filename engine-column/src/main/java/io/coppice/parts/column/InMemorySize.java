@@ -10,6 +10,7 @@ import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import java.util.List;
 import java.util.Map;
+import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.complex.ListVector;
 
@@ -135,7 +136,10 @@ public final class InMemorySize {
     boolean floating = inner.storage() instanceof PlainType p && p.floating();
     KeyTable keys = new KeyTable();
     RecentKeys recent = new RecentKeys();
-    long end = Vectors.data(vector) + vector.getDataBuffer().capacity();
+    long data = Vectors.data(vector);
+    long end = data + vector.getDataBuffer().capacity();
+    long offsets = fixed == 0 ? Vectors.offsets(vector) : 0;
+    int stride = vector instanceof BaseFixedWidthVector f ? f.getTypeWidth() : 0;
     boolean nulls = vector.getField().isNullable() && vector.getNullCount() > 0;
     for (int row = from; row < to; row++) {
       if (nulls && vector.isNull(row)) {
@@ -144,13 +148,12 @@ public final class InMemorySize {
       long at;
       int size;
       if (fixed == 0) {
-        long offsets = Vectors.offsets(vector) + row * 4L;
-        at = Vectors.data(vector) + Memory.getInt(offsets);
-        size = Memory.getInt(offsets + 4) - Memory.getInt(offsets);
-      } else if (vector instanceof org.apache.arrow.vector.BaseFixedWidthVector f
-          && f.getTypeWidth() > 0) {
-        at = Vectors.data(vector) + (long) row * f.getTypeWidth();
-        size = Math.min(fixed, f.getTypeWidth());
+        int begin = Memory.getInt(offsets + row * 4L);
+        at = data + begin;
+        size = Memory.getInt(offsets + row * 4L + 4) - begin;
+      } else if (stride > 0) {
+        at = data + (long) row * stride;
+        size = Math.min(fixed, stride);
       } else {
         return new Dictionary(2, 1);
       }

@@ -42,10 +42,9 @@ final class RecentKeys {
   /** The number of a packed key, or -1. */
   int find(long packed) {
     int slot = slot(packed);
-    if (keys[slot] == packed) {
-      return numbers[slot];
-    }
-    return keys[slot + 1] == packed ? numbers[slot + 1] : -1;
+    long difference = keys[slot] ^ packed;
+    slot += (int) ((difference | -difference) >>> 63); // a branch would be mispredicted
+    return keys[slot] == packed ? numbers[slot] : -1;
   }
 
   /** Remembers the number of a packed key that is not 0. */

@@ -1,10 +1,13 @@
 package io.coppice.parts.write;
 
+import io.coppice.base.bytes.Memory;
 import io.coppice.parts.column.KeyTable;
 import io.coppice.parts.column.RowBytes;
+import io.coppice.parts.column.Vectors;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.FieldVector;
 
 /**
@@ -49,7 +52,14 @@ final class PartitionSplitter {
   private static int number(List<FieldVector> key, int rows, int[] partitionOf) {
     KeyTable table = new KeyTable();
     RowBytes bytes = new RowBytes();
+    boolean[] changes = new boolean[rows];
+    changes[0] = true;
+    key.forEach(vector -> markChanges(vector, changes));
     for (int row = 0; row < rows; row++) {
+      if (!changes[row]) {
+        partitionOf[row] = partitionOf[row - 1];
+        continue;
+      }
       bytes.clear();
       bytes.put(key, row);
       long hash = KeyTable.hash(bytes.address(), bytes.sizeBytes());
@@ -57,5 +67,21 @@ final class PartitionSplitter {
       partitionOf[row] = found >= 0 ? found : table.add(bytes.address(), bytes.sizeBytes(), hash);
     }
     return table.count();
+  }
+
+  /** Marks the rows that may differ from the one before. Rows often come in runs of a partition. */
+  private static void markChanges(FieldVector vector, boolean[] changes) {
+    int width = vector instanceof BaseFixedWidthVector fixed ? fixed.getTypeWidth() : 0;
+    if ((width != 4 && width != 8) || vector.getField().isNullable()) {
+      Arrays.fill(changes, true);
+      return;
+    }
+    long data = Vectors.data(vector);
+    for (int half = 0; half < width; half += 4) {
+      for (int row = 1; row < changes.length; row++) {
+        long at = data + (long) row * width + half;
+        changes[row] |= Memory.getInt(at) != Memory.getInt(at - width);
+      }
+    }
   }
 }

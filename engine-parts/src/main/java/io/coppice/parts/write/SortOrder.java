@@ -13,7 +13,7 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.ValueComparator;
 import io.coppice.parts.column.Vectors;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import org.apache.arrow.vector.BaseFixedWidthVector;
@@ -58,8 +58,7 @@ public final class SortOrder {
   private final List<Level> levels;
   private final int rows;
   private int[] spareRows = new int[0];
-  private long[] spareKeys = new long[0];
-  private long[] sortKeys = new long[0];
+  private final RadixSort radix = new RadixSort();
 
   private SortOrder(List<Level> levels, int rows) {
     this.levels = levels;
@@ -139,10 +138,18 @@ public final class SortOrder {
     }
     Level level = levels.get(depth);
     if (level instanceof Longs longs && to - from >= RADIX_FROM) {
-      radix(order, from, to, longs.values());
-    } else {
-      merge(order, from, to, level);
+      radix.sort(order, from, to, longs.values());
+      if (depth + 1 < levels.size()) {
+        BitSet ties = radix.ties();
+        for (int first = ties.nextSetBit(0); first >= 0; ) {
+          int last = ties.nextClearBit(first);
+          sort(order, from + first, from + last + 1, depth + 1);
+          first = ties.nextSetBit(last);
+        }
+      }
+      return;
     }
+    merge(order, from, to, level);
     if (depth + 1 == levels.size()) {
       return;
     }
@@ -153,52 +160,6 @@ public final class SortOrder {
         start = i;
       }
     }
-  }
-
-  private void radix(int[] order, int from, int to, long[] values) {
-    int n = to - from;
-    if (sortKeys.length < n) {
-      sortKeys = new long[n];
-      spareKeys = new long[n];
-    }
-    long or = 0;
-    long and = -1;
-    for (int i = 0; i < n; i++) {
-      long key = values[order[from + i]] ^ Long.MIN_VALUE;
-      sortKeys[i] = key;
-      or |= key;
-      and &= key;
-    }
-    long differs = or ^ and;
-    long[] keys = sortKeys;
-    long[] otherKeys = spareKeys;
-    int[] rowsNow = Arrays.copyOfRange(order, from, to);
-    int[] otherRows = new int[n];
-    int[] counts = new int[257];
-    for (int shift = 0; shift < 64; shift += 8) {
-      if ((differs >>> shift & 0xFF) == 0) {
-        continue;
-      }
-      Arrays.fill(counts, 0);
-      for (int i = 0; i < n; i++) {
-        counts[(int) (keys[i] >>> shift & 0xFF) + 1]++;
-      }
-      for (int i = 0; i < 256; i++) {
-        counts[i + 1] += counts[i];
-      }
-      for (int i = 0; i < n; i++) {
-        int place = counts[(int) (keys[i] >>> shift & 0xFF)]++;
-        otherKeys[place] = keys[i];
-        otherRows[place] = rowsNow[i];
-      }
-      long[] swapKeys = keys;
-      keys = otherKeys;
-      otherKeys = swapKeys;
-      int[] swapRows = rowsNow;
-      rowsNow = otherRows;
-      otherRows = swapRows;
-    }
-    System.arraycopy(rowsNow, 0, order, from, n);
   }
 
   private void merge(int[] order, int from, int to, Level level) {
@@ -364,6 +325,7 @@ public final class SortOrder {
   static long[] prefixes(FieldVector vector, int rows, boolean whole) {
     long[] prefixes = new long[rows];
     boolean nulls = vector.getField().isNullable() && vector.getNullCount() > 0;
+    long end = Vectors.data(vector) + vector.getDataBuffer().capacity();
     for (int row = 0; row < rows; row++) {
       if (nulls && vector.isNull(row)) {
         prefixes[row] = Long.MIN_VALUE;
@@ -374,6 +336,8 @@ public final class SortOrder {
       long prefix = 0;
       if (size >= 8) {
         prefix = Long.reverseBytes(Memory.getLong(at));
+      } else if (at + 8 <= end) {
+        prefix = Long.reverseBytes(Memory.getLong(at) & ((1L << (8 * size)) - 1));
       } else {
         for (int i = 0; i < size; i++) {
           prefix |= (Memory.getByte(at + i) & 0xFFL) << 56 - 8 * i;
