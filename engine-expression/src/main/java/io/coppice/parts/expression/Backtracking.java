@@ -1,15 +1,15 @@
 package io.coppice.parts.expression;
 
-import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 
 /**
- * Runs simple regular expressions on the JDK's backtracking engine, which is several times faster
- * than RE2/J. It takes only syntax that means the same in both. A search may read each character a
- * fixed number of times, so its time stays linear; after that the caller uses RE2/J.
+ * Runs simple regular expressions by backtracking, which is several times faster than RE2/J: on
+ * {@link AsciiPattern} for ASCII, and on the JDK's engine for other text. It takes only syntax that
+ * means the same in all three. A search may read each character a fixed number of times, so its
+ * time stays linear; after that the caller uses RE2/J.
  */
 final class Backtracking {
   private static final int READS_PER_CHAR = 24;
@@ -18,8 +18,12 @@ final class Backtracking {
   private static final int MOST_PATHS = 256;
 
   private static final int MOST_LENGTH = 400;
+
+  /** RE2 takes braces for text if a count in them has a leading zero. */
+  private static final String COUNT = "(?:0|[1-9]\\d{0,2})";
+
   private static final Pattern REPEAT =
-      Pattern.compile("(?:[*+?]|\\{\\d{1,3}(?:,\\d{0,3})?\\})\\??");
+      Pattern.compile("(?:[*+?]|\\{" + COUNT + "(?:," + COUNT + "?)?\\})\\??");
   private static final Pattern CLASS =
       Pattern.compile("\\[\\^?(?:\\\\[dw]|(?:[\\w]-[\\w]|[^\\\\\\[\\]&^-]|\\\\\\p{Punct}))+-?\\]");
   private static final Pattern ATOM =
@@ -27,7 +31,7 @@ final class Backtracking {
 
   /** The search has used up its reads. */
   static final class TooSlow extends RuntimeException {
-    private TooSlow() {
+    TooSlow() {
       super(null, null, false, false);
     }
   }
@@ -35,10 +39,13 @@ final class Backtracking {
   /** The JDK's pattern. */
   final Pattern pattern;
 
+  final AsciiPattern ascii;
+
   /** Whether each match goes on to the end of the text: the pattern lacks the final {@code .*}. */
   final boolean toTheEnd;
 
-  private Backtracking(Pattern pattern, boolean toTheEnd) {
+  private Backtracking(Pattern pattern, AsciiPattern ascii, boolean toTheEnd) {
+    this.ascii = ascii;
     this.pattern = pattern;
     this.toTheEnd = toTheEnd;
   }
@@ -49,7 +56,16 @@ final class Backtracking {
         || source.chars().anyMatch(c -> Character.isSurrogate((char) c))) {
       return Optional.empty();
     }
+    try {
+      return translate(source);
+    } catch (PatternSyntaxException e) {
+      return Optional.empty();
+    }
+  }
+
+  private static Optional<Backtracking> translate(String source) {
     StringBuilder out = new StringBuilder();
+    AsciiPattern.Builder ascii = new AsciiPattern.Builder();
     long paths = 1;
     boolean toTheEnd = false;
     for (int at = 0; at < source.length(); ) {
@@ -62,20 +78,29 @@ final class Backtracking {
       int end = at + 1;
       if (source.startsWith("(?:", at)) {
         end = at + 3;
+        ascii.open(false);
+      } else if (c == '(') {
+        ascii.open(true);
       } else if (c == '|') {
+        ascii.or();
         paths *= 2;
       } else if (c == ')') {
         // The engines capture differently in a repeated group, so a group may only be optional.
-        if (source.startsWith("?", end)) {
+        boolean optional = source.startsWith("?", end);
+        if (optional) {
           end++;
           paths *= 2;
         }
-      } else if (c != '(' && c != '^' && c != '$') {
-        end = after(c == '[' ? CLASS : ATOM, source, at);
-        if (end == at) {
+        ascii.close(optional);
+      } else if (c == '^' || c == '$') {
+        ascii.anchor(c == '^');
+      } else {
+        int atomEnd = after(c == '[' ? CLASS : ATOM, source, at);
+        if (atomEnd == at) {
           return Optional.empty();
         }
-        end = after(REPEAT, source, end);
+        end = after(REPEAT, source, atomEnd);
+        ascii.atom(source.substring(at, atomEnd), source.substring(atomEnd, end));
       }
       if (paths > MOST_PATHS) {
         return Optional.empty();
@@ -83,12 +108,13 @@ final class Backtracking {
       out.append(c == '$' ? "\\z" : source.substring(at, end));
       at = end;
     }
-    try {
-      return Optional.of(
-          new Backtracking(Pattern.compile(out.toString(), Pattern.DOTALL), toTheEnd));
-    } catch (PatternSyntaxException e) {
-      return Optional.empty();
-    }
+    return Optional.of(
+        new Backtracking(Pattern.compile(out.toString(), Pattern.DOTALL), ascii.build(), toTheEnd));
+  }
+
+  /** How many reads the searches in a text of this length may take. */
+  static long reads(int length) {
+    return (length + 8L) * READS_PER_CHAR;
   }
 
   private static int after(Pattern token, String source, int at) {
@@ -96,29 +122,14 @@ final class Backtracking {
     return matcher.lookingAt() ? matcher.end() : at;
   }
 
-  /** A text that counts its reads: ASCII where it lies, or a decoded string. For one thread. */
+  /** A text that counts its reads. For one thread. */
   static final class Text implements CharSequence {
-    private byte[] ascii;
-    private int first;
-    private String decoded;
-    private int length;
+    private String text = "";
     private long readsLeft;
 
-    void set(byte[] bytes, int from, int to) {
-      ascii = bytes;
-      first = from;
-      decoded = null;
-      begin(to - from);
-    }
-
-    void set(String text) {
-      decoded = text;
-      begin(text.length());
-    }
-
-    private void begin(int size) {
-      length = size;
-      readsLeft = (size + 8L) * READS_PER_CHAR;
+    void set(String other) {
+      text = other;
+      readsLeft = reads(other.length());
     }
 
     @Override
@@ -126,24 +137,22 @@ final class Backtracking {
       if (--readsLeft < 0) {
         throw new TooSlow();
       }
-      return decoded == null ? (char) ascii[first + index] : decoded.charAt(index);
+      return text.charAt(index);
     }
 
     @Override
     public int length() {
-      return length;
+      return text.length();
     }
 
     @Override
     public CharSequence subSequence(int start, int end) {
-      return toString().subSequence(start, end);
+      return text.subSequence(start, end);
     }
 
     @Override
     public String toString() {
-      return decoded == null
-          ? new String(ascii, first, length, StandardCharsets.US_ASCII)
-          : decoded;
+      return text;
     }
   }
 }

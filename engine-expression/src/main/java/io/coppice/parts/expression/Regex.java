@@ -104,11 +104,17 @@ public final class Regex {
     private final java.util.regex.Matcher quick =
         simple == null ? null : simple.pattern.matcher(counted);
 
-    /** RE2/J's matcher of the text, or null while the JDK's is used. */
+    private final AsciiPattern.Cursor onBytes = simple == null ? null : simple.ascii.new Cursor();
+
+    /** RE2/J's matcher of the text, or null while one of those two is used. */
     private Matcher linear;
 
     private byte[] bytes;
     private int first;
+    private int length;
+
+    /** Whether the text is matched where it lies, and was not decoded. */
+    private boolean inPlace;
 
     /** Whether each character is one byte. */
     private boolean narrow;
@@ -132,11 +138,18 @@ public final class Regex {
       first = from;
       linear = null;
       narrow = ByteMatcher.isAscii(value, from, to);
+      inPlace = narrow && onBytes != null;
+      if (inPlace) {
+        length = to - from;
+        onBytes.set(value, from, to);
+        return true;
+      }
       if (narrow) {
-        counted.set(value, from, to);
+        counted.set(new String(value, from, to - from, StandardCharsets.ISO_8859_1));
       } else {
         decode(Arrays.copyOfRange(value, from, to));
       }
+      length = counted.length();
       if (linear == null && quick == null) {
         linear = pattern.matcher(counted.toString());
       }
@@ -161,9 +174,13 @@ public final class Regex {
     boolean find(int at) {
       if (linear == null) {
         try {
-          return quick.find(at);
+          return inPlace ? onBytes.find(at) : quick.find(at);
         } catch (Backtracking.TooSlow | StackOverflowError e) {
-          linear = pattern.matcher(counted.toString());
+          linear =
+              pattern.matcher(
+                  inPlace
+                      ? new String(bytes, first, length, StandardCharsets.ISO_8859_1)
+                      : counted.toString());
         }
       }
       try {
@@ -175,18 +192,24 @@ public final class Regex {
 
     /** Where a group of the match begins; -1 if it took no part. */
     int start(int group) {
-      return linear == null ? quick.start(group) : linear.start(group);
+      if (linear != null) {
+        return linear.start(group);
+      }
+      return inPlace ? onBytes.start(group) : quick.start(group);
     }
 
     int end(int group) {
       if (linear != null) {
         return linear.end(group);
       }
-      return group == 0 && simple.toTheEnd ? length() : quick.end(group);
+      if (group == 0 && simple.toTheEnd) {
+        return length;
+      }
+      return inPlace ? onBytes.end(group) : quick.end(group);
     }
 
     int length() {
-      return counted.length();
+      return length;
     }
 
     /** The position behind the character at a position. */

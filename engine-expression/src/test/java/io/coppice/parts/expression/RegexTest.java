@@ -91,7 +91,7 @@ class RegexTest {
     assertThat(compared).isGreaterThan(50_000);
   }
 
-  /** The JDK's engine must find the matches and the groups that RE2/J finds. */
+  /** The backtracking engines must find the matches and the groups that RE2/J finds. */
   @Test
   void backtrackingAgreesWithRe2j() {
     long seed = Long.getLong("coppice.seed", 20261226L);
@@ -124,11 +124,21 @@ class RegexTest {
             "$",
             "{2}",
             "{0,1}",
+            "{1,}",
+            "{1,2}?",
+            "{01}",
+            "aaaaaaaaa",
+            "+?",
+            "??",
+            "(?:",
+            ")?",
+            "(a|b|)",
+            "\\n",
             "\\W",
             "\\.");
     int compared = 0;
-    for (int i = 0; i < 20_000; i++) {
-      String source = draw(random, syntax);
+    for (int i = 0; i < 60_000; i++) {
+      String source = draw(random, syntax) + (i % 2 == 0 ? "" : "(" + draw(random, syntax) + ")?a");
       Pattern plain;
       try {
         plain = Pattern.compile(source, Pattern.DOTALL);
@@ -138,11 +148,17 @@ class RegexTest {
       Regex.Search search = Regex.of(source).new Search();
       for (int k = 0; k < 5 && Backtracking.compile(source).isPresent(); k++) {
         String text = draw(random, TEXT);
-        byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+        String after = "ab".repeat(random.nextInt(6)); // whole words are read where there is room
+        if (k % 2 == 0) {
+          text =
+              (text + "a".repeat(random.nextInt(3) * 5) + draw(random, TEXT))
+                  .replaceAll("\\P{ASCII}", "b");
+        }
+        byte[] bytes = ("ab" + text + after).getBytes(StandardCharsets.UTF_8);
         Matcher matcher = plain.matcher(text);
         int at =
             text.offsetByCodePoints(0, random.nextInt(text.codePointCount(0, text.length()) + 1));
-        boolean found = search.begin(bytes, 0, bytes.length) && search.find(at);
+        boolean found = search.begin(bytes, 2, bytes.length - after.length()) && search.find(at);
         assertThat(found).as("%s in %s from %d", source, text, at).isEqualTo(matcher.find(at));
         for (int group = 0; found && group <= plain.groupCount(); group++) {
           assertThat(List.of(search.start(group), search.end(group)))
