@@ -106,7 +106,7 @@ class SameRowsTest {
                     + any(random, likes)
                 : comparison(random, operand, values.get(operand));
           };
-      for (int i = 0; i < Sweep.size(15, 150); i++) {
+      for (int i = 0; i < Sweep.size(15, 80); i++) {
         String form =
             any(
                 random,

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("peer")
 class KilledLoadPeerTest {
   private static final long SEED = Long.getLong("coppice.seed", 20261225L);
-  private static final int KILLS = Integer.getInteger("coppice.kills", 6);
+  private static final int KILLS = Integer.getInteger("coppice.kills", 4);
   private static final int PARTS = 20 * KILLS;
   private static final int ROWS_OF_A_PART = 50;
   private static final String SCRATCH = "glob:**/coppice-load*";

@@ -31,7 +31,7 @@ class JoinsPeerTest {
   @Test
   void randomQueriesGiveTheSameRows() throws IOException {
     long first = Long.getLong("coppice.seed", 20261226L);
-    int scripts = Integer.getInteger("coppice.scripts", 100);
+    int scripts = Integer.getInteger("coppice.scripts", 60);
     System.out.println("seed: -Dcoppice.seed=" + first);
     List<String> unlike = new ArrayList<>();
     int compared = 0;

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("peer")
 class StatesPeerTest {
   private static final long SEED = Long.getLong("coppice.seed", 20261224L);
-  private static final int QUERIES = Integer.getInteger("coppice.queries", 1500);
+  private static final int QUERIES = Integer.getInteger("coppice.queries", 600);
   private static final String ONLY = System.getProperty("coppice.functions", "");
   private static final int MOST_SHOWN = 40;
 

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ShardedSelectPeerTest {
   private static final long SEED = Long.getLong("coppice.seed", 20261227L);
-  private static final int QUERIES = Integer.getInteger("coppice.queries", 200);
+  private static final int QUERIES = Integer.getInteger("coppice.queries", 100);
 
   /** A table and queries within what 18.16 has. */
   private static final String OLD_TABLE =

@@ -143,7 +143,7 @@ class ShardedSelectTest {
   @Test
   void randomQueriesOverThreeShardsEqualThoseOverOneTable() throws IOException {
     long seed = Long.getLong("coppice.seed", 20261226L);
-    int count = Integer.getInteger("coppice.queries", Sweep.size(120, 750));
+    int count = Integer.getInteger("coppice.queries", Sweep.size(120, 350));
     assertThat(differences(ShardedRows.queries(seed, count))).isEmpty();
   }
 

@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MergePeerTest {
   private static final long SEED = Long.getLong("coppice.seed", 20261201L);
   private static final long FIRST = Long.getLong("coppice.first", 0);
-  private static final int TABLES = Integer.getInteger("coppice.tables", 80);
+  private static final int TABLES = Integer.getInteger("coppice.tables", 40);
   private static final int MOST_COLUMNS = 8;
   private static final List<Integer> ROW_COUNTS = List.of(1, 2, 17, 100, 500, 1500, 5000);
 

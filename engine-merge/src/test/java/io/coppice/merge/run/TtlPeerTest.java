@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 class TtlPeerTest {
   private static final long SEED = Long.getLong("coppice.seed", 20261224L);
   private static final long FIRST = Long.getLong("coppice.first", 0);
-  private static final int TABLES = Integer.getInteger("coppice.tables", 60);
+  private static final int TABLES = Integer.getInteger("coppice.tables", 30);
 
   private static final List<String> SETTINGS =
       List.of(

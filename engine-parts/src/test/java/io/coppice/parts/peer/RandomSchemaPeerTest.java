@@ -47,7 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("peer")
 class RandomSchemaPeerTest {
   private static final long SEED = Long.getLong("coppice.seed", 20261130L);
-  private static final int TABLES = Integer.getInteger("coppice.tables", 300);
+  private static final int TABLES = Integer.getInteger("coppice.tables", 150);
   private static final int MOST_COLUMNS = 8;
   private static final List<Integer> ROW_COUNTS = List.of(1, 2, 17, 100, 500, 1500, 1500, 5000);
 

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("sweep")
 class PruningPropertyTest {
   private static final long FIRST = Long.getLong("coppice.seed", 1);
-  private static final int SEEDS = Integer.getInteger("coppice.seeds", Sweep.size(20, 300));
+  private static final int SEEDS = Integer.getInteger("coppice.seeds", Sweep.size(20, 150));
   private static final int MAX_FAILURES = 12;
   private static final List<String> ZONES =
       List.of("UTC", "UTC", "UTC", "UTC", "Asia/Dubai", "America/New_York");

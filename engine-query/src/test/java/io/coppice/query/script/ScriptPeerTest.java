@@ -43,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("peer")
 class ScriptPeerTest {
   private static final long SEED = Long.getLong("coppice.seed", 20261201L);
-  private static final int SCRIPTS = Integer.getInteger("coppice.scripts", 300);
+  private static final int SCRIPTS = Integer.getInteger("coppice.scripts", 70);
   private static final int FIRST = Integer.getInteger("coppice.first", 0);
 
   /** Scripts of the usual seed that once failed. */

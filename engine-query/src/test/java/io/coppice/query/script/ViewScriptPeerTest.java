@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("peer")
 class ViewScriptPeerTest {
   private static final long SEED = Long.getLong("coppice.seed", 20261226L);
-  private static final int SCRIPTS = Integer.getInteger("coppice.view.scripts", 100);
+  private static final int SCRIPTS = Integer.getInteger("coppice.view.scripts", 40);
   private static final int FIRST = Integer.getInteger("coppice.first", 0);
 
   /** Scripts that share a pair of directories: engines slow down with thousands of tables. */

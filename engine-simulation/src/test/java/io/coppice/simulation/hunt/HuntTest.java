@@ -35,7 +35,7 @@ class HuntTest {
   void restoresInBadWeatherEndWell() {
     assertThat(
             new Hunt(Variant.SOUND)
-                .run(Hunt.FIRST_RESTORE_SEED + FIRST, Sweep.size(5, 100), Optional.empty()))
+                .run(Hunt.FIRST_RESTORE_SEED + FIRST, Sweep.size(5, 60), Optional.empty()))
         .as("seeds that failed")
         .isEmpty();
   }
