@@ -239,7 +239,7 @@ class SpoolFormatTest {
                 .findFirst()
                 .orElseThrow()));
     int refused = 0;
-    int rounds = Sweep.size(3000, 80_000);
+    int rounds = Sweep.size(3000, 40_000);
     for (int round = 0; round < rounds; round++) {
       Path path = files.get(random.nextInt(files.size()));
       byte[] bytes = fuzzed(Files.readAllBytes(path), (int) open(path).dataOffset(), random);

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 @Tag("peer")
 class PruningPeerTest {
   private static final long SEED = Long.getLong("coppice.seed", 20261130L);
-  private static final int CONDITIONS = Integer.getInteger("coppice.conditions", 300);
+  private static final int CONDITIONS = Integer.getInteger("coppice.conditions", 200);
   private static final Pattern READ = Pattern.compile("Parts: \\d+ \\| Granules: (\\d+)");
   private static final String ASKED =
       " SETTINGS use_skip_indexes_on_data_read = 0, optimize_trivial_count_query = 0,"

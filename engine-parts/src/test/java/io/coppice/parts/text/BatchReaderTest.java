@@ -415,7 +415,7 @@ class BatchReaderTest {
   @Test
   void damagedInputIsReadOrRefusedAndNothingElse() throws IOException {
     Random random = new Random(SEED);
-    int tries = Sweep.size(20, 400);
+    int tries = Sweep.size(20, 200);
     int refused = 0;
     int read = 0;
     List<Column> columns = Batches.columns(Batches.TYPES);

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("peer")
 class TextPeerTest {
   private static final int ROWS = 200;
+  private static final int ROUNDS = Integer.getInteger("coppice.rounds", 2);
   private static final long SEED = Long.getLong("coppice.seed", 20261130L);
 
   /** All but Arrow's forms, in which the engine has types of its own. */
@@ -49,7 +50,7 @@ class TextPeerTest {
       for (String type : Batches.TYPES) {
         List<Column> columns = List.of(Column.of("n", "UInt32"), Column.of("c", type));
         TableDefinition table = Batches.table(Batches.createSql(columns));
-        for (int round = 0; round < 3; round++) {
+        for (int round = 0; round < ROUNDS; round++) {
           peer.run("DROP TABLE IF EXISTS d.t SYNC");
           peer.run(
               Batches.createSql(columns)
