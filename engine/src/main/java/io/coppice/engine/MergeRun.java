@@ -19,6 +19,7 @@ final class MergeRun implements BackgroundTask {
   private final PartName result;
   private final PartSnapshot held;
   private final MergeTask task;
+  private final RowIds rowIds;
   private final long startedMillis;
   private final long startedNanos;
   private final long reservedBytes;
@@ -34,6 +35,7 @@ final class MergeRun implements BackgroundTask {
       PartName result,
       PartSnapshot held,
       MergeTask task,
+      RowIds rowIds,
       long startedMillis,
       long startedNanos) {
     this.merges = merges;
@@ -42,6 +44,7 @@ final class MergeRun implements BackgroundTask {
     this.sources = TableMerges.names(merge.range());
     this.held = held;
     this.task = task;
+    this.rowIds = rowIds;
     this.startedMillis = startedMillis;
     this.startedNanos = startedNanos;
     this.reservedBytes = MergeLimits.reservedBytes(merge.range(), startedMillis / 1000);
@@ -61,6 +64,10 @@ final class MergeRun implements BackgroundTask {
 
   MergeTask task() {
     return task;
+  }
+
+  RowIds rowIds() {
+    return rowIds;
   }
 
   MergeInfo info(long nowNanos) {

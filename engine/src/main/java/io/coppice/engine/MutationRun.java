@@ -17,6 +17,7 @@ final class MutationRun implements BackgroundTask {
   private final List<Long> numbers;
   private final PartSnapshot held;
   private final MutationTask task;
+  private final RowIds rowIds;
   private final long reservedBytes;
 
   /**
@@ -31,6 +32,7 @@ final class MutationRun implements BackgroundTask {
       List<Long> numbers,
       PartSnapshot held,
       MutationTask task,
+      RowIds rowIds,
       long reservedBytes) {
     this.mutations = mutations;
     this.source = source;
@@ -38,6 +40,7 @@ final class MutationRun implements BackgroundTask {
     this.numbers = List.copyOf(numbers);
     this.held = held;
     this.task = task;
+    this.rowIds = rowIds;
     this.reservedBytes = reservedBytes;
   }
 
@@ -55,6 +58,10 @@ final class MutationRun implements BackgroundTask {
 
   MutationTask task() {
     return task;
+  }
+
+  RowIds rowIds() {
+    return rowIds;
   }
 
   MergeInfo info(long startedMillis, long elapsedNanos) {

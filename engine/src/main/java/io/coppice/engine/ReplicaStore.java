@@ -251,7 +251,7 @@ final class ReplicaStore implements LocalTable {
       MergeOptions options =
           storage
               .merges
-              .options(shape.create())
+              .options(shape.create().settings())
               .withCleanup(merge.cleanup())
               .withDistinctIn(distinct);
       try (MergeTask task =

@@ -12,7 +12,6 @@ import io.coppice.engine.background.PartReservations;
 import io.coppice.engine.store.Mutations;
 import io.coppice.engine.store.Patches;
 import io.coppice.language.expression.Literal;
-import io.coppice.language.statement.CreateTable;
 import io.coppice.merge.run.GraphiteRollup;
 import io.coppice.merge.run.InsertFold;
 import io.coppice.merge.run.MergeOptions;
@@ -366,6 +365,7 @@ final class TableMerges {
     boolean begun = false;
     try {
       Patched patched = patched(present, merge);
+      RowIds rowIds = RowIds.of(table);
       held = table.partSet().snapshot(patched.withPatches(sources));
       if (held.isEmpty() || !table.tryBegin()) {
         return Optional.empty();
@@ -380,7 +380,7 @@ final class TableMerges {
                     ? PatchParts.merged(
                         present.definition(), patched.parts().get(0).columns().keySet())
                     : present.definition(),
-                options(present.entry().create())
+                options(rowIds.applyTo(present.entry().create().settings()))
                     .withCleanup(asked.cleanup() || merge.cleanup())
                     .withDistinctIn(patched.result().patch() ? List.of() : asked.deduplicateBy()),
                 table.directory(),
@@ -393,6 +393,7 @@ final class TableMerges {
                 patched.result(),
                 held.get(),
                 task,
+                rowIds,
                 time.wallMillis(),
                 time.monotonicNanos());
         lock.lock();
@@ -453,12 +454,12 @@ final class TableMerges {
   }
 
   /** Those of the table; a durable engine has merged parts on the disk before their sources go. */
-  MergeOptions options(CreateTable create) {
+  MergeOptions options(Map<String, Literal> tableSettings) {
     Map<String, Literal> settings = new LinkedHashMap<>();
     if (table.durable()) {
       settings.put("min_rows_to_fsync_after_merge", Literal.IntegerLiteral.of(1));
     }
-    settings.putAll(create.settings());
+    settings.putAll(tableSettings);
     return MergeOptions.of(settings)
         .withTtl(ttlStopped() ? MergeOptions.Ttl.LEFT : MergeOptions.Ttl.WHEN_DUE)
         .withRollups(rollups);
@@ -495,6 +496,7 @@ final class TableMerges {
     PartName name = run.result();
     try {
       table.requireThere(run.sources());
+      run.rowIds().requireCurrent(table, name);
       long covered =
           table.partSet().active().stream().filter(part -> name.covers(part.name())).count();
       Check.invariant(
@@ -654,9 +656,10 @@ final class TableMerges {
         choosing.unlock();
       }
       if (run.isPresent()) {
-        run.get().task().on(EngineResources::startMergeLane, table.resources().config().threads());
-        pool.run(run.get());
-        return Optional.empty();
+        if (complete(run.get())) {
+          return Optional.empty();
+        }
+        continue;
       }
       if (decision instanceof MergedAlready) {
         return Optional.empty();
@@ -670,6 +673,20 @@ final class TableMerges {
                 + LONGEST_WAIT.toSeconds()
                 + " s");
       }
+    }
+  }
+
+  /** Runs a merge in the calling thread; false if it must begin again to store row ids. */
+  private boolean complete(MergeRun run) throws IOException {
+    run.task().on(EngineResources::startMergeLane, table.resources().config().threads());
+    try {
+      pool.run(run);
+      return true;
+    } catch (EngineException e) {
+      if (e.code().equals(ErrorCode.ABORTED) && run.rowIds().outdated(table)) {
+        return false;
+      }
+      throw e;
     }
   }
 

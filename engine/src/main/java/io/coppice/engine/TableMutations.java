@@ -212,6 +212,7 @@ final class TableMutations {
     Part part =
         held.parts().stream().filter(p -> p.name().equals(due.part())).findFirst().orElseThrow();
     LoadedPart loaded = part.loaded().orElseThrow();
+    RowIds rowIds = RowIds.of(table);
     return new MutationRun(
         this,
         due.part(),
@@ -225,10 +226,11 @@ final class TableMutations {
             result.text(),
             commands,
             present.definition(),
-            MutationOptions.of(present.entry().create().settings()),
+            MutationOptions.of(rowIds.applyTo(present.entry().create().settings())),
             table.directory(),
             new Surroundings(time, chance, ZoneOffset.UTC),
             table.backgroundAllocator()),
+        rowIds,
         loaded.sizeBytes());
   }
 
@@ -591,6 +593,7 @@ final class TableMutations {
     table.commits().readLock().lock();
     try {
       table.requireThere(List.of(run.source()));
+      run.rowIds().requireCurrent(table, run.result());
       if (!mutations.has(run.numbers())) {
         throw EngineException.of(
             ErrorCode.ABORTED,

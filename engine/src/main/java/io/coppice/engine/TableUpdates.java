@@ -84,17 +84,14 @@ final class TableUpdates {
    *     then
    */
   void run(Alter.Update update, Map<String, Literal> settings) throws IOException {
-    obstacle()
-        .ifPresent(
-            why -> {
-              throw EngineException.of(ErrorCode.NOT_IMPLEMENTED, "%s", why);
-            });
+    requireEnabled();
     turn.lock();
     try {
       table.using(
           () -> {
             table.commits().readLock().lock();
             try {
+              requireEnabled(); // an ALTER may have come between
               patch((Alter.Update) SessionZone.pin(table.definition(), update, settings));
             } finally {
               table.commits().readLock().unlock();
@@ -103,6 +100,14 @@ final class TableUpdates {
     } finally {
       turn.unlock();
     }
+  }
+
+  private void requireEnabled() {
+    obstacle()
+        .ifPresent(
+            why -> {
+              throw EngineException.of(ErrorCode.NOT_IMPLEMENTED, "%s", why);
+            });
   }
 
   /** Runs work while updates wait. */
