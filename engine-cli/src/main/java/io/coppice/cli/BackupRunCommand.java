@@ -192,7 +192,7 @@ abstract class BackupRunCommand implements Callable<Integer> {
     try (ReplicaLinks links =
         LocalRun.has(config, "zookeeper") ? new ReplicaLinks(config, 0) : null) {
       EngineConfig local = EngineConfig.at(path).withBackgroundThreads(0);
-      if (LocalRun.has(config, "remote_servers")) {
+      if (LocalRun.has(config, "remote_servers") || LocalRun.has(config, "macros")) {
         local = local.withDistribution(RemoteServers.forClient(config));
       }
       try (Engine engine =

@@ -59,7 +59,7 @@ final class LocalRun {
         ReplicaLinks links = has(servers, "zookeeper") ? new ReplicaLinks(servers, 0) : null) {
       Path directory = options.path == null ? temporary.directory() : options.path;
       EngineConfig config = EngineConfig.at(directory).withReadOnly(options.readOnly);
-      if (has(servers, "remote_servers")) {
+      if (has(servers, "remote_servers") || has(servers, "macros")) {
         config = config.withDistribution(RemoteServers.forClient(servers));
       }
       try (Engine engine =
@@ -116,16 +116,18 @@ final class LocalRun {
   }
 
   private ServerConfig serverConfig() throws IOException {
-    if (options.replica.zookeeper == null && options.replica.config == null) {
+    ReplicaOptions replica = options.replica;
+    if (replica.zookeeper == null && replica.config == null && replica.macros.isEmpty()) {
       return ServerConfig.NONE;
     }
-    ServerConfig config = options.replica.read();
-    if (Stream.of("zookeeper", "remote_servers", "backups", "s3")
-        .noneMatch(key -> has(config, key))) {
+    ServerConfig config = replica.read();
+    if (replica.config != null
+        && Stream.of("zookeeper", "remote_servers", "backups", "s3")
+            .noneMatch(key -> has(config, key))) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
           "local takes --config only for replicated and Distributed tables and for backups, and %s has no zookeeper, remote_servers, backups or s3; add one or leave the option out",
-          options.replica.config);
+          replica.config);
     }
     return config;
   }

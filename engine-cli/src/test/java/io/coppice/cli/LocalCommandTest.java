@@ -112,6 +112,17 @@ class LocalCommandTest {
         .containsOnlyOnce("skipped input columns 'x'; filled columns s with their defaults");
   }
 
+  /** Without ZooKeeper, --macro was ignored and system.macros was empty. */
+  @Test
+  void macrosNeedNoZooKeeper() throws Exception {
+    String sql = "SELECT getMacro('shard'); SELECT * FROM system.macros";
+    assertThat(local("", "--macro", "shard=a", "-q", sql).text()).isEqualTo("a\nshard\ta\n");
+
+    Path config = directory.resolve("config.yaml");
+    Files.writeString(config, "macros: {shard: b}\nbackups: {allowed_path: " + directory + "}\n");
+    assertThat(local("", "--config", config, "-q", sql).text()).isEqualTo("b\nshard\tb\n");
+  }
+
   @Test
   void configurationFilesAreNamedInTheirErrors() throws Exception {
     Path config = directory.resolve("config.yaml");

@@ -39,8 +39,9 @@ final class ZooKeeperTables {
   }
 
   private static List<SystemRow> macros(Engine engine) {
-    return engine.replication().stream()
-        .flatMap(replication -> replication.config().macros().entrySet().stream())
+    Map<String, String> macros = new TreeMap<>(engine.config().distribution().macros());
+    engine.replication().ifPresent(replication -> macros.putAll(replication.config().macros()));
+    return macros.entrySet().stream()
         .map(
             macro ->
                 new SystemRow().set("macro", macro.getKey()).set("substitution", macro.getValue()))
