@@ -88,6 +88,7 @@ public final class Parser {
     tokens.LA(1); // a stream that was not asked yet has no position
     int first = tokens.index();
     ClickHouseParser parser = new ClickHouseParser(tokens);
+    parser.setInterpreter(PredictionCache.current().interpreter(parser));
     parser.removeErrorListeners();
     // The quick prediction first; where it fails, the full one decides and words the error.
     parser.getInterpreter().setPredictionMode(PredictionMode.SLL);
