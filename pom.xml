@@ -65,7 +65,9 @@
     <test.heap>-Xmx1536m</test.heap>
     <!-- Quick tests end before the optimizing compiler would pay. -->
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
-    <test.jit.long/>
+    <!-- Long tests use it with little inlining. With the defaults, compiling takes half of their processor time. -->
+    <test.jit.long>-XX:FreqInlineSize=40 -XX:MaxInlineLevel=4 -XX:InlineSmallCode=500</test.jit.long>
+    <test.pages/>
     <test.flags/>
     <test.tmpdir>${java.io.tmpdir}</test.tmpdir>
     <test.groups/>
@@ -558,7 +560,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>${jvm.flags} ${test.heap} -XX:+UseSerialGC ${test.jit} ${test.flags} "-Djava.io.tmpdir=${test.tmpdir}" -Duser.language=en -Duser.country=US -Dfile.encoding=UTF-8</argLine>
+            <argLine>${jvm.flags} ${test.heap} -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m ${test.pages} ${test.jit} ${test.flags} "-Djava.io.tmpdir=${test.tmpdir}" -Duser.language=en -Duser.country=US -Dfile.encoding=UTF-8</argLine>
             <groups>${test.groups}</groups>
             <excludedGroups>${test.excludedGroups}</excludedGroups>
             <trimStackTrace>false</trimStackTrace>
@@ -740,6 +742,18 @@
       </properties>
     </profile>
     <profile>
+      <!-- Huge pages save the tests' short-lived JVMs most of their page faults. -->
+      <id>huge-pages</id>
+      <activation>
+        <file>
+          <exists>/sys/kernel/mm/transparent_hugepage/enabled</exists>
+        </file>
+      </activation>
+      <properties>
+        <test.pages>-XX:+UseTransparentHugePages</test.pages>
+      </properties>
+    </profile>
+    <profile>
       <!-- The tests against real engines: mvn -B -ntp verify -Ppeers, after .ci/peers has installed them. -->
       <id>peers</id>
       <properties>
@@ -811,7 +825,10 @@
               <quiet>true</quiet>
               <legacyMode>true</legacyMode>
               <detectOfflineLinks>false</detectOfflineLinks>
-              <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
+              <additionalJOptions>
+                <option>-J-XX:TieredStopAtLevel=1</option>
+                <option>-J-XX:+UseSerialGC</option>
+              </additionalJOptions>
             </configuration>
             <executions>
               <execution>

@@ -12,6 +12,8 @@
 
   <properties>
     <module.name>io.coppice.merge</module.name>
+    <!-- Its sweeps run much code a few times each. The modules above it test the optimized code. -->
+    <test.jit.long>-XX:TieredStopAtLevel=1</test.jit.long>
   </properties>
 
   <dependencies>

@@ -16,7 +16,7 @@
     <netty.version>4.2.13.Final</netty.version>
     <!-- One JVM, whose tests share a SparkSession. -->
     <forkCount>1</forkCount>
-    <test.flags>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -Dio.netty.tryReflectionSetAccessible=true --add-opens=java.base/java.lang=ALL-UNNAMED --add-opens=java.base/java.lang.invoke=ALL-UNNAMED --add-opens=java.base/java.util=ALL-UNNAMED --add-opens=java.base/jdk.internal.ref=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED --add-opens=java.base/sun.util.calendar=ALL-UNNAMED</test.flags>
+    <test.flags>-XX:TieredStopAtLevel=1 -Dio.netty.tryReflectionSetAccessible=true --add-opens=java.base/java.lang=ALL-UNNAMED --add-opens=java.base/java.lang.invoke=ALL-UNNAMED --add-opens=java.base/java.util=ALL-UNNAMED --add-opens=java.base/jdk.internal.ref=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED --add-opens=java.base/sun.util.calendar=ALL-UNNAMED</test.flags>
   </properties>
 
   <!-- In Spark its own jars come first, so the tests run with its versions of the shared libraries. -->
