@@ -5,21 +5,22 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import java.lang.management.ManagementFactory;
+import java.lang.ref.WeakReference;
 import org.junit.jupiter.api.Test;
 
 class PredictionCacheTest {
   /** ANTLR's static cache kept what such text had added, until the heap was full. */
   @Test
   void deeplyNestedTextLeavesNoMemoryBehind() {
-    long before = liveBytes();
+    WeakReference<PredictionCache> filled = new WeakReference<>(PredictionCache.current());
 
     assertThatThrownBy(() -> Parser.expression("EXISTS(SELECT ".repeat(20_000)))
         .isInstanceOfSatisfying(
             EngineException.class,
             e -> assertThat(e.code()).isEqualTo(ErrorCode.TOO_DEEP_RECURSION));
 
-    assertThat(liveBytes() - before).isLessThan(8L << 20);
+    System.gc();
+    assertThat(filled.get()).isNull();
     assertThat(Parser.expression("f(a,b)").text()).isEqualTo("f(a, b)");
   }
 
@@ -28,10 +29,5 @@ class PredictionCacheTest {
     String list = "f(a, [1, 2]) + 1, ".repeat(3000);
 
     assertThat(Parser.expression("EXISTS(SELECT " + list + "last)").text()).contains("last");
-  }
-
-  private static long liveBytes() {
-    System.gc();
-    return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
   }
 }
