@@ -124,6 +124,18 @@ class RowIdsTest {
     }
   }
 
+  /** A quoted 0 was read as on. */
+  @Test
+  void aSettingInQuotesCanBeOff() throws IOException {
+    EngineTest.insert(table, engine.allocator(), 4);
+    for (String off : List.of("'0'", "'false'")) {
+      engine.alterTable("ALTER TABLE t MODIFY SETTING enable_block_offset_column = " + off);
+      table.optimize(OptimizeOptions.FINAL);
+
+      assertThat(rowsWhere("_block_offset = 0")).containsExactly(1L);
+    }
+  }
+
   private void updateDuringNextTask() throws IOException {
     try (BackgroundTask task = ((MergeTreeStorage) table.storage()).nextWork().orElseThrow()) {
       enable(1, 1);

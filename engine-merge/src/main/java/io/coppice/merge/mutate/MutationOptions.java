@@ -1,6 +1,7 @@
 package io.coppice.merge.mutate;
 
 import io.coppice.language.expression.Literal;
+import io.coppice.parts.table.SettingValue;
 import java.util.Map;
 
 /**
@@ -34,6 +35,7 @@ public record MutationOptions(
 
   private static boolean on(Map<String, Literal> settings, String name) {
     Literal value = settings.get(name);
-    return value != null && !value.text().equals("0") && !value.text().equals("false");
+    String text = value == null ? "0" : new SettingValue(name, value).text();
+    return !text.equals("0") && !text.equals("false");
   }
 }
