@@ -28,6 +28,7 @@ public record KeeperSettings(SortedMap<String, String> values) {
           "recover",
           "key_store",
           "key_store_password",
+          "require_client_certificate",
           "superdigest",
           "digest_enabled",
           "digest_enabled_on_commit",

@@ -102,6 +102,10 @@ final class SettingsReader {
     boolean secure = values.containsKey("tcp_port_secure");
     boolean securePeers = flag("secure", false);
     Optional<SSLContext> tls = secure || securePeers ? Optional.of(tls()) : Optional.empty();
+    boolean clientCertificates = flag("require_client_certificate", false);
+    if (clientCertificates && !secure) {
+      throw wrong("tcp_port_secure", "a port, because require_client_certificate is set");
+    }
     String secret = text("secret").orElse("");
     if (secret.isEmpty() && !peers().values().stream().allMatch(SettingsReader::isLoopback)) {
       throw wrong(
@@ -119,7 +123,8 @@ final class SettingsReader {
         tls.filter(any -> securePeers),
         (int) number("max_connections", 4096, 1, 1_000_000),
         (int) number("max_request_size", MEBIBYTE, 4096, 8L * MEBIBYTE),
-        share(6, 40, 512));
+        share(6, 40, 512),
+        clientCertificates);
   }
 
   private static boolean isLoopback(InetSocketAddress address) {

@@ -1,9 +1,12 @@
 package io.coppice.keeper;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.fixtures.peer.ChdbPeer;
 import io.coppice.fixtures.peer.ClickHousePeer;
 import io.coppice.fixtures.peer.PeerException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -11,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Real ClickHouse 18.16.1 servers with the keeper as their ZooKeeper. */
+/** Real ClickHouse engines with the keeper as their ZooKeeper. */
 @Tag("peer")
 @Timeout(600)
 class KeeperPeerTest {
@@ -73,6 +76,35 @@ class KeeperPeerTest {
     } catch (PeerException e) {
       System.out.println(statement + ": " + e.getMessage());
       return false;
+    }
+  }
+
+  /** Regression: 26.7 died at a full keeper, and took a large multi for a bug of its own. */
+  @Test
+  void aRecentClickHouseSurvivesTheLimits() throws Exception {
+    try (Keeper keeper =
+        Keeper.start(
+            KeeperSettings.at(directory.resolve("keeper"))
+                .with("max_memory_usage_soft_limit", 60_000)
+                .with("max_request_size", 100_000))) {
+      Path config =
+          Files.writeString(
+              directory.resolve("config.xml"),
+              """
+              <clickhouse><keeper_map_path_prefix>/map</keeper_map_path_prefix>
+                <zookeeper><node><host>127.0.0.1</host><port>%d</port></node></zookeeper>
+              </clickhouse>
+              """
+                  .formatted(keeper.port()));
+      try (ChdbPeer peer = ChdbPeer.start(directory.resolve("peer"), config)) {
+        peer.run("CREATE TABLE m (k UInt64, s String) ENGINE = KeeperMap('/m') PRIMARY KEY k");
+        String insert = "INSERT INTO m SELECT number + %d, repeat('x', 1000) FROM numbers(%d)";
+        assertThat(peer.ask(insert.formatted(0, 200), "TSV").code()).isEqualTo(999);
+        peer.run(insert.formatted(0, 60));
+        assertThat(peer.ask(insert.formatted(100, 5), "TSV").code()).isEqualTo(999);
+        assertThat(peer.ask("SELECT generateSerialID('zz')", "TSV").code()).isEqualTo(999);
+        assertThat(peer.text("SELECT count() FROM m")).isEqualTo("60");
+      }
     }
   }
 }

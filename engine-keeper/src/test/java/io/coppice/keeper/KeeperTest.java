@@ -25,7 +25,9 @@ import java.nio.file.Path;
 import java.security.KeyStore;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -44,6 +46,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** One keeper and real clients. */
 @Timeout(180)
@@ -385,5 +389,127 @@ class KeeperTest {
               () -> RawClient.withSession(keeper.secureAddress().orElseThrow().getPort()))
           .isInstanceOf(IOException.class);
     }
+  }
+
+  /** The codes of a failed multi's operations. */
+  private static List<Integer> codes(RawClient.Answer answer) {
+    assertThat(answer.status()).isZero();
+    List<Integer> codes = new ArrayList<>();
+    PacketReader results = answer.body();
+    while (results.int32() == OpCode.ERROR && !results.bool()) {
+      codes.add(results.int32());
+      assertThat(results.int32()).isEqualTo(codes.get(codes.size() - 1));
+    }
+    return codes;
+  }
+
+  /** Regression: ClickHouse died of QUOTA_EXCEEDED, a code that it does not know. */
+  @ParameterizedTest
+  @ValueSource(strings = {"", "/keeper/feature_flags", "/root/keeper/api_version"})
+  void aFullKeeperGivesClickHouseACodeThatItKnows(String asked) throws Exception {
+    try (Keeper keeper = Keeper.start(settings().with("max_memory_usage_soft_limit", 100_000));
+        RawClient client = new RawClient(keeper.port())) {
+      byte[] handshake = Requests.handshake(0, 100_000, 0, new byte[16]);
+      client.send(Arrays.copyOf(handshake, handshake.length + (asked.isEmpty() ? 0 : 1)));
+      client.receive();
+      client.call(OpCode.CREATE, Requests.create("/large", new byte[100_000], 0));
+      if (!asked.isEmpty()) {
+        assertThat(client.call(OpCode.CREATE, Requests.create("/more", null, 0)).status())
+            .isEqualTo(-125);
+        client.call(OpCode.GET_DATA, Requests.read(asked, false));
+      }
+      assertThat(client.call(OpCode.CREATE, Requests.create("/more", null, 0)).status())
+          .isEqualTo(-8);
+      PacketWriter multi = new PacketWriter();
+      Requests.add(multi, OpCode.CHECK, Requests.versioned("/large", -1));
+      Requests.add(multi, OpCode.SET_DATA, Requests.set("/large", new byte[100_001], -1));
+      Requests.add(multi, OpCode.DELETE, Requests.versioned("/large", -1));
+      assertThat(codes(client.call(OpCode.MULTI, Requests.end(multi)))).containsExactly(0, -8, -2);
+    }
+  }
+
+  @Test
+  void aMultiThatIsTooLargeGetsAResultForEachOperation() throws Exception {
+    try (Keeper keeper = Keeper.start(settings().with("max_request_size", 4096));
+        RawClient client = RawClient.withSession(keeper.port())) {
+      PacketWriter multi = new PacketWriter();
+      Requests.add(multi, OpCode.CREATE_TTL, Requests.create("/a", null, 5).int64(1000));
+      Requests.add(multi, OpCode.CHECK_NOT_EXISTS, Requests.versioned("/b", -1));
+      Requests.add(multi, OpCode.CREATE, Requests.create("/b", new byte[300_000], 0));
+      Requests.add(multi, OpCode.SET_DATA, Requests.set("/b", new byte[10], -1));
+      byte[] unfinished = multi.toByteArray();
+      assertThat(codes(client.call(OpCode.MULTI, Requests.end(multi))))
+          .containsExactly(0, 0, -8, -2);
+      for (int cut = 0; cut < 40; cut++) {
+        PacketWriter malformed =
+            new PacketWriter().raw(Arrays.copyOf(unfinished, unfinished.length - cut));
+        assertThat(client.call(OpCode.MULTI, malformed).status()).isEqualTo(-8);
+      }
+      assertThat(client.call(OpCode.EXISTS, Requests.read("/a", false)).status())
+          .isEqualTo(Status.NO_NODE.code());
+    }
+  }
+
+  private static Ensemble secureClient(
+      Keeper keeper, Path trusted, Optional<Path> own, Duration timeout) {
+    return ZooKeeperEnsemble.of(
+        keeper
+            .clientSettings()
+            .withConnectionTimeout(timeout)
+            .withTls(
+                new ZooKeeperSettings.Tls(
+                    Optional.of(new ZooKeeperSettings.Store(trusted, "password")),
+                    own.map(file -> new ZooKeeperSettings.Store(file, "password")))));
+  }
+
+  /** Regression: no certificate was asked for, and a store with a key could not be trusted. */
+  @Test
+  void theSecurePortCanRequireATrustedCertificate() throws Exception {
+    Path store = Ensembles.keyStore(directory);
+    Path foreign = Ensembles.keyStore(Files.createDirectory(directory.resolve("foreign")));
+    KeeperSettings settings =
+        KeeperSettings.NONE
+            .with("path", directory.resolve("keeper"))
+            .with("key_store", store)
+            .with("key_store_password", "password")
+            .with("require_client_certificate", true);
+    assertThatThrownBy(() -> Keeper.start(settings)).hasMessageContaining("tcp_port_secure");
+    try (Keeper keeper = Keeper.start(settings.with("tcp_port_secure", 0))) {
+      try (Ensemble ensemble =
+          secureClient(keeper, store, Optional.of(store), Duration.ofSeconds(90))) {
+        assertThat(ensemble.session().children("/")).containsExactly("zookeeper");
+      }
+      for (Optional<Path> own : List.of(Optional.<Path>empty(), Optional.of(foreign))) {
+        try (Ensemble ensemble = secureClient(keeper, store, own, Duration.ofSeconds(2))) {
+          assertThatThrownBy(ensemble::session).hasMessageContaining("client certificate");
+        }
+      }
+    }
+  }
+
+  @Test
+  void aStoreThatCannotBeUsedIsRefusedWithItsNameAndTheCause() throws Exception {
+    Path store = Ensembles.keyStore(directory);
+    Path empty = Files.writeString(directory.resolve("empty.pem"), "");
+    Map.of(
+            new ZooKeeperSettings.Store(store, "not-it"), "password was incorrect",
+            new ZooKeeperSettings.Store(directory.resolve("none.p12"), ""), "No such file",
+            new ZooKeeperSettings.Store(directory.resolve("keys.txt"), ""), "keys.txt",
+            new ZooKeeperSettings.Store(empty, ""), "certificate")
+        .forEach(
+            (bad, cause) -> {
+              for (ZooKeeperSettings.Tls tls :
+                  List.of(
+                      new ZooKeeperSettings.Tls(Optional.of(bad), Optional.empty()),
+                      new ZooKeeperSettings.Tls(Optional.empty(), Optional.of(bad)))) {
+                assertThatThrownBy(
+                        () ->
+                            ZooKeeperEnsemble.of(ZooKeeperSettings.of("127.0.0.1:1").withTls(tls)))
+                    .hasMessageContaining(bad.file().toString())
+                    .hasMessageContaining(
+                        bad.file().equals(empty) && tls.own().isPresent() ? "key" : cause)
+                    .hasMessageNotContaining("not-it");
+              }
+            });
   }
 }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.coordination.zookeeper.ZooKeeperEnsemble;
 import io.coppice.coordination.zookeeper.ZooKeeperSettings;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -26,8 +25,9 @@ class ReplicaLinksTest {
   }
 
   @Test
-  void secureNodesAndTheRequestLimitReachTheClient(@TempDir Path directory) throws IOException {
-    Path store = Files.createFile(directory.resolve("trusted.p12"));
+  void secureNodesAndTheRequestLimitReachTheClient(@TempDir Path directory) throws Exception {
+    Path store = directory.resolve("keys.p12");
+    Keys.make(store);
     ZooKeeperSettings settings =
         settings(
             PLAIN
@@ -43,6 +43,10 @@ class ReplicaLinksTest {
     assertThat(settings.requestLimitBytes()).isEqualTo(4 << 20);
     assertThat(settings(PLAIN.with("zookeeper/secure", 1)).tls()).isPresent();
     assertThat(settings(PLAIN).tls()).isEmpty();
+    Path empty = Files.createFile(directory.resolve("empty.p12"));
+    assertThatThrownBy(
+            () -> settings(PLAIN.with("zookeeper/secure", 1).with("zookeeper/trust_store", empty)))
+        .hasMessageContaining("can't use " + empty);
     assertThatThrownBy(() -> settings(PLAIN.with("zookeeper/trust_store", store)))
         .hasMessageContaining("zookeeper/secure");
     assertThatThrownBy(() -> settings(PLAIN.with("zookeeper/node/0/secure", 1)))

@@ -4,6 +4,7 @@ import io.coppice.coordination.MultiResult;
 import io.coppice.coordination.MultiResult.Reason;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Znode;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -39,28 +40,15 @@ final class Wire {
             settings.identity().isPresent() ? new Id("auth", "") : new Id("world", "anyone")));
   }
 
-  ZKClientConfig clientConfig() {
+  ZKClientConfig clientConfig(TlsStores stores) throws IOException {
     ZKClientConfig config = new ZKClientConfig();
     config.setProperty("jute.maxbuffer", Integer.toString(ANSWER_LIMIT_BYTES));
     config.setProperty(ZKClientConfig.ENABLE_CLIENT_SASL_KEY, "false");
     config.setProperty(ZKClientConfig.DISABLE_AUTO_WATCH_RESET, "true");
-    settings
-        .tls()
-        .ifPresent(
-            tls -> {
-              config.setProperty(ZKClientConfig.SECURE_CLIENT, "true");
-              config.setProperty(
-                  ZKClientConfig.ZOOKEEPER_CLIENT_CNXN_SOCKET,
-                  "org.apache.zookeeper.ClientCnxnSocketNetty");
-              tls.trusted().ifPresent(store -> set(config, "zookeeper.ssl.trustStore", store));
-              tls.own().ifPresent(store -> set(config, "zookeeper.ssl.keyStore", store));
-            });
+    if (settings.tls().isPresent()) {
+      stores.configure(config, settings.tls().get());
+    }
     return config;
-  }
-
-  private static void set(ZKClientConfig config, String name, ZooKeeperSettings.Store store) {
-    config.setProperty(name + ".location", store.file().toString());
-    config.setProperty(name + ".password", store.password());
   }
 
   /** Leaves room for the root in front of every path, though all operations be of the smallest. */

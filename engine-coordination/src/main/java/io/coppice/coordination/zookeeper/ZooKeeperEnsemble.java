@@ -9,7 +9,7 @@ import java.util.Set;
 
 /**
  * Real servers, ZooKeeper's or Keeper's. Nothing is connected, and no class of their client loaded,
- * before the first {@link #session}. Thread-safe.
+ * before the first {@link #session}, except to read the stores for TLS. Thread-safe.
  */
 public final class ZooKeeperEnsemble implements Ensemble {
   /** How long a failure to connect is the answer to all who ask. */
@@ -31,8 +31,16 @@ public final class ZooKeeperEnsemble implements Ensemble {
     this.settings = settings;
   }
 
-  /** The ensemble that the settings name. The caller closes it. */
+  /**
+   * The ensemble that the settings name. The caller closes it.
+   *
+   * @throws io.coppice.base.error.EngineException INVALID_CONFIG_PARAMETER if a store for TLS
+   *     cannot be used
+   */
   public static ZooKeeperEnsemble of(ZooKeeperSettings settings) {
+    if (settings.tls().isPresent()) {
+      TlsStores.check(settings.tls().get());
+    }
     return new ZooKeeperEnsemble(settings);
   }
 

@@ -49,8 +49,13 @@ final class ZooKeeperSession implements Coordinator {
   /** So many nodes of the largest size still fit an answer. */
   private static final int READS_AT_ONCE = 100;
 
+  /** ZooKeeper's client reports a refused handshake like a server that is down. */
+  private static final String TLS_ADVICE =
+      "; if one is up, check that the trust store has its certificate, that the certificate names its host, and whether it requires a client certificate";
+
   private final ZooKeeperSettings settings;
   private final Wire wire;
+  private final TlsStores stores = new TlsStores();
   private final CuratorZookeeperClient client;
   private final CountDownLatch connected = new CountDownLatch(1);
   private final CountDownLatch released = new CountDownLatch(1);
@@ -70,7 +75,8 @@ final class ZooKeeperSession implements Coordinator {
         new CuratorZookeeperClient(
             // Curator is not told of events: it would answer an expiry with a session of its own.
             (hosts, timeout, watcher, readOnly) ->
-                new KeeperClient(hosts, timeout, this::changed, readOnly, wire.clientConfig()),
+                new KeeperClient(
+                    hosts, timeout, this::changed, readOnly, wire.clientConfig(stores)),
             new FixedEnsembleProvider(settings.hosts()),
             (int) settings.sessionTimeout().toMillis(),
             (int) settings.connectionTimeout().toMillis(),
@@ -82,6 +88,7 @@ final class ZooKeeperSession implements Coordinator {
       handle = (KeeperClient) client.getZooKeeper();
     } catch (Exception e) {
       client.close();
+      stores.close();
       throw new SessionLostException("can't connect to ZooKeeper at " + settings + ": " + e, e);
     }
   }
@@ -89,7 +96,11 @@ final class ZooKeeperSession implements Coordinator {
   /** Waits for the connection, catches up with the leader and finds out what the servers are. */
   void begin() {
     if (!await(connected, settings.connectionTimeout())) {
-      throw lost("no server answered within " + settings.connectionTimeout().toMillis() + " ms");
+      throw lost(
+          "no server answered within "
+              + settings.connectionTimeout().toMillis()
+              + " ms"
+              + (settings.tls().isPresent() ? TLS_ADVICE : ""));
     }
     requireSession();
     settings
@@ -353,7 +364,8 @@ final class ZooKeeperSession implements Coordinator {
   private void release() {
     TimeSource time = TimeSource.system();
     long untilNanos = time.monotonicNanos() + settings.sessionTimeout().toNanos();
-    try (client) {
+    try (stores;
+        client) {
       while (begun && handle.getState().isAlive() && time.monotonicNanos() < untilNanos) {
         try {
           handle.sync("/");

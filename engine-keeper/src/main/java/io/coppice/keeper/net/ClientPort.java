@@ -59,7 +59,8 @@ final class ClientPort {
     private Connection connection;
     private boolean greeted;
     private boolean paused;
-    private int skipBytes;
+    private boolean loggedOversized;
+    private OversizedRequest oversized;
 
     @Override
     void opened() {
@@ -104,15 +105,17 @@ final class ClientPort {
           channel().config().setAutoRead(false);
           return;
         }
-        progress = skipBytes > 0 ? skip(bytes) : bytes.readableBytes() >= 4 && packet(bytes);
+        progress = oversized != null ? skip(bytes) : bytes.readableBytes() >= 4 && packet(bytes);
       }
     }
 
     private boolean skip(ByteBuf bytes) {
-      int count = Math.min(skipBytes, bytes.readableBytes());
-      bytes.skipBytes(count);
-      skipBytes -= count;
-      return true;
+      boolean progress = oversized.skip(bytes);
+      if (oversized.isSkipped()) {
+        oversized.refuse(connection);
+        oversized = null;
+      }
+      return progress;
     }
 
     private boolean packet(ByteBuf bytes) {
@@ -135,8 +138,17 @@ final class ClientPort {
       } else if (bytes.readableBytes() < 12) {
         return false;
       } else {
-        skipBytes = length - 8;
-        connection.refuseOversized(bytes.skipBytes(4).readInt(), bytes.readInt());
+        LOG.log(
+            loggedOversized ? System.Logger.Level.DEBUG : System.Logger.Level.WARNING,
+            "refusing a request of %d bytes from %s: max_request_size is %d"
+                .formatted(length, connection.address(), config.requestBytes()));
+        loggedOversized = true;
+        oversized =
+            new OversizedRequest(
+                bytes.skipBytes(4).readInt(),
+                bytes.readInt(),
+                length - 8,
+                length - config.requestBytes());
       }
       return true;
     }

@@ -14,6 +14,7 @@ import javax.net.ssl.SSLContext;
  * @param peers the peer ports of all members, not resolved; empty for a keeper that runs alone
  * @param peerTls present if the members talk over TLS
  * @param bufferBytes the most that all client connections together may buffer
+ * @param clientCertificates whether the secure port admits only clients with a trusted certificate
  */
 public record NetworkConfig(
     Optional<InetSocketAddress> plain,
@@ -25,10 +26,37 @@ public record NetworkConfig(
     Optional<SSLContext> peerTls,
     int mostConnections,
     int requestBytes,
-    long bufferBytes) {
+    long bufferBytes,
+    boolean clientCertificates) {
 
   private static final Pattern ADDRESS =
       Pattern.compile("(?:([\\w.-]+)|\\[([\\w:.%]+)]):(\\d{1,5})");
+
+  /** Ports that ask for no client certificate. */
+  public NetworkConfig(
+      Optional<InetSocketAddress> plain,
+      Optional<InetSocketAddress> secure,
+      Optional<InetSocketAddress> metrics,
+      Optional<SSLContext> clientTls,
+      Map<Integer, InetSocketAddress> peers,
+      String secret,
+      Optional<SSLContext> peerTls,
+      int mostConnections,
+      int requestBytes,
+      long bufferBytes) {
+    this(
+        plain,
+        secure,
+        metrics,
+        clientTls,
+        peers,
+        secret,
+        peerTls,
+        mostConnections,
+        requestBytes,
+        bufferBytes,
+        false);
+  }
 
   /** Reads {@code host:port} without resolving it; empty if the text is not that. */
   public static Optional<InetSocketAddress> address(String text) {

@@ -94,19 +94,23 @@ public final class Node {
             return null;
           });
       if (!network.peers().isEmpty()) {
-        listen(network.peers().get(config.id()), network.peerTls(), peers::newChannel);
+        listen(
+            network.peers().get(config.id()),
+            pipeline(network.peerTls(), TlsRole.SERVER, peers::newChannel));
       }
       ClientPort port = new ClientPort(network, clients, monitoring);
-      plain = network.plain().map(address -> listen(address, Optional.empty(), port::newChannel));
+      plain = network.plain().map(address -> listen(address, port::newChannel));
+      TlsRole role = network.clientCertificates() ? TlsRole.VERIFYING_SERVER : TlsRole.SERVER;
       secure =
-          network.secure().map(address -> listen(address, network.clientTls(), port::newChannel));
+          network
+              .secure()
+              .map(
+                  address ->
+                      listen(address, pipeline(network.clientTls(), role, port::newChannel)));
       metrics =
           network
               .metrics()
-              .map(
-                  address ->
-                      listen(
-                          address, Optional.empty(), () -> new MetricsChannel(monitoring, host)));
+              .map(address -> listen(address, () -> new MetricsChannel(monitoring, host)));
     } catch (IOException | RuntimeException | Error e) {
       close();
       throw e;
@@ -119,8 +123,16 @@ public final class Node {
     return thread;
   }
 
+  /** Which end of a TLS connection a socket is. */
+  enum TlsRole {
+    CLIENT,
+    SERVER,
+    /** Admits only clients with a trusted certificate. */
+    VERIFYING_SERVER
+  }
+
   static ChannelInitializer<Channel> pipeline(
-      Optional<SSLContext> tls, boolean dialer, Supplier<FramedChannel> handler) {
+      Optional<SSLContext> tls, TlsRole role, Supplier<FramedChannel> handler) {
     return new ChannelInitializer<>() {
       @Override
       protected void initChannel(Channel channel) {
@@ -128,7 +140,8 @@ public final class Node {
         tls.ifPresent(
             context -> {
               SSLEngine engine = context.createSSLEngine();
-              engine.setUseClientMode(dialer);
+              engine.setUseClientMode(role == TlsRole.CLIENT);
+              engine.setNeedClientAuth(role == TlsRole.VERIFYING_SERVER);
               channel.pipeline().addLast(new SslHandler(engine));
             });
         channel.pipeline().addLast(framed);
@@ -136,15 +149,18 @@ public final class Node {
     };
   }
 
-  private InetSocketAddress listen(
-      InetSocketAddress wanted, Optional<SSLContext> tls, Supplier<FramedChannel> handler) {
+  private InetSocketAddress listen(InetSocketAddress wanted, Supplier<FramedChannel> handler) {
+    return listen(wanted, pipeline(Optional.empty(), TlsRole.SERVER, handler));
+  }
+
+  private InetSocketAddress listen(InetSocketAddress wanted, ChannelInitializer<Channel> pipeline) {
     InetSocketAddress address = NetworkConfig.resolve(wanted);
     ChannelFuture bound =
         new ServerBootstrap()
             .group(group)
             .channel(NioServerSocketChannel.class)
             .option(ChannelOption.SO_REUSEADDR, true)
-            .childHandler(pipeline(tls, false, handler))
+            .childHandler(pipeline)
             .bind(address)
             .awaitUninterruptibly();
     if (!bound.isSuccess()) {

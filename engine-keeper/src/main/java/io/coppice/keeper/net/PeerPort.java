@@ -213,7 +213,7 @@ final class PeerPort {
           .group(loop)
           .channel(NioSocketChannel.class)
           .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, 1000)
-          .handler(Node.pipeline(config.peerTls(), true, () -> this))
+          .handler(Node.pipeline(config.peerTls(), Node.TlsRole.CLIENT, () -> this))
           .connect(address)
           .addListener(
               connected -> {

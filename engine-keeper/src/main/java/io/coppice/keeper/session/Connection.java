@@ -11,6 +11,7 @@ import io.coppice.keeper.wire.PacketReader;
 import io.coppice.keeper.wire.PacketWriter;
 import io.coppice.keeper.wire.RefusedException;
 import io.coppice.keeper.wire.Status;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.LinkedHashSet;
@@ -22,6 +23,8 @@ import java.util.Set;
  * it, and runs before the next write is committed. Confined to the replica's thread.
  */
 public final class Connection {
+  private static final System.Logger LOG = System.getLogger(Connection.class.getName());
+  private static final int ERROR_RESULT_BYTES = 13;
   private static final int EVENT_XID = -1;
   private static final int CONNECTED = 3;
   private static final int PASSWORD_BYTES = 16;
@@ -37,7 +40,8 @@ public final class Connection {
   /**
    * A request that has not been answered.
    *
-   * @param bytes the command if it goes through the log, else the request's body
+   * @param bytes the command if it goes through the log; the answer's body if the status is known;
+   *     else the request's body
    * @param known its status if that is known without running it, else null
    */
   private record Waiting(
@@ -57,6 +61,8 @@ public final class Connection {
   private List<Identity> identities;
   private Command.Connect connect;
   private boolean readOnlyFlag;
+  private boolean maybeClickHouse;
+  private boolean loggedFull;
   private long seenZxid;
 
   /** 0 until the session is open on this connection. */
@@ -131,6 +137,47 @@ public final class Connection {
     }
   }
 
+  /**
+   * Refuses a multi that is too large, with a result for each operation. ClickHouse reports a
+   * failed multi without such results as a bug of its own.
+   *
+   * @param failed the index of the operation at which the request became too large
+   */
+  public void refuseOversizedMulti(int xid, int operationCount, int failed) {
+    if (epoch == 0 || operationCount > clients.limits.responseBytes() / ERROR_RESULT_BYTES) {
+      refuseOversized(xid, OpCode.MULTI);
+    } else if (admit()) {
+      PacketWriter out = new PacketWriter();
+      Status.BAD_ARGUMENTS.writeFailedMulti(out, operationCount, failed);
+      out.int32(OpCode.ERROR).bool(true).int32(-1);
+      enqueue(xid, OpCode.MULTI, out.toByteArray(), false, Status.OK);
+    }
+  }
+
+  /** Notes that the client has asked for ClickHouse Keeper's features, as ClickHouse does first. */
+  void askedForFeatures() {
+    maybeClickHouse = true;
+  }
+
+  /**
+   * The code by which this client is told a status. ClickHouse crashes on a code that it does not
+   * know. No release knows QUOTA_EXCEEDED, and only recent ones know ClickHouse Keeper's -10.
+   */
+  int code(Status status) {
+    if (status != Status.QUOTA_EXCEEDED) {
+      return status.code();
+    }
+    if (!loggedFull) {
+      loggedFull = true;
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "refusing requests of "
+              + address()
+              + ": the tree has reached max_memory_usage_soft_limit, or the watches their limit");
+    }
+    return (maybeClickHouse ? Status.BAD_ARGUMENTS : status).code();
+  }
+
   private boolean admit() {
     clients.receivedCount++;
     if (!replica.isTrusted()) {
@@ -149,6 +196,7 @@ public final class Connection {
     long session = in.int64();
     byte[] password = in.buffer();
     readOnlyFlag = in.hasMore();
+    maybeClickHouse = !readOnlyFlag; // the releases that ask for no features send no such flag
     if (protocol != 0 || password.length > MOST_CREDENTIAL_BYTES) {
       throw new MalformedPacketException("unsupported handshake");
     }
@@ -268,6 +316,8 @@ public final class Connection {
                   clients.limits.responseBytes())
               .answer(request.opCode());
           status = Status.OK;
+        } else {
+          out.raw(request.bytes());
         }
       } catch (RefusedException e) {
         status = e.status();
@@ -287,9 +337,29 @@ public final class Connection {
 
   /** The oldest waiting write has been committed. */
   void committed(Outcome outcome) {
-    send(header(dequeue().xid(), outcome.status()).raw(outcome.response()));
+    Waiting request = dequeue();
+    PacketWriter out = header(request.xid(), outcome.status());
+    int bodyAt = out.sizeBytes();
+    out.raw(outcome.response());
+    if (request.opCode() == OpCode.MULTI) {
+      adaptErrors(ByteBuffer.wrap(outcome.response()), out, bodyAt);
+    }
+    send(out);
     answerLocalRequests();
     link.resume();
+  }
+
+  /** Puts this client's {@link #code} into the results of a multi that has failed. */
+  private void adaptErrors(ByteBuffer results, PacketWriter out, int bodyAt) {
+    for (int at = 0;
+        at + ERROR_RESULT_BYTES <= results.limit() && results.getInt(at) == OpCode.ERROR;
+        at += ERROR_RESULT_BYTES) {
+      if (results.getInt(at + 5) == Status.QUOTA_EXCEEDED.code()) {
+        int code = code(Status.QUOTA_EXCEEDED);
+        out.setInt32(bodyAt + at + 5, code);
+        out.setInt32(bodyAt + at + 9, code);
+      }
+    }
   }
 
   void tell(Outcome.Event event, long zxid) {
@@ -300,7 +370,7 @@ public final class Connection {
   }
 
   private PacketWriter header(int xid, Status status) {
-    return new PacketWriter().int32(xid).int64(replica.tree().zxid()).int32(status.code());
+    return new PacketWriter().int32(xid).int64(replica.tree().zxid()).int32(code(status));
   }
 
   private void send(PacketWriter packet) {

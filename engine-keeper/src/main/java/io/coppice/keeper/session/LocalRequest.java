@@ -24,6 +24,7 @@ final class LocalRequest {
    */
   private static final String FEATURE_FLAGS = "/keeper/feature_flags";
 
+  private static final String API_VERSION = "/keeper/api_version";
   private static final byte[] FEATURES = {(byte) 0b1011_0000};
   private static final int STAT_BYTES = 68;
   private static final int PERSISTENT_ONLY = 1;
@@ -101,6 +102,10 @@ final class LocalRequest {
   }
 
   private void data(String path, boolean watch) {
+    // Some releases of ClickHouse put their root in front of these paths.
+    if (path.endsWith(FEATURE_FLAGS) || path.endsWith(API_VERSION)) {
+      connection.askedForFeatures();
+    }
     if (path.equals(FEATURE_FLAGS) && tree.find(path) == null) {
       out.buffer(FEATURES).raw(new byte[STAT_BYTES]);
       return;
@@ -174,7 +179,8 @@ final class LocalRequest {
         answer(opCode);
       } catch (RefusedException e) {
         out.truncate(start);
-        out.int32(OpCode.ERROR).bool(false).int32(e.status().code()).int32(e.status().code());
+        int code = connection.code(e.status());
+        out.int32(OpCode.ERROR).bool(false).int32(code).int32(code);
       }
     }
   }

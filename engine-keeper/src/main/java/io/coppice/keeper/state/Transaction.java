@@ -126,11 +126,7 @@ public final class Transaction {
       tree = before;
       events.clear();
       out.truncate(0);
-      for (int i = 0; i < operations.size(); i++) {
-        Status status =
-            i < done ? Status.OK : i == done ? e.status() : Status.RUNTIME_INCONSISTENCY;
-        out.int32(OpCode.ERROR).bool(false).int32(status.code()).int32(status.code());
-      }
+      e.status().writeFailedMulti(out, operations.size(), done);
     }
     out.int32(OpCode.ERROR).bool(true).int32(-1);
   }

@@ -34,4 +34,12 @@ public enum Status {
   public RefusedException refusal() {
     return new RefusedException(this);
   }
+
+  /** Writes the results of a multi whose operation at an index has failed with this status. */
+  public void writeFailedMulti(PacketWriter out, int operationCount, int failed) {
+    for (int i = 0; i < operationCount; i++) {
+      Status status = i < failed ? OK : i == failed ? this : RUNTIME_INCONSISTENCY;
+      out.int32(OpCode.ERROR).bool(false).int32(status.code).int32(status.code);
+    }
+  }
 }
