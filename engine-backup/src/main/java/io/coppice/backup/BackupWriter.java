@@ -49,7 +49,13 @@ public final class BackupWriter implements Closeable {
   public BackupWriter(Disk backup, UUID uuid) throws IOException {
     this.output = BackupOutput.on(backup, uuid);
     this.uuid = uuid;
-    output.claim();
+    try {
+      output.claim();
+    } catch (IOException | RuntimeException e) {
+      try (output) {
+        throw e;
+      }
+    }
   }
 
   /** Adds a small file. */

@@ -1,6 +1,5 @@
 package io.coppice.s3;
 
-import io.coppice.base.duty.Cancellation;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -15,7 +14,6 @@ import software.amazon.awssdk.services.s3.model.GetObjectResponse;
  * Reads an object, and continues at the same byte when a connection breaks. Confined to one thread.
  */
 final class S3Download implements ReadableByteChannel {
-  private static final int MOST_FAILURES = 8;
   private static final int CHUNK_BYTES = 1 << 16;
 
   private final S3Object object;
@@ -37,7 +35,10 @@ final class S3Download implements ReadableByteChannel {
   private ResponseInputStream<GetObjectResponse> get(GetObjectRequest.Builder request)
       throws NoSuchFileException {
     try {
-      return object.client().getObject(request.bucket(object.bucket()).key(object.key()).build());
+      return object
+          .bucket()
+          .send(
+              s3 -> s3.getObject(request.bucket(object.bucket().name()).key(object.key()).build()));
     } catch (SdkException e) {
       if (S3Object.status(e) == S3Object.NOT_FOUND) {
         throw new NoSuchFileException(object.url());
@@ -62,8 +63,7 @@ final class S3Download implements ReadableByteChannel {
         return count;
       } catch (IOException | SdkException e) {
         body.abort();
-        Cancellation.current().check();
-        if (failures == MOST_FAILURES) {
+        if (!object.bucket().requests().awaitRetry(failures)) {
           throw object.failed("read", e);
         }
         body = get(GetObjectRequest.builder().range("bytes=" + position + "-").ifMatch(version));

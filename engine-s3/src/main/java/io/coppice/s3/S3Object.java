@@ -4,7 +4,6 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.util.Optional;
 import software.amazon.awssdk.core.exception.SdkException;
-import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
@@ -13,13 +12,14 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
  *
  * @param url for messages
  */
-record S3Object(S3Client client, String bucket, String key, String url) {
+record S3Object(S3Bucket bucket, String key, String url) {
   static final int NOT_FOUND = 404;
 
   /** Its metadata; empty if it does not exist. */
   Optional<HeadObjectResponse> head() {
     try {
-      return Optional.of(client.headObject(head -> head.bucket(bucket).key(key)));
+      return Optional.of(
+          bucket.send(s3 -> s3.headObject(head -> head.bucket(bucket.name()).key(key))));
     } catch (SdkException e) {
       if (status(e) == NOT_FOUND) {
         return Optional.empty();
@@ -34,7 +34,10 @@ record S3Object(S3Client client, String bucket, String key, String url) {
   }
 
   EngineException failed(String verb, Exception cause) {
-    return new EngineException(
-        ErrorCode.S3_ERROR, "can't %s %s: %s".formatted(verb, url, cause.getMessage()), cause);
+    String why = bucket.hideKeys(String.valueOf(cause.getMessage()));
+    String message = "can't %s %s: %s".formatted(verb, url, why);
+    return why.equals(cause.getMessage())
+        ? new EngineException(ErrorCode.S3_ERROR, message, cause)
+        : new EngineException(ErrorCode.S3_ERROR, message);
   }
 }

@@ -1,6 +1,7 @@
 package io.coppice.s3;
 
 import io.coppice.backup.store.FileStore;
+import io.coppice.base.duty.Cancellation;
 import java.io.ByteArrayInputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.FileAlreadyExistsException;
@@ -15,9 +16,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executor;
-import java.util.concurrent.Semaphore;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
@@ -38,24 +36,25 @@ final class S3Upload implements FileStore.Output {
   private static final Set<Integer> MAYBE_EXISTS = Set.of(S3Object.NOT_FOUND, 409, 412);
 
   private final S3Object object;
-  private final Executor senders;
-  private final Semaphore sending;
+  private final PartMemory memory;
+
+  /** Stops the parts that are being sent. */
+  private final Cancellation stop = new Cancellation();
+
+  private final long expectedBytes;
   private final int partBytes;
   private final Map<String, String> metadata = Map.of(WRITER, UUID.randomUUID().toString());
   private final List<CompletableFuture<CompletedPart>> parts = new ArrayList<>();
-  private byte[] buffer;
+  private byte[] buffer = new byte[0];
+  private boolean reserved;
   private int filled;
   private Optional<String> uploadId = Optional.empty();
 
-  /**
-   * @param sending bounds the parts that are on their way
-   */
-  S3Upload(S3Object object, long expectedBytes, Executor senders, Semaphore sending) {
+  S3Upload(S3Object object, long expectedBytes, PartMemory memory) {
     this.object = object;
-    this.senders = senders;
-    this.sending = sending;
+    this.memory = memory;
+    this.expectedBytes = expectedBytes;
     this.partBytes = (int) Math.min(1 << 30, Math.max(PART_BYTES, expectedBytes / PLANNED_PARTS));
-    this.buffer = new byte[(int) Math.min(partBytes, expectedBytes)];
   }
 
   @Override
@@ -65,7 +64,7 @@ final class S3Upload implements FileStore.Output {
         sendPart();
       }
       if (filled == buffer.length) {
-        buffer = Arrays.copyOf(buffer, partBytes);
+        grow();
       }
       int count = Math.min(bytes.remaining(), buffer.length - filled);
       bytes.get(buffer, filled, count);
@@ -73,16 +72,33 @@ final class S3Upload implements FileStore.Output {
     }
   }
 
+  private void grow() {
+    if (!reserved) {
+      memory.reserve(partBytes);
+      reserved = true;
+    }
+    boolean asExpected = parts.isEmpty() && filled < expectedBytes;
+    buffer =
+        Arrays.copyOf(buffer, asExpected ? (int) Math.min(partBytes, expectedBytes) : partBytes);
+  }
+
+  private String bucket() {
+    return object.bucket().name();
+  }
+
   private void sendPart() {
+    S3Requests.checkCancellation();
     if (uploadId.isEmpty()) {
       try {
         uploadId =
             Optional.of(
                 object
-                    .client()
-                    .createMultipartUpload(
-                        request ->
-                            request.bucket(object.bucket()).key(object.key()).metadata(metadata))
+                    .bucket()
+                    .send(
+                        s3 ->
+                            s3.createMultipartUpload(
+                                request ->
+                                    request.bucket(bucket()).key(object.key()).metadata(metadata)))
                     .uploadId());
       } catch (SdkException e) {
         throw object.failed("write", e);
@@ -93,38 +109,49 @@ final class S3Upload implements FileStore.Output {
     int number = parts.size() + 1;
     byte[] bytes = buffer;
     int length = filled;
-    sending.acquireUninterruptibly();
-    parts.add(CompletableFuture.supplyAsync(() -> send(id, number, bytes, length), senders));
+    memory.beginSending();
+    parts.add(
+        CompletableFuture.supplyAsync(
+            () -> send(id, number, bytes, length), object.bucket().requests().executor()));
+    reserved = false;
     buffer = new byte[0];
     filled = 0;
   }
 
   private CompletedPart send(String id, int number, byte[] bytes, int length) {
-    try {
+    try (Cancellation.Binding bound = stop.bind()) {
+      String md5 = md5(bytes, length);
+      stop.check();
       String tag =
           object
-              .client()
-              .uploadPart(
-                  request ->
-                      request
-                          .bucket(object.bucket())
-                          .key(object.key())
-                          .uploadId(id)
-                          .partNumber(number)
-                          .contentMD5(md5(bytes, length)),
-                  body(bytes, length))
+              .bucket()
+              .send(
+                  s3 ->
+                      s3.uploadPart(
+                          request ->
+                              request
+                                  .bucket(bucket())
+                                  .key(object.key())
+                                  .uploadId(id)
+                                  .partNumber(number)
+                                  .contentMD5(md5),
+                          body(bytes, length)))
               .eTag();
       return CompletedPart.builder().partNumber(number).eTag(tag).build();
     } finally {
-      sending.release();
+      memory.endSending();
+      memory.release(partBytes);
     }
   }
 
   private CompletedPart join(CompletableFuture<CompletedPart> part) {
+    while (!S3Requests.poll(part, S3Requests.POLL_MILLIS)) {
+      S3Requests.checkCancellation();
+    }
     try {
-      return part.join();
-    } catch (CompletionException e) {
-      throw object.failed("write", e.getCause() instanceof Exception cause ? cause : e);
+      return S3Requests.result(part);
+    } catch (SdkException e) {
+      throw object.failed("write", e);
     }
   }
 
@@ -152,7 +179,7 @@ final class S3Upload implements FileStore.Output {
         complete(uploadId.get());
       }
     } catch (SdkException e) {
-      // The SDK repeats a request whose reply was lost, and then meets its own object.
+      // A request whose reply was lost is repeated, and then meets its own object.
       Optional<Boolean> own =
           MAYBE_EXISTS.contains(S3Object.status(e))
               ? object.head().map(head -> metadata.get(WRITER).equals(head.metadata().get(WRITER)))
@@ -165,48 +192,64 @@ final class S3Upload implements FileStore.Output {
   }
 
   private void putWhole() {
+    byte[] bytes = buffer;
+    int length = filled;
+    String md5 = md5(bytes, length);
     object
-        .client()
-        .putObject(
-            request ->
-                request
-                    .bucket(object.bucket())
-                    .key(object.key())
-                    .metadata(metadata)
-                    .ifNoneMatch("*")
-                    .contentMD5(md5(buffer, filled)),
-            body(buffer, filled));
+        .bucket()
+        .send(
+            s3 ->
+                s3.putObject(
+                    request ->
+                        request
+                            .bucket(bucket())
+                            .key(object.key())
+                            .metadata(metadata)
+                            .ifNoneMatch("*")
+                            .contentMD5(md5),
+                    body(bytes, length)));
   }
 
   private void complete(String id) {
     sendPart();
     List<CompletedPart> all = parts.stream().map(this::join).toList();
     object
-        .client()
-        .completeMultipartUpload(
-            request ->
-                request
-                    .bucket(object.bucket())
-                    .key(object.key())
-                    .uploadId(id)
-                    .ifNoneMatch("*")
-                    .multipartUpload(upload -> upload.parts(all)));
+        .bucket()
+        .send(
+            s3 ->
+                s3.completeMultipartUpload(
+                    request ->
+                        request
+                            .bucket(bucket())
+                            .key(object.key())
+                            .uploadId(id)
+                            .ifNoneMatch("*")
+                            .multipartUpload(upload -> upload.parts(all))));
   }
 
   /** Aborts an unfinished upload, whose parts would be billed until then. */
   @Override
   public void close() {
+    if (reserved) {
+      reserved = false;
+      memory.release(partBytes);
+    }
     if (uploadId.isPresent()) {
       String id = uploadId.get();
       uploadId = Optional.empty();
+      stop.cancel("the upload was given up");
       parts.forEach(part -> part.handle((done, error) -> id).join());
       try {
         object
-            .client()
-            .abortMultipartUpload(
-                request -> request.bucket(object.bucket()).key(object.key()).uploadId(id));
+            .bucket()
+            .send(
+                s3 ->
+                    s3.abortMultipartUpload(
+                        request -> request.bucket(bucket()).key(object.key()).uploadId(id)));
       } catch (SdkException e) {
-        throw object.failed("abort the upload of", e);
+        if (S3Object.status(e) != S3Object.NOT_FOUND) {
+          throw object.failed("abort the upload of", e);
+        }
       }
     }
   }

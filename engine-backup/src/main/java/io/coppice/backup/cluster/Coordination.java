@@ -19,6 +19,7 @@ public record Coordination(
   /** How long a host tries to reach ZooKeeper in the middle of an operation. */
   static final Duration OUTAGE_LIMIT = Duration.ofMinutes(10);
 
+  private static final Duration LONGEST_LEAVE = Duration.ofMinutes(1);
   private static final Duration LONGEST_BACK_OFF = Duration.ofSeconds(5);
 
   /**
@@ -31,5 +32,10 @@ public record Coordination(
             Duration.ofMillis(100L << Math.min(failures - 1, 6)),
             LONGEST_BACK_OFF,
             hostTimeout.dividedBy(3)));
+  }
+
+  /** How long a host that leaves waits for ZooKeeper, or for the other hosts to leave. */
+  Duration leaveTimeout() {
+    return Collections.min(List.of(hostTimeout, LONGEST_LEAVE));
   }
 }

@@ -248,14 +248,14 @@ public final class StageSync {
    */
   public void leave(Optional<EngineException> failure) {
     watcher.leave(failure);
-    changed.await(context.hostTimeout(), watcher::hasLeft);
+    changed.await(context.leaveTimeout(), watcher::hasLeft);
   }
 
   /** Waits a short time for the live hosts to leave, after this one has. */
   public void awaitOthers() {
     Runnable watch = changed::raise;
     changed.await(
-        context.hostTimeout(),
+        context.leaveTimeout(),
         () -> {
           try {
             Optional<Znode> stage =

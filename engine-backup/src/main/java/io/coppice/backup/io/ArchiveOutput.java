@@ -1,11 +1,13 @@
 package io.coppice.backup.io;
 
 import io.coppice.backup.store.FileStore;
+import io.coppice.base.error.EngineException;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.Writer;
 import java.nio.ByteBuffer;
+import java.nio.file.FileAlreadyExistsException;
 import java.util.Optional;
 import java.util.UUID;
 import org.apache.commons.compress.archivers.ArchiveOutputStream;
@@ -23,6 +25,12 @@ final class ArchiveOutput extends BackupOutput {
   private final int level;
   private final byte[] buffer = new byte[BUFFER_BYTES];
   private long expectedBytes;
+
+  /** Whether an archive under the final name would be this writer's. */
+  private boolean maybeStored;
+
+  /** Whether the compressor is only being freed, so that its last bytes go nowhere. */
+  private boolean discarding;
 
   /** Present from the first file on. */
   private Optional<Streams> streams = Optional.empty();
@@ -51,7 +59,13 @@ final class ArchiveOutput extends BackupOutput {
     if (streams.isEmpty()) {
       kind.compressing(OutputStream.nullOutputStream(), level).close(); // refuses a bad level
       FileStore.Output file = store.createAtomically(name, expectedBytes);
-      CountingStream written = new CountingStream(file::write);
+      CountingStream written =
+          new CountingStream(
+              bytes -> {
+                if (!discarding) {
+                  file.write(bytes);
+                }
+              });
       OutputStream out = kind.compressing(new BufferedOutputStream(written, BUFFER_BYTES), level);
       streams =
           Optional.of(new Streams(file, written, kind == ArchiveKind.ZIP ? zip(out) : tar(out)));
@@ -126,7 +140,13 @@ final class ArchiveOutput extends BackupOutput {
   void writeManifest(Writer manifest, long sizeBytes) throws IOException {
     write(create(MANIFEST, sizeBytes), manifest);
     archive().close();
-    streams.orElseThrow().file().finish();
+    try {
+      maybeStored = true;
+      streams.orElseThrow().file().finish();
+    } catch (FileAlreadyExistsException e) {
+      maybeStored = false;
+      throw e;
+    }
   }
 
   @Override
@@ -135,14 +155,21 @@ final class ArchiveOutput extends BackupOutput {
   }
 
   @Override
-  void discard() throws IOException {
+  void stopWriting() throws IOException {
     if (streams.isPresent()) {
+      discarding = true;
       try (FileStore.Output file = streams.get().file()) {
         streams.get().archive().close(); // frees the compressor
-      } catch (IOException e) {
+      } catch (IOException | EngineException e) {
         System.getLogger(ArchiveOutput.class.getName())
             .log(System.Logger.Level.DEBUG, "an unfinished archive is discarded", e);
       }
+    }
+  }
+
+  @Override
+  void discard() throws IOException {
+    if (maybeStored) {
       store.delete(name);
     }
   }

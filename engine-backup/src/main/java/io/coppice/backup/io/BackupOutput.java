@@ -33,7 +33,20 @@ public abstract class BackupOutput implements Closeable {
   final FileStore store;
   private final String lock;
   private final byte[] owner;
+
+  /** Whether the lock may be this writer's, though its creation may have failed. */
+  private boolean locking;
+
   private boolean claimed;
+
+  /** Says that a failed backup could not be deleted. */
+  private static final class LeftoverException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    LeftoverException(String message, Exception cause) {
+      super(message, cause);
+    }
+  }
 
   /** Writes the same bytes each time. */
   public interface Writer {
@@ -71,6 +84,10 @@ public abstract class BackupOutput implements Closeable {
 
   abstract void writeManifest(Writer manifest, long sizeBytes) throws IOException;
 
+  /** Closes what is still being written, whoever has the lock. */
+  void stopWriting() throws IOException {}
+
+  /** Deletes this backup's files, and no others. */
   abstract void discard() throws IOException;
 
   /** The bytes at the destination, given the sum of the files. Known after the commit. */
@@ -85,24 +102,20 @@ public abstract class BackupOutput implements Closeable {
    */
   public final void claim() throws IOException {
     requireFree();
+    locking = true;
     try (FileStore.Output out = store.create(lock, owner.length)) {
       out.write(ByteBuffer.wrap(owner));
       out.finish();
     } catch (FileAlreadyExistsException e) {
+      locking = false;
       throw new EngineException(
           ErrorCode.BACKUP_ALREADY_EXISTS,
           "another backup is being written to %s. If it has died, delete what it left, with %s"
               .formatted(describe(), store.describe(lock)),
           e);
     }
-    try {
-      requireFree(); // another backup may have begun and finished meanwhile
-      claimed = true;
-    } finally {
-      if (!claimed) {
-        store.delete(lock);
-      }
-    }
+    requireFree(); // another backup may have begun and finished meanwhile
+    claimed = true;
   }
 
   private void requireFree() throws IOException {
@@ -150,7 +163,7 @@ public abstract class BackupOutput implements Closeable {
     requireLocked();
     writeManifest(manifest, size.count());
     flush();
-    claimed = false;
+    locking = false;
     try {
       store.delete(lock);
       flush();
@@ -174,11 +187,42 @@ public abstract class BackupOutput implements Closeable {
   @Override
   public final void close() throws IOException {
     try (store) {
-      if (claimed && isLocked()) {
-        claimed = false;
-        discard();
-        store.delete(lock);
+      if (locking) {
+        locking = false;
+        release();
       }
     }
+  }
+
+  private void release() throws IOException {
+    try {
+      stopWriting();
+      if (isLocked()) {
+        if (claimed) {
+          discard();
+        }
+        store.delete(lock);
+      }
+    } catch (IOException | EngineException e) {
+      throw new LeftoverException(
+          "The unfinished backup could not be deleted: %s. Delete it, with %s, before you use that location again"
+              .formatted(e.getMessage(), store.describe(lock)),
+          e);
+    }
+  }
+
+  /**
+   * The error of a failed backup, which also says so if its files are left.
+   *
+   * @param thrown by the block that closed the output
+   */
+  public static EngineException withLeftovers(EngineException error, Throwable thrown) {
+    for (Throwable suppressed : thrown.getSuppressed()) {
+      if (suppressed instanceof LeftoverException) {
+        return new EngineException(
+            error.code(), error.getMessage() + ". " + suppressed.getMessage(), thrown);
+      }
+    }
+    return error;
   }
 }

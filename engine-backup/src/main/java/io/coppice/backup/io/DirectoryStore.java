@@ -15,6 +15,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 
 /** A directory of a {@link Disk}. Thread-safe. */
 public final class DirectoryStore implements FileStore {
@@ -115,8 +116,16 @@ public final class DirectoryStore implements FileStore {
 
   @Override
   public void deleteAllExcept(String name) throws IOException {
+    deleteAllExcept(name, any -> true);
+  }
+
+  @Override
+  public void deleteAllExcept(String name, Predicate<String> own) throws IOException {
     changed.clear();
     for (Disk.Entry entry : others(name)) {
+      if (!own.test(entry.name())) {
+        continue;
+      }
       if (entry.directory()) {
         disk.deleteRecursively(path(entry.name()));
       } else {

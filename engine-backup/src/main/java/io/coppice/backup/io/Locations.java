@@ -5,6 +5,7 @@ import io.coppice.backup.store.FileSource;
 import io.coppice.backup.store.FileStore;
 import io.coppice.backup.store.S3Endpoint;
 import io.coppice.backup.store.S3Provider;
+import io.coppice.backup.store.S3Retries;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.DiskPath;
 import io.coppice.base.disk.LocalDisk;
@@ -36,9 +37,15 @@ import java.util.UUID;
  * @param restricted whether only the configured destinations may be used
  * @param scratch takes archives that cannot be read in place
  */
-public record Locations(Destinations known, boolean restricted, Scratch scratch) {
+public record Locations(
+    Destinations known, boolean restricted, Scratch scratch, S3Retries retries) {
   private static final int CHUNK_BYTES = 1 << 20;
   private static final long RESERVE_BYTES = 16L * CHUNK_BYTES;
+
+  /** With the default retries. */
+  public Locations(Destinations known, boolean restricted, Scratch scratch) {
+    this(known, restricted, scratch, S3Retries.DEFAULT);
+  }
 
   /** A store, and in it an archive unless the store itself is the backup. */
   private record Place(FileStore store, Optional<ArchiveKind> kind, String archive) {}
@@ -176,7 +183,7 @@ public record Locations(Destinations known, boolean restricted, Scratch scratch)
         : configured.orElseGet(() -> new S3Endpoint(url, "", "", region)).at(url);
   }
 
-  private static FileStore s3(S3Endpoint endpoint) {
+  private FileStore s3(S3Endpoint endpoint) {
     return ServiceLoader.load(S3Provider.class, Locations.class.getClassLoader())
         .findFirst()
         .orElseThrow(
@@ -184,7 +191,7 @@ public record Locations(Destinations known, boolean restricted, Scratch scratch)
                 new EngineException(
                     ErrorCode.BACKUP_ENGINE_NOT_FOUND,
                     "S3 needs io.coppice:engine-s3 on the class path"))
-        .open(endpoint);
+        .open(endpoint, retries);
   }
 
   /** A location as other hosts and later restores can use it: absolute, and without keys. */

@@ -7,6 +7,7 @@ import io.coppice.backup.io.Locations;
 import io.coppice.backup.store.FileSource;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.disk.DiskPath;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.parse.Parser;
@@ -182,6 +183,7 @@ public final class BackupChain implements Closeable {
       throws IOException {
     List<String> tried = new ArrayList<>();
     Optional<EngineException> wrong = Optional.empty();
+    Optional<Exception> unreadable = Optional.empty();
     for (BackupLocation candidate : new LinkedHashSet<>(candidates)) {
       try {
         locations.check(candidate);
@@ -189,30 +191,39 @@ public final class BackupChain implements Closeable {
         tried.add(candidate + " (" + e.getMessage() + ")");
         continue;
       }
-      Optional<FileSource> source = locations.input(candidate, allowance);
-      if (source.isPresent()) {
-        sources.add(source.get());
-        Map<Content, FileInfo> entries = new HashMap<>();
-        Manifest found =
-            ManifestReader.read(
-                source.get(),
-                needed::contains,
-                file -> entries.putIfAbsent(file.content(), file),
-                allowance);
-        if (found.uuid().equals(uuid)) {
-          return new OpenBase(candidate, found, entries);
+      int openCount = sources.size();
+      try {
+        Optional<OpenBase> found = read(locations, candidate, needed, allowance);
+        if (found.isPresent() && found.get().manifest().uuid().equals(uuid)) {
+          return found.get();
+        } else if (found.isPresent()) {
+          wrong =
+              Optional.of(
+                  EngineException.of(
+                      ErrorCode.WRONG_BASE_BACKUP,
+                      "the base backup %s has UUID %s, expected %s",
+                      candidate,
+                      found.get().manifest().uuid(),
+                      uuid));
         }
-        sources.remove(sources.size() - 1).close();
-        wrong =
-            Optional.of(
-                EngineException.of(
-                    ErrorCode.WRONG_BASE_BACKUP,
-                    "the base backup %s has UUID %s, expected %s",
-                    candidate,
-                    found.uuid(),
-                    uuid));
+        tried.add(candidate.toString());
+      } catch (IOException | EngineException e) {
+        // A guess may be forbidden or damaged. Keys that cannot list get 403 for a missing object.
+        Cancellation.current().check();
+        if (candidate.equals(candidates.get(candidates.size() - 1))) {
+          throw e;
+        }
+        tried.add(candidate + " (" + e.getMessage() + ")");
+        unreadable = Optional.of(e);
       }
-      tried.add(candidate.toString());
+      while (sources.size() > openCount) {
+        sources.remove(sources.size() - 1).close();
+      }
+    }
+    if (unreadable.isPresent()
+        && unreadable.get() instanceof EngineException e
+        && e.code() != ErrorCode.S3_ERROR) {
+      throw e;
     }
     if (wrong.isPresent()) {
       throw wrong.get();
@@ -222,6 +233,25 @@ public final class BackupChain implements Closeable {
         "the base backup of %s is not at %s; give the setting base_backup, or put it beside the increment",
         increment,
         String.join(" or ", tried));
+  }
+
+  /** Adds a backup to the sources and reads it; empty if the location has none. */
+  private Optional<OpenBase> read(
+      Locations locations, BackupLocation location, Set<Content> needed, Allowance allowance)
+      throws IOException {
+    Optional<FileSource> source = locations.input(location, allowance);
+    if (source.isEmpty()) {
+      return Optional.empty();
+    }
+    sources.add(source.get());
+    Map<Content, FileInfo> entries = new HashMap<>();
+    Manifest found =
+        ManifestReader.read(
+            source.get(),
+            needed::contains,
+            file -> entries.putIfAbsent(file.content(), file),
+            allowance);
+    return Optional.of(new OpenBase(location, found, entries));
   }
 
   /** The header of the backup itself. */

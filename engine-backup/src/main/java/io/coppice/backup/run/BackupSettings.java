@@ -1,8 +1,10 @@
 package io.coppice.backup.run;
 
 import io.coppice.backup.cluster.Participant;
+import io.coppice.backup.store.S3Retries;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.time.Backoff;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Backup;
 import io.coppice.parts.table.SettingValue;
@@ -17,7 +19,13 @@ import java.util.stream.Stream;
 public final class BackupSettings {
   /** The settings of a session that a statement honours. */
   public static final Set<String> OF_SESSION =
-      Set.of("max_backup_bandwidth", "backup_restore_failure_after_host_disconnected_for_seconds");
+      Set.of(
+          "max_backup_bandwidth",
+          "backup_restore_failure_after_host_disconnected_for_seconds",
+          "backup_restore_s3_retry_attempts",
+          "backup_restore_s3_retry_initial_backoff_ms",
+          "backup_restore_s3_retry_max_backoff_ms",
+          "s3_request_timeout_ms");
 
   /** Carries the operation's UUID to the hosts of a cluster. */
   static final String OPERATION = "coppice_operation";
@@ -173,9 +181,29 @@ public final class BackupSettings {
     return number("max_backup_bandwidth");
   }
 
+  /** The setting's 0 means no limit. */
   Duration hostTimeout() {
-    long seconds = number("backup_restore_failure_after_host_disconnected_for_seconds");
-    return seconds == 0 ? HOST_TIMEOUT : Duration.ofSeconds(Math.min(seconds, Integer.MAX_VALUE));
+    String name = "backup_restore_failure_after_host_disconnected_for_seconds";
+    long seconds = values.containsKey(name) ? number(name) : HOST_TIMEOUT.toSeconds();
+    return Duration.ofSeconds(
+        seconds == 0 ? Integer.MAX_VALUE : Math.min(seconds, Integer.MAX_VALUE));
+  }
+
+  S3Retries s3Retries() {
+    S3Retries defaults = S3Retries.DEFAULT;
+    String count = "backup_restore_s3_retry_attempts";
+    return new S3Retries(
+        values.containsKey(count) ? number(count) : defaults.count(),
+        new Backoff(
+            millis("backup_restore_s3_retry_initial_backoff_ms", defaults.backoff().first()),
+            millis("backup_restore_s3_retry_max_backoff_ms", defaults.backoff().longest())),
+        millis("s3_request_timeout_ms", defaults.idleTimeout()));
+  }
+
+  private Duration millis(String name, Duration otherwise) {
+    return values.containsKey(name)
+        ? Duration.ofMillis(Math.min(number(name), Integer.MAX_VALUE))
+        : otherwise;
   }
 
   /** Whether a host takes part, by {@code shard_num} and {@code replica_num}. */

@@ -4,6 +4,7 @@ import io.coppice.backup.BackupConfig;
 import io.coppice.backup.BackupOperation;
 import io.coppice.backup.BackupState;
 import io.coppice.backup.cluster.StageSync;
+import io.coppice.backup.io.BackupOutput;
 import io.coppice.backup.io.Locations;
 import io.coppice.backup.manifest.FileInfo;
 import io.coppice.base.bytes.Heap;
@@ -49,7 +50,9 @@ final class Operation implements BackupOperation {
     this.config = config;
     this.uuid = uuid;
     this.time = host.time();
-    this.locations = new Locations(config.destinations(), request.restricted(), host.newScratch());
+    this.locations =
+        new Locations(
+            config.destinations(), request.restricted(), host.newScratch(), settings.s3Retries());
     this.transfer =
         new Transfer(host.scheduler(), time, request.cancellation(), settings.bytesPerSecond());
     this.ended = host.scheduler().signal();
@@ -171,7 +174,14 @@ final class Operation implements BackupOperation {
     end =
         Optional.of(
             new End(
-                Instant.ofEpochMilli(time.wallMillis()), failure.or(() -> cause.map(this::typed))));
+                Instant.ofEpochMilli(time.wallMillis()),
+                failure
+                    .or(() -> cause.map(this::typed))
+                    .map(
+                        error ->
+                            cause
+                                .map(thrown -> BackupOutput.withLeftovers(error, thrown))
+                                .orElse(error))));
     ended.raise();
   }
 

@@ -3,6 +3,7 @@ package io.coppice.backup.store;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.function.Predicate;
 
 /**
  * A directory, or a prefix in an object store. A file is written once and never replaced.
@@ -44,4 +45,13 @@ public interface FileStore extends FileSource {
 
   /** Deletes everything but one file. */
   void deleteAllExcept(String name) throws IOException;
+
+  /**
+   * As {@link #deleteAllExcept(String)}, but keeps the files of other writers.
+   *
+   * @param own tests the first name of a file's path
+   */
+  default void deleteAllExcept(String name, Predicate<String> own) throws IOException {
+    deleteAllExcept(name);
+  }
 }
