@@ -33,12 +33,7 @@ final class ArrayExpansions {
   }
 
   static boolean in(Expression expression) {
-    return Expressions.any(expression, ArrayExpansions::expands);
-  }
-
-  private static boolean expands(Expression expression) {
-    return expression instanceof FunctionCall call
-        && (call.name().equals("arrayJoin") || call.name().equalsIgnoreCase("unnest"));
+    return Expressions.any(expression, Expressions::joinsArray);
   }
 
   /** The plan with the steps so far. */
@@ -71,7 +66,7 @@ final class ArrayExpansions {
 
   private Expression rewritten(Expression expression, boolean adding) {
     Expression inner = Expressions.withChildren(expression, child -> rewritten(child, adding));
-    if (!expands(inner)) {
+    if (!Expressions.joinsArray(inner)) {
       return inner;
     }
     if (adding && !columns.containsKey(inner)) {

@@ -32,6 +32,7 @@ final class DistributedSelect {
   private final Relation source;
 
   private final Optional<ShardJoins> joins;
+  private final DistributedSource first;
   private final ShardedTable table;
   private final ShardAccess access;
   private final QueryPlanner planner;
@@ -45,6 +46,7 @@ final class DistributedSelect {
     this.joins = joins;
     this.context = context;
     this.source = source;
+    this.first = first;
     this.table = first.table();
     this.access = new ShardAccess(context);
     // Names are resolved, so what WITH names must not apply again.
@@ -74,8 +76,8 @@ final class DistributedSelect {
       }
       Select sent =
           joins.isPresent()
-              ? joins.get().prepare(split.shard(), sets)
-              : sets.prepare(split.shard());
+              ? joins.get().prepare(split.shard(), first, sets)
+              : sets.prepare(Trees.withExpressions(split.shard(), first::withoutAliases));
       shards.start(
           number -> Query.of(forShard(sent, number)),
           sets.tables(),

@@ -1,7 +1,10 @@
 package io.coppice.query;
 
 import io.coppice.engine.DistributedTable;
+import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.DescribeTable;
@@ -11,12 +14,15 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.Relation;
 import io.coppice.query.shard.ShardFunctions;
 import io.coppice.query.shard.ShardRows;
 import io.coppice.query.shard.ShardedTable;
+import io.coppice.query.shard.Trees;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -48,10 +54,17 @@ final class DistributedSource implements Relation {
           .map(name -> new OutputColumn(name, PlainType.STRING))
           .toList();
 
+  /** The functions that compute subcolumns. */
+  private static final Map<String, String> SUBCOLUMNS =
+      Map.of("size0", "length", "keys", "mapKeys", "values", "mapValues", "null", "isNull");
+
   private final ShardedTable table;
   private final List<OutputColumn> visible = new ArrayList<>();
   private final Map<String, DataType> types = new LinkedHashMap<>();
   private final List<List<String>> qualifiers;
+
+  /** The ALIAS columns of a Distributed table, which the shards need not have. */
+  private final Map<String, Expression> aliases = new HashMap<>();
 
   private DistributedSource(
       ShardedTable table, List<ColumnDefinition> columns, List<List<String>> qualifiers) {
@@ -60,6 +73,14 @@ final class DistributedSource implements Relation {
     for (ColumnDefinition column : columns) {
       if (column.defaultKind() != DefaultKind.EPHEMERAL) {
         types.put(column.name(), column.type());
+      }
+      if (column.defaultKind() == DefaultKind.ALIAS && column.expression().isPresent()) {
+        aliases.put(
+            column.name(),
+            FunctionCall.of(
+                "CAST",
+                marked(column.expression().get()),
+                new Literal.StringLiteral(column.type().text())));
       }
       if (column.defaultKind() == DefaultKind.DEFAULT) {
         visible.add(new OutputColumn(column.name(), column.type()));
@@ -119,6 +140,49 @@ final class DistributedSource implements Relation {
 
   ShardedTable table() {
     return table;
+  }
+
+  /** A resolved expression with the table's ALIAS columns written out. */
+  Expression withoutAliases(Expression expression) {
+    return Trees.replace(
+        expression,
+        part -> part instanceof Identifier name ? aliased(name.parts()) : Optional.empty());
+  }
+
+  /** The value of an ALIAS column, or of a subcolumn of one. */
+  private Optional<Expression> aliased(List<String> parts) {
+    String name = String.join(".", parts);
+    if (types.containsKey(name) || parts.size() == 1) {
+      return Optional.ofNullable(aliases.get(name)).map(this::withoutAliases);
+    }
+    String last = parts.get(parts.size() - 1);
+    List<String> whole = parts.subList(0, parts.size() - 1);
+    boolean element =
+        !SUBCOLUMNS.containsKey(last)
+            || types.get(String.join(".", whole)) instanceof DataType.TupleType;
+    return aliased(whole)
+        .map(
+            value ->
+                element
+                    ? FunctionCall.of("tupleElement", value, new Literal.StringLiteral(last))
+                    : FunctionCall.of(SUBCOLUMNS.get(last), value));
+  }
+
+  /** An expression in which no parameter of a lambda has the name of a column. */
+  private static Expression marked(Expression expression) {
+    return Trees.replace(
+        expression,
+        part -> {
+          if (!(part instanceof Expression.Lambda lambda)) {
+            return Optional.empty();
+          }
+          Map<String, Identifier> names = new HashMap<>();
+          lambda.parameters().forEach(name -> names.put(name, Identifier.of(name + "'")));
+          return Optional.of(
+              new Expression.Lambda(
+                  lambda.parameters().stream().map(name -> name + "'").toList(),
+                  Expressions.renamed(marked(lambda.body()), names)));
+        });
   }
 
   @Override

@@ -82,12 +82,12 @@ final class ShardJoins {
   }
 
   /** A shard's SELECT with the joins, as it is sent. Runs its GLOBAL parts. */
-  Select prepare(Select select, ShippedSets sets) {
+  Select prepare(Select select, DistributedSource distributed, ShippedSets sets) {
     Set<Identifier> used = new HashSet<>();
     Select renamed =
         Trees.withExpressions(
             Trees.withJoins(select.withSources(first -> first.as(TABLE + 0)), joins),
-            one -> Trees.replace(one, part -> renamed(part, used)));
+            one -> Trees.replace(distributed.withoutAliases(one), part -> renamed(part, used)));
     Set<String> using = new HashSet<>();
     joins.forEach(
         join -> using.addAll(join instanceof Join.Table table ? table.using() : List.of()));

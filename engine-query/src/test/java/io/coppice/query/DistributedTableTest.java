@@ -22,6 +22,7 @@ import io.coppice.parts.write.PartitionLimit;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -294,6 +295,31 @@ class DistributedTableTest {
     refused(ErrorCode.DISTRIBUTED_BROKEN_BATCH_FILES, "SYSTEM FLUSH DISTRIBUTED d");
     assertThat(onFar("SELECT k, s, n FROM t ORDER BY k")).isEqualTo("1\tnone\t7\n5\tnone\t9");
     assertThat(sql("SELECT sum(broken_data_files) FROM system.distribution_queue")).isEqualTo("1");
+  }
+
+  /** The id of a block covered the defaults too, so it changed with ADD COLUMN. */
+  @Test
+  void aRepeatedInsertCountsOnceAfterAColumnIsAdded() throws IOException {
+    String deduplicating = "ALTER TABLE t MODIFY SETTING non_replicated_deduplication_window = 100";
+    sql(deduplicating);
+    onFar(deduplicating);
+    List<String> inserts =
+        List.of(
+            "INSERT INTO d (k) VALUES (1), (2)",
+            "INSERT INTO d (k, s) SETTINGS distributed_foreground_insert = 1 VALUES (3, 'a'), (4, 'b')",
+            "INSERT INTO d (k, s) VALUES (3, 'other'), (4, 'b')");
+    for (String column : List.of("a UInt8", "b UInt64 DEFAULT rand64()", "c String FIRST")) {
+      for (String insert : inserts) {
+        sql(insert);
+      }
+      sql("SYSTEM FLUSH DISTRIBUTED d");
+      assertThat(farKeys()).isEqualTo("1 3 3");
+      assertThat(sql("SELECT count() FROM t")).isEqualTo("3");
+      onFar("ALTER TABLE t ADD COLUMN " + column);
+      sql("ALTER TABLE t ADD COLUMN " + column);
+      sql("ALTER TABLE d ADD COLUMN " + column);
+      sql("CREATE MATERIALIZED VIEW IF NOT EXISTS seen ENGINE = Null AS SELECT k FROM d");
+    }
   }
 
   @Test

@@ -147,6 +147,91 @@ class ShardedSelectTest {
     assertThat(differences(ShardedRows.queries(seed, count))).isEmpty();
   }
 
+  /** A filter on arrayJoin was lost where the initiator joined the array again. */
+  @Test
+  void anArrayThatAFilterJoinsIsJoinedOnce() throws IOException {
+    assertThat(
+            differences(
+                List.of(
+                    "SELECT id, arrayJoin(arr) AS a, row_number() OVER (ORDER BY id, a) FROM t WHERE a = 2 ORDER BY id, a, 3",
+                    "SELECT id, arrayJoin([1, 2]) AS a, count() OVER () FROM t WHERE a = 2 AND id < 9 ORDER BY id",
+                    "SELECT id, count() OVER () FROM t WHERE arrayJoin([1, 2, 3]) > 1 AND id < 4 ORDER BY id",
+                    "SELECT id, arrayJoin([1, 2]) AS a, arrayJoin([5, 6]) AS b, count() OVER () FROM t WHERE a = 2 AND id < 4 ORDER BY ALL",
+                    "SELECT id, arrayJoin([[1, 2], [3]]) AS a, arrayJoin(a) AS b, count() OVER () FROM t WHERE b = 2 AND id < 4 ORDER BY ALL",
+                    "SELECT id, arrayJoin([1, 2]) AS a, count() OVER () FROM t WHERE id < 4 ORDER BY ALL",
+                    "SELECT sum(DISTINCT arrayJoin([1, 2]) AS a), count() FROM t WHERE a = 2",
+                    "SELECT sum(DISTINCT id), sum(arrayJoin([1, 2])), count() FROM t WHERE id < 9")))
+        .isEmpty();
+  }
+
+  private void createOnShards(String statement) throws IOException {
+    ask(statement);
+    http(1).sql(statement);
+    http(2).sql(statement);
+  }
+
+  /** The key was computed in the zone of the session, by inserts and by the skipping of shards. */
+  @Test
+  void theZoneOfASessionChoosesNoShard() throws IOException {
+    createOnShards(
+        "CREATE TABLE share.timed (id UInt32, at DateTime) ENGINE = MergeTree ORDER BY id");
+    ask(
+        "CREATE TABLE timed AS share.timed ENGINE = Distributed(three, share, timed, toYYYYMMDD(at))");
+    ask("SET distributed_foreground_insert = 1, optimize_skip_unused_shards = 1");
+    ask("INSERT INTO timed VALUES (1, '2025-03-01 22:00:00'), (2, '2025-03-05 12:00:00')");
+    ask("INSERT INTO timed SETTINGS session_timezone = 'Asia/Tokyo' VALUES (3, 1740866400)");
+    assertThat(ask("SELECT uniq(_shard_num) FROM timed WHERE id != 2")).isEqualTo("1");
+    ask("SET force_optimize_skip_unused_shards = 1");
+    String found = "SELECT sum(id) FROM timed WHERE at ";
+    assertThat(ask(found + "= '2025-03-01 22:00:00'")).isEqualTo("4");
+    ask("SET session_timezone = 'Asia/Tokyo'");
+    for (String condition :
+        List.of(
+            "= toDateTime(1740866400)",
+            "= '2025-03-02 07:00:00'",
+            "IN ('2025-03-02 07:00:00', '2025-03-02 07:00:01')")) {
+      assertThat(ask(found + condition)).as(condition).isEqualTo("4");
+    }
+  }
+
+  /** The shards were asked for such a column, and failed or gave their own. */
+  @Test
+  void anAliasOfTheDistributedTableHasItsOwnExpression() throws IOException {
+    String columns =
+        "(id UInt32, twice UInt64 ALIAS id * 2, more UInt16 ALIAS twice + 1, other Int64 ALIAS id %s,"
+            + " pair Tuple(a UInt32, b String) ALIAS (id, 'x'), list Array(UInt64) ALIAS arrayMap(twice -> twice + id, [1, 2]))";
+    createOnShards(
+        "CREATE TABLE share.aliased (id UInt32, other Int64 ALIAS id + 100) ENGINE = MergeTree ORDER BY id");
+    ask(
+        "CREATE TABLE aliased "
+            + columns.formatted("- 100")
+            + " ENGINE = Distributed(three, share, aliased, id)");
+    ask(
+        "CREATE TABLE default.aliased "
+            + columns.formatted("- 100")
+            + " ENGINE = MergeTree ORDER BY id");
+    for (String table : List.of("aliased", "default.aliased")) {
+      ask(
+          "INSERT INTO "
+              + table
+              + " SETTINGS distributed_foreground_insert = 1 SELECT number FROM numbers(7)");
+    }
+    assertThat(ask("SELECT twice, other FROM aliased WHERE id = 2")).isEqualTo("4\t-98");
+    assertThat(
+            differences(
+                List.of(
+                    "SELECT twice, more, other, pair, list FROM aliased WHERE more > 3 ORDER BY other",
+                    "SELECT pair.a, pair.b, list.size0 FROM aliased ORDER BY 1",
+                    "SELECT more % 3 AS k, sum(other) FROM aliased GROUP BY k ORDER BY k",
+                    "SELECT arrayMap(id -> id + twice, [10]) FROM aliased ORDER BY 1",
+                    "SELECT twice, sum(other) OVER (ORDER BY more) FROM aliased ORDER BY 1",
+                    "SELECT twice, e FROM aliased ARRAY JOIN list AS e ORDER BY ALL",
+                    "SELECT a.more, n.number FROM aliased AS a JOIN numbers(9) AS n ON a.twice = n.number ORDER BY ALL",
+                    "SELECT a.other, n.number FROM numbers(9) AS n JOIN aliased AS a ON a.twice = n.number ORDER BY ALL",
+                    "SELECT count() FROM aliased WHERE id GLOBAL IN (SELECT twice FROM aliased)")))
+        .isEmpty();
+  }
+
   @Test
   void awkwardQueriesEqualThoseOverOneTable() throws IOException {
     assertThat(

@@ -42,6 +42,12 @@ final class ForwardingInsert extends GatheredInsert {
   }
 
   @Override
+  public StorageInsert ofColumns(List<String> given) {
+    spooled.ofColumns(given);
+    return this;
+  }
+
+  @Override
   public StorageInsert withToken(String text) {
     spooled.withToken(text);
     return super.withToken(text);

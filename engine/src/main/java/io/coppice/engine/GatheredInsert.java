@@ -107,7 +107,7 @@ abstract class GatheredInsert extends FeedingInsert {
 
   /** A block is identified by the columns that its batches have. */
   @Override
-  public final StorageInsert ofColumns(List<String> given) {
+  public StorageInsert ofColumns(List<String> given) {
     return this;
   }
 

@@ -18,6 +18,7 @@ final class SpooledInsert implements StorageInsert {
   private final TableName table;
   private final Function<InsertOptions, DistributedInsert> begin;
   private InsertOptions options;
+  private List<String> columns = List.of();
   private Optional<DistributedInsert> begun = Optional.empty();
 
   SpooledInsert(
@@ -30,6 +31,7 @@ final class SpooledInsert implements StorageInsert {
   private DistributedInsert insert() {
     if (begun.isEmpty()) {
       begun = Optional.of(begin.apply(options));
+      begun.get().ofColumns(columns);
     }
     return begun.get();
   }
@@ -52,9 +54,9 @@ final class SpooledInsert implements StorageInsert {
     }
   }
 
-  /** A block is identified by all columns that are sent. */
   @Override
   public StorageInsert ofColumns(List<String> given) {
+    columns = List.copyOf(given);
     return this;
   }
 

@@ -24,13 +24,17 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.CompleteRows;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.FieldVector;
@@ -54,6 +58,11 @@ public final class DistributedInsert implements AutoCloseable {
   private final InsertOptions options;
   private final BufferAllocator allocator;
   private final List<ColumnDefinition> sent;
+
+  /** The columns that the client has sent, which identify a block. */
+  private final Set<String> given = new HashSet<>();
+
+  private boolean listed;
   private final CompleteRows complete;
   private final FileHeaders headers;
   private final ShardBlocks blocks;
@@ -126,7 +135,8 @@ public final class DistributedInsert implements AutoCloseable {
   }
 
   /**
-   * Compiles a sharding key over the stored columns of a table.
+   * Compiles a sharding key over the stored columns of a table. Times without a zone are in UTC, so
+   * that a row has one shard in every session.
    *
    * @throws EngineException TYPE_MISMATCH if it is no integer, or why it does not compile
    */
@@ -136,7 +146,7 @@ public final class DistributedInsert implements AutoCloseable {
     table.storedColumns().forEach(column -> schema.put(column.name(), column.type()));
     TypedExpression compiled;
     try {
-      compiled = ExpressionCompiler.of(schema).in(surroundings).compile(key);
+      compiled = ExpressionCompiler.of(schema).in(surroundings.in(ZoneOffset.UTC)).compile(key);
     } catch (EngineException e) {
       throw e.within("the sharding key " + key.text());
     }
@@ -164,6 +174,15 @@ public final class DistributedInsert implements AutoCloseable {
   }
 
   /**
+   * Names the columns that the client has sent, before the first batch. Otherwise they are those of
+   * the batches.
+   */
+  public void ofColumns(List<String> names) {
+    given.addAll(names);
+    listed = !names.isEmpty();
+  }
+
+  /**
    * Adds the rows of a batch, which is borrowed for the call.
    *
    * @param ends whether a block of the input ends after them
@@ -171,6 +190,9 @@ public final class DistributedInsert implements AutoCloseable {
   public void add(VectorSchemaRoot batch, boolean ends) throws IOException {
     try {
       if (batch.getRowCount() > 0) {
+        if (!listed) {
+          batch.getSchema().getFields().forEach(field -> given.add(field.getName()));
+        }
         complete.pass(batch, this::split);
       }
       if (blockBytes >= MOST_BLOCK_BYTES || (ends && options.enough(blockRows, blockBytes))) {
@@ -205,10 +227,12 @@ public final class DistributedInsert implements AutoCloseable {
     try {
       SipHash whole = new SipHash();
       for (int index = 0; index < cluster.shards().size(); index++) {
-        Optional<EncodedBlock> encoded = blocks.take(index, headers.revision(blockNumber));
+        int revision = headers.revision(blockNumber);
+        Optional<Hash128> ofGiven = hashOfGiven(index, revision);
+        Optional<EncodedBlock> encoded = blocks.take(index, revision);
         if (encoded.isPresent()) {
           byShard.put(index + 1, encoded.get());
-          whole.updateU32(index).update(encoded.get().hash().toBytes());
+          whole.updateU32(index).update(ofGiven.orElseGet(encoded.get()::hash).toBytes());
         }
       }
       Hash128 blockHash = whole.hash128();
@@ -222,6 +246,19 @@ public final class DistributedInsert implements AutoCloseable {
     blockNumber++;
     blockRows = 0;
     blockBytes = 0;
+  }
+
+  /**
+   * The hash of a shard's rows without the columns that have their defaults, so that a repeated
+   * insert is known after ADD COLUMN. Empty where all columns count: also if an EPHEMERAL one was
+   * sent, whose values show only in the others.
+   */
+  private Optional<Hash128> hashOfGiven(int shard, int revision) throws IOException {
+    Set<String> names = sent.stream().map(ColumnDefinition::name).collect(Collectors.toSet());
+    boolean hashed = options.deduplicates() && options.token().isEmpty();
+    return hashed && !given.isEmpty() && given.size() < names.size() && names.containsAll(given)
+        ? blocks.hash(shard, given, revision)
+        : Optional.empty();
   }
 
   private void writeFile(int shard, EncodedBlock block, Hash128 blockHash) throws IOException {

@@ -21,8 +21,9 @@ import java.util.stream.Collectors;
  *
  * <ul>
  *   <li>With a token, the id is the token, and from the second block on also the block's number.
- *   <li>Without one, it is a hash of the whole block before it was split, with the numbers of block
- *       and shard. Two inserts that differ only in their rows for other shards are both kept.
+ *   <li>Without one, it is a hash of the client's columns before the block was split, with the
+ *       numbers of block and shard. Two inserts that differ only in their rows for other shards are
+ *       both kept.
  *   <li>An insert that is not deduplicated gets a random id, so that only a resent file is dropped.
  * </ul>
  *

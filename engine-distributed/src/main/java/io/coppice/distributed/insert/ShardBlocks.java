@@ -1,5 +1,6 @@
 package io.coppice.distributed.insert;
 
+import io.coppice.base.hash.Hash128;
 import io.coppice.distributed.spool.EncodedBlock;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
@@ -9,6 +10,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -73,6 +75,22 @@ final class ShardBlocks implements AutoCloseable {
       columns.add(fields.get(i).createVector(allocator));
     }
     return columns;
+  }
+
+  /** The hash that a shard's rows would have with only some columns; empty if it has none. */
+  Optional<Hash128> hash(int shard, Set<String> names, int revision) throws IOException {
+    int count = rows[shard];
+    if (count == 0) {
+      return Optional.empty();
+    }
+    List<Field> chosen = fields.stream().filter(field -> names.contains(field.getName())).toList();
+    List<FieldVector> columns =
+        chosen.stream().map(field -> vectors.get(shard).get(fields.indexOf(field))).toList();
+    columns.forEach(column -> Vectors.finish(column, count));
+    try (EncodedBlock block =
+        EncodedBlock.of(new VectorSchemaRoot(chosen, columns, count), revision, allocator)) {
+      return Optional.of(block.hash());
+    }
   }
 
   /** Encodes the rows of a shard and forgets them; empty if it has none. */

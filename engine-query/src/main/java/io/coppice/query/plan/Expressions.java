@@ -104,6 +104,12 @@ public final class Expressions {
         });
   }
 
+  /** Whether an expression is a call of {@code arrayJoin}. */
+  public static boolean joinsArray(Expression expression) {
+    return expression instanceof FunctionCall call
+        && (call.name().equals("arrayJoin") || call.name().equalsIgnoreCase("unnest"));
+  }
+
   /** A name that is not taken: the wanted one, perhaps with a number behind it. */
   public static String free(String wanted, Predicate<String> taken) {
     String name = wanted;

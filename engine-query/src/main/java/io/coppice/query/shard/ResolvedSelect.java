@@ -56,6 +56,13 @@ public record ResolvedSelect(
         .anyMatch(one -> Expressions.any(one, Expression.Over.class::isInstance));
   }
 
+  /** Whether an expression is a call of {@code arrayJoin} that a filter makes too. */
+  boolean joinedByFilter(Expression expression) {
+    return Expressions.joinsArray(expression)
+        && Stream.concat(prewhere.stream(), where.stream())
+            .anyMatch(filter -> Expressions.any(filter, expression::equals));
+  }
+
   boolean grouped() {
     return !keys.isEmpty() || !aggregates().isEmpty();
   }

@@ -9,6 +9,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Select;
 import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.query.plan.Expressions;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -98,12 +99,15 @@ public record SelectSplit(Select shard, Select merge) {
         shard.select(), merge(query, shard::column, List.of(), Optional.empty(), limitsBy));
   }
 
-  /** The shards send the columns of the rows that pass the filters. */
+  /**
+   * The shards send the columns of the rows that pass the filters, and the elements of arrays that
+   * the filters have joined.
+   */
   private static SelectSplit byColumns(ResolvedSelect query, Select.Source from) {
     Set<String> names = new TreeSet<>();
     query.projected().forEach(one -> one.collectNames(names));
     List<Expression> wanted = new ArrayList<>();
-    query.projected().forEach(one -> collectColumns(one, names, wanted));
+    query.projected().forEach(one -> collectColumns(one, names, query, wanted));
     ShardSelect shard = ShardSelect.filtered(query, from, wanted);
     UnaryOperator<Expression> sent =
         one ->
@@ -114,17 +118,19 @@ public record SelectSplit(Select shard, Select merge) {
   }
 
   private static void collectColumns(
-      Expression expression, Set<String> names, List<Expression> to) {
-    if (expression instanceof Identifier column && names.contains(column.name())) {
-      to.add(column);
+      Expression expression, Set<String> names, ResolvedSelect query, List<Expression> to) {
+    if (expression instanceof Identifier column && names.contains(column.name())
+        || query.joinedByFilter(expression)) {
+      to.add(expression);
+    } else {
+      expression.children().forEach(child -> collectColumns(child, names, query, to));
     }
-    expression.children().forEach(child -> collectColumns(child, names, to));
   }
 
   private static SelectSplit byRows(ResolvedSelect query, Select.Source from) {
     List<Expression> wanted = new ArrayList<>(query.keys());
     for (FunctionCall call : query.aggregates()) {
-      call.arguments().stream().filter(Trees::hasColumns).forEach(wanted::add);
+      call.arguments().stream().filter(SelectSplit::varies).forEach(wanted::add);
     }
     ShardSelect shard = ShardSelect.filtered(query, from, wanted);
     return grouping(
@@ -135,9 +141,14 @@ public record SelectSplit(Select shard, Select merge) {
                 call.name(),
                 call.parameters(),
                 call.arguments().stream()
-                    .map(one -> Trees.hasColumns(one) ? shard.column(one) : one)
+                    .map(one -> varies(one) ? shard.column(one) : one)
                     .toList(),
                 false));
+  }
+
+  /** Whether an expression can differ between the rows that a shard sends. */
+  private static boolean varies(Expression expression) {
+    return Trees.hasColumns(expression) || Expressions.any(expression, Expressions::joinsArray);
   }
 
   private static SelectSplit grouping(

@@ -10,8 +10,10 @@ import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.table.ArrowMapping;
 import io.coppice.query.exec.Batches;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -102,18 +104,40 @@ public final class ShardPruning {
     }
     ShardSelector selector = new ShardSelector(cluster);
     Set<Integer> shards = new TreeSet<>();
-    for (Map<String, Expression> values : cases) {
-      try (VectorSchemaRoot row = Batches.bare(1)) {
-        TypedExpression compiled = constants.compile(Trees.substitute(key, values));
-        ShardSelector.checkKeyType(compiled.type());
-        try (FieldVector value = compiled.evaluate(row, allocator)) {
-          shards.add(selector.shardIndexes(value, compiled.type(), 1)[0] + 1);
-        }
-      } catch (EngineException e) {
-        return Optional.empty(); // the key has no value for these constants
+    try {
+      // The key is computed as an insert does it: in UTC, whatever zone the constants are read in.
+      TypedExpression compiled = ExpressionCompiler.of(types).compile(key);
+      ShardSelector.checkKeyType(compiled.type());
+      for (Map<String, Expression> values : cases) {
+        shards.add(shardIndex(compiled, values, selector) + 1);
       }
+    } catch (EngineException e) {
+      return Optional.empty(); // the key has no value for these constants
     }
     return Optional.of(List.copyOf(shards));
+  }
+
+  private int shardIndex(
+      TypedExpression key, Map<String, Expression> values, ShardSelector selector) {
+    List<FieldVector> columns = new ArrayList<>();
+    try (VectorSchemaRoot none = Batches.bare(1)) {
+      for (String name : keyColumns) {
+        DataType type = types.get(name);
+        columns.add(
+            constants
+                .compile(
+                    FunctionCall.of(
+                        "CAST", values.get(name), new Literal.StringLiteral(type.text())))
+                .evaluate(none, ArrowMapping.field(name, type), allocator));
+      }
+      VectorSchemaRoot row =
+          new VectorSchemaRoot(columns.stream().map(FieldVector::getField).toList(), columns, 1);
+      try (FieldVector value = key.evaluate(row, allocator)) {
+        return selector.shardIndexes(value, key.type(), 1)[0];
+      }
+    } finally {
+      Vectors.close(columns);
+    }
   }
 
   /** Each passing row agrees with one of the cases. A case without values agrees with any row. */

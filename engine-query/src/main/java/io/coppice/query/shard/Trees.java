@@ -3,7 +3,6 @@ package io.coppice.query.shard;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Aliased;
 import io.coppice.language.expression.Expression.FunctionCall;
-import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Expression.Lambda;
 import io.coppice.language.expression.Expression.Parenthesized;
 import io.coppice.language.statement.Join;
@@ -242,16 +241,6 @@ public final class Trees {
     Set<String> names = new HashSet<>();
     expression.collectNames(names);
     return !names.isEmpty();
-  }
-
-  /** A resolved expression with a column replaced by a value. */
-  static Expression substitute(Expression expression, Map<String, Expression> values) {
-    return replace(
-        expression,
-        part ->
-            part instanceof Identifier column
-                ? Optional.ofNullable(values.get(column.name()))
-                : Optional.empty());
   }
 
   /**
