@@ -12,6 +12,7 @@ import io.coppice.parts.format.FormatVersionFile;
 import io.coppice.parts.format.MarkFormat;
 import io.coppice.parts.name.DetachedName;
 import io.coppice.parts.set.ActiveParts;
+import io.coppice.parts.set.DroppedParts;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -137,7 +138,9 @@ final class PartPaths implements Closeable {
     Optional<FormatVersionFile> format = formatVersion(tree.disk(), directory);
     ActiveParts parts;
     try {
-      parts = ActiveParts.of(directories, format);
+      List<String> names = tree.disk().list(directory).stream().map(Disk.Entry::name).toList();
+      List<DroppedParts> dropped = DroppedParts.read(tree.disk().within(directory), names);
+      parts = ActiveParts.of(DroppedParts.without(dropped, directories), format);
     } catch (EngineException e) {
       throw e.within(tree.labelOf(directory));
     }

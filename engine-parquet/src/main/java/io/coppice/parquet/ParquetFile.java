@@ -1,11 +1,11 @@
 package io.coppice.parquet;
 
+import io.coppice.base.disk.UninterruptibleFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -23,12 +23,12 @@ final class ParquetFile implements AutoCloseable {
   private static final int TAIL_BYTES = 8;
   private static final int MOST_FOOTER_BYTES = 256 << 20;
 
-  private final FileChannel channel;
+  private final UninterruptibleFile channel;
   private final long size;
 
   ParquetFile(Path path) throws IOException {
-    channel = FileChannel.open(path, StandardOpenOption.READ);
-    size = channel.size();
+    channel = UninterruptibleFile.open(path, StandardOpenOption.READ);
+    size = channel.sizeBytes();
   }
 
   private ByteBuffer bytes(long at, int count) throws IOException {

@@ -2,11 +2,11 @@ package io.coppice.query;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.engine.EngineStatistics;
 import io.coppice.engine.Event;
 import java.io.InterruptedIOException;
 import java.nio.file.AccessDeniedException;
-import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 
 /** Faults of the system under a statement, with ClickHouse's codes. Stateless. */
@@ -32,16 +32,8 @@ final class Failures {
   private static String said(Exception e) {
     if (e instanceof InterruptedIOException) {
       return "the thread that waits for the query was interrupted";
-    } else if (e instanceof FileSystemException file && file.getReason() == null) {
-      String what =
-          e instanceof NoSuchFileException
-              ? "there is no such file"
-              : e instanceof AccessDeniedException
-                  ? "access is denied"
-                  : e.getClass().getSimpleName();
-      return file.getFile() + ": " + what;
     }
-    return String.valueOf(e.getMessage());
+    return IoFailures.describe(e);
   }
 
   /** As {@link #told}, for a fault that ends a statement and is counted as such. */

@@ -387,6 +387,9 @@ public final class Session {
         if (statement instanceof Query query && query.outfile().isPresent()) {
           return QueryResult.written(new OutputFiles(context).write(query, rows.get()));
         }
+        if (!READING.contains(statement.getClass()) && !(statement instanceof CheckTable)) {
+          context.read().tookEffect();
+        }
         handedOver = true;
         return QueryResult.of(rows.get(), context, statement.format());
       }

@@ -1,5 +1,6 @@
 package io.coppice.engine;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.insert.InsertOptions;
@@ -59,7 +60,7 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
     this.partitionCommands = new PartitionCommands(context);
     this.reader = new SnapshotReader(table);
     this.inserts = new InsertPipeline(table, merges, context.tables(), this);
-    this.updates = new TableUpdates(table, reader);
+    this.updates = new TableUpdates(table, reader, partitionCommands);
     table.partSet().listener(partLog);
     table.onRetire(mutating::cancelAll);
     table.onRetire(merges::cancelAll);
@@ -78,8 +79,8 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
   abstract void commitMutation(
       List<Alter.Command> commands, Map<String, Literal> settings, String sync) throws IOException;
 
-  /** Runs a command that changes which parts the table has. */
-  abstract void changeParts(Alter.Command command, Map<String, Literal> settings)
+  /** Runs one of the {@link #groups} of commands that change which parts the table has. */
+  abstract void changeParts(List<Alter.Command> commands, Map<String, Literal> settings)
       throws IOException;
 
   abstract void dropAllParts(Map<String, Literal> settings) throws IOException;
@@ -100,7 +101,7 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
   void writePatches() throws IOException {}
 
   /** Deletes the files of dropped parts. Those that a scan reads go when it ends. */
-  void deleteDropped() throws IOException {}
+  void deleteDropped() {}
 
   /** Waits for the mutations that would not follow parts to another table. */
   void awaitMutated(PartitionId partition, Map<String, Literal> settings) {}
@@ -199,13 +200,15 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
   @Override
   public void truncate(Map<String, Literal> settings) throws IOException {
     table.refuseIfReadOnly("truncate");
-    dropAllParts(settings);
-    deleteDropped();
+    try (DiskSpace.Loan room = context.resources().space().lendIfFull()) {
+      dropAllParts(settings);
+      deleteDropped();
+    }
     table.commits().writeLock().lock();
     try {
       if (table.partSet().active().isEmpty()) {
-        table.mutations().forgetAll(); // no part is left that could need one
-        RestoreReceipts.forgetAll(table);
+        Cleanup.run("delete finished mutations", table.mutations()::forgetAll);
+        Cleanup.run("delete the receipts of restores", () -> RestoreReceipts.forgetAll(table));
       }
     } finally {
       table.commits().writeLock().unlock();
@@ -232,11 +235,27 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
     table.refuseIfOpenedReadOnly("alter");
     TableProtection.checkAlter(table, alter);
     context.tables().views().checkAlter(this, alter.commands());
+    boolean frees = alter.commands().stream().allMatch(AbstractMergeTreeStorage::freesSpace);
+    try (DiskSpace.Loan room = frees ? context.resources().space().lendIfFull() : () -> {}) {
+      run(alter);
+    }
+  }
+
+  private static boolean freesSpace(Alter.Command command) {
+    return command instanceof Alter.DropPartition
+        || command instanceof Alter.UnfreezePartition
+        || command instanceof Alter.DropElement
+        || command instanceof Alter.ClearElement;
+  }
+
+  private void run(Alter alter) throws IOException {
     List<Alter.Command> definition = new ArrayList<>();
     List<Alter.Command> rows = new ArrayList<>();
+    AlterSteps steps = new AlterSteps(name());
+    List<Alter.Command> parts = new ArrayList<>();
     for (Alter.Command command : alter.commands()) {
       if (PartitionCommands.serves(command)) {
-        alterParts(command, alter.settings());
+        parts.add(command);
       } else if (RowRules.serves(command)) {
         rows.add(command);
       } else {
@@ -252,15 +271,40 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
         definition.add(command);
       }
     }
-    if (!definition.isEmpty()) {
-      table.using(() -> alterDefinition(definition, alter.settings()));
+    for (List<Alter.Command> together : groups(parts)) {
+      steps.add(together, () -> alterParts(together, alter.settings()));
     }
-    if (!rows.isEmpty()) {
-      mutate(rows, alter.settings(), "mutations_sync");
+    if (!definition.isEmpty() && !rows.isEmpty()) {
+      addDefinitionAndRows(steps, definition, rows, alter.settings());
+    } else if (!definition.isEmpty()) {
+      steps.add(definition, () -> table.using(() -> alterDefinition(definition, alter.settings())));
+    } else if (!rows.isEmpty()) {
+      steps.add(rows, () -> mutate(rows, alter.settings(), "mutations_sync"));
     }
+    steps.run();
   }
 
-  private void alterParts(Alter.Command command, Map<String, Literal> settings) throws IOException {
+  /** Divides commands about parts into the groups that {@link #changeParts} commits at once. */
+  List<List<Alter.Command>> groups(List<Alter.Command> commands) {
+    return commands.stream().map(List::of).toList();
+  }
+
+  /** Adds the steps of an ALTER that changes the definition and then rows. */
+  void addDefinitionAndRows(
+      AlterSteps steps,
+      List<Alter.Command> definition,
+      List<Alter.Command> rows,
+      Map<String, Literal> settings) {
+    RowRules.check(
+        table.definition(Alteration.of(create(), definition, table.profile(), settings).create()),
+        rows);
+    steps.add(definition, () -> table.using(() -> alterDefinition(definition, settings)));
+    steps.add(rows, () -> mutate(rows, settings, "mutations_sync"));
+  }
+
+  private void alterParts(List<Alter.Command> commands, Map<String, Literal> settings)
+      throws IOException {
+    Alter.Command command = commands.get(0);
     AbstractMergeTreeStorage source =
         command instanceof Alter.ReplacePartition other
             ? context.tables().mergeTree(other.from())
@@ -272,7 +316,7 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
           writePatches();
           source.writePatches();
           if (!partitionCommands.runOnFiles(table, command, settings)) {
-            changeParts(renamed(command, before), settings);
+            changeParts(commands.stream().map(one -> renamed(one, before)).toList(), settings);
           }
         });
     deleteDropped();
@@ -323,6 +367,7 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
   private void mutate(List<Alter.Command> given, Map<String, Literal> settings, String sync)
       throws IOException {
     table.refuseIfReadOnly("change rows of");
+    Cancellation.current().check();
     TableProtection.requireFewMutations(this, settings);
     commitMutation(
         given.stream()
@@ -413,13 +458,17 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
 
   /** Refuses commands about rows that could not be carried out. */
   void checkRows(List<Alter.Command> commands) throws IOException {
-    TableDefinition now = table.definition();
-    RowRules.check(now, commands);
+    checkRows(table.definition(), commands);
+    new AlterPreflight(table).checkMutation(commands);
+  }
+
+  /** Refuses commands about rows that do not fit a definition. */
+  void checkRows(TableDefinition definition, List<Alter.Command> commands) {
+    RowRules.check(definition, commands);
     for (Alter.Command command : commands) {
       TableMutations.partition(command)
-          .ifPresent(partition -> PartitionIds.meant(now, partition, table.allocator()));
+          .ifPresent(partition -> PartitionIds.meant(definition, partition, table.allocator()));
     }
-    new AlterPreflight(table).checkMutation(commands);
   }
 
   /** Refuses an ALTER that a part could not follow. */

@@ -64,6 +64,19 @@ final class AlterPreflight {
     }
   }
 
+  /** As {@link #checkMutation(List)}, for commands that come after an ALTER. */
+  void checkMutation(Alteration alteration, TableDefinition after, List<Command> commands)
+      throws IOException {
+    try (PartSnapshot snapshot = table.partSet().snapshot()) {
+      for (Part part : withRows(snapshot)) {
+        if (!part.name().patch()) {
+          LoadedPart seen = seen(part, concerning(alteration.mutation(), part), after);
+          requireSupported(seen, concerning(commands, part), after);
+        }
+      }
+    }
+  }
+
   /**
    * Refuses an ALTER that a part could not follow. Reads the columns whose values it changes.
    *

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.base.time.TimeSource;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -292,10 +293,10 @@ public final class AsyncInserts {
   }
 
   /**
-   * Waits for what becomes of an insert.
+   * Waits for what becomes of an insert. An interrupt has the waiting inserts written at once.
    *
    * @throws EngineException what is wrong with it; TIMEOUT_EXCEEDED when it is not known by then:
-   *     the rows may still be written; QUERY_WAS_CANCELLED when the thread is interrupted
+   *     the rows may still be written
    */
   public InsertResult await(CompletableFuture<InsertResult> result, Duration most) {
     ReentrantLock own = new ReentrantLock();
@@ -311,8 +312,9 @@ public final class AsyncInserts {
               }
             });
     long until = time.monotonicNanos() + most.toNanos();
+    boolean interrupted = false;
     own.lock();
-    try {
+    try (Cancellation.Binding finishing = Cancellation.finishing()) {
       while (!result.isDone()) {
         if (until - time.monotonicNanos() <= 0) {
           throw EngineException.of(
@@ -324,13 +326,13 @@ public final class AsyncInserts {
         Cancellation.current().await(time, own, done, until);
       }
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new EngineException(
-          ErrorCode.QUERY_WAS_CANCELLED,
-          "waiting for an asynchronous insert was interrupted; its rows may be there later",
-          e);
+      interrupted = true;
     } finally {
       own.unlock();
+    }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+      flush(Optional.empty());
     }
     return outcome(result);
   }
@@ -344,7 +346,7 @@ public final class AsyncInserts {
       }
       throw new EngineException(
           ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR,
-          "an asynchronous insert failed: " + e.getCause(),
+          "an asynchronous insert failed: " + IoFailures.describe(e.getCause()),
           e.getCause());
     }
   }

@@ -3,6 +3,7 @@ package io.coppice.engine;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.distributed.insert.InsertOptions;
 import io.coppice.distributed.link.BlockIds;
 import io.coppice.distributed.send.RemoteSettings;
@@ -165,7 +166,10 @@ final class BlockwiseInsert implements StorageInsert {
             ? cause
             : new EngineException(
                 ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR,
-                "can't insert into " + table.name().text() + ": " + e.getCause(),
+                "can't insert into "
+                    + table.name().text()
+                    + ": "
+                    + IoFailures.describe(e.getCause()),
                 e.getCause());
       }
     }

@@ -1,7 +1,7 @@
 package io.coppice.engine;
 
-import io.coppice.base.error.EngineException;
-import io.coppice.base.error.ErrorCode;
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.IoFailures;
 import io.coppice.engine.catalog.Catalog;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -74,14 +74,16 @@ final class CatalogLock {
       if (closed) {
         throw new IllegalStateException("the engine is closed");
       }
+      catalog.finishChange();
       try {
-        return step.run();
+        T result = step.run();
+        catalog.requireDurable(what);
+        return result;
       } finally {
         publish.run(); // also where it failed half way
       }
     } catch (IOException e) {
-      throw new EngineException(
-          ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR, "can't " + what + ": " + e, e);
+      throw IoFailures.ofWrite(what, e);
     } finally {
       unlock();
     }
@@ -93,7 +95,7 @@ final class CatalogLock {
     lock.unlock();
     List<RuntimeException> failures = new ArrayList<>();
     for (Runnable step : left) {
-      try {
+      try (Cancellation.Binding finishing = Cancellation.finishing()) {
         step.run();
       } catch (RuntimeException e) {
         failures.add(e);
@@ -101,6 +103,13 @@ final class CatalogLock {
     }
     if (!failures.isEmpty()) {
       throw failures.get(0);
+    }
+  }
+
+  /** Tries to finish a change at which the disk kept failing. */
+  void finishChange() {
+    if (catalog.hasUnfinishedChange()) {
+      ifOpen(() -> Cleanup.run("finish a change of the catalog", catalog::finishChange));
     }
   }
 

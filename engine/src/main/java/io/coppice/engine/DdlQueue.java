@@ -3,6 +3,7 @@ package io.coppice.engine;
 import io.coppice.base.duty.Scheduler;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.Ensemble;
 import io.coppice.distributed.cluster.Cluster;
@@ -83,7 +84,8 @@ public final class DdlQueue {
       node.start();
       running.set(new Running(node, threads));
     } catch (IOException e) {
-      throw new EngineException(ErrorCode.CANNOT_OPEN_FILE, "can't start the DDL worker: " + e, e);
+      throw new EngineException(
+          ErrorCode.CANNOT_OPEN_FILE, "can't start the DDL worker: " + IoFailures.describe(e), e);
     } finally {
       if (running.get() == null) {
         threads.ifPresent(ThreadScheduler::close);

@@ -2,9 +2,11 @@ package io.coppice.engine;
 
 import io.coppice.backup.io.Scratch;
 import io.coppice.base.disk.Disk;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.duty.Scheduler;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.DatabaseEntry;
 import io.coppice.engine.catalog.Layout;
@@ -77,7 +79,10 @@ public final class Engine implements AutoCloseable {
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.CANNOT_OPEN_FILE,
-          "the data directory " + config.disk().describe("") + " can't be opened: " + e,
+          "the data directory "
+              + config.disk().describe("")
+              + " can't be opened: "
+              + IoFailures.describe(e),
           e);
     }
   }
@@ -87,7 +92,8 @@ public final class Engine implements AutoCloseable {
     resources = new EngineResources(config, this::registry);
     ddl = new DdlQueue(this, resources);
     boolean opened = false;
-    try {
+    // Finishing what a crash has interrupted can need room.
+    try (DiskSpace.Loan room = resources.space().lendIfFull()) {
       scratches = new ScratchDirectories(resources.disk(), config.readOnly());
       registry = new TableRegistry(this, resources);
       backups = new Backups(new EngineBackupHost(this, resources, registry));
@@ -105,6 +111,7 @@ public final class Engine implements AutoCloseable {
 
   private void start() {
     if (!config.readOnly()) {
+      resources.space().check();
       Optional<Scheduler> given = config.replication().flatMap(ReplicationConfig::scheduler);
       if (given.isPresent()) {
         cleanOn(given.get());
@@ -135,12 +142,30 @@ public final class Engine implements AutoCloseable {
 
   private void cleanTables() {
     config.path().ifPresent(LinkedParts::removeAbandoned);
+    config.path().ifPresent(any -> resources.space().check());
+    finishCommits();
     for (ManagedStorage table : registry.open()) {
       try {
         table.clean();
       } catch (RuntimeException e) {
         LOG.log(System.Logger.Level.WARNING, "old parts of " + table.name().text(), e);
       }
+    }
+  }
+
+  /** Repeats the steps of commits at which the disk kept failing. */
+  private void finishCommits() {
+    registry.jointCommits().deleteAbandoned();
+    registry.lock().finishChange();
+  }
+
+  /** The free and total space of the disk that holds the data directory. */
+  public DiskUsage diskUsage() {
+    try {
+      return resources.space().usage();
+    } catch (IOException e) {
+      throw new EngineException(
+          ErrorCode.CANNOT_STATVFS, "can't find the free space: " + IoFailures.describe(e), e);
     }
   }
 
@@ -354,7 +379,9 @@ public final class Engine implements AutoCloseable {
   /** Drops a database with all its tables; fine if it is absent and {@code ifExists} says so. */
   public void dropDatabase(String name, boolean ifExists) {
     refuseIfReadOnly("drop database " + name);
-    registry.dropDatabase(name, ifExists);
+    try (DiskSpace.Loan room = resources.space().lendIfFull()) {
+      registry.dropDatabase(name, ifExists);
+    }
   }
 
   /** Gives a database another name. */
@@ -446,7 +473,9 @@ public final class Engine implements AutoCloseable {
    */
   public void dropTable(TableName name, boolean ifExists, boolean ifEmpty) {
     refuseIfReadOnly("drop table " + inDefault(name).text());
-    registry.dropTable(name, ifExists, ifEmpty);
+    try (DiskSpace.Loan room = resources.space().lendIfFull()) {
+      registry.dropTable(name, ifExists, ifEmpty);
+    }
   }
 
   /** Drops a table by its name. */
@@ -522,7 +551,7 @@ public final class Engine implements AutoCloseable {
     try {
       not = registry.storage(optimize.table()).optimize(optimize);
     } catch (IOException e) {
-      throw failed(what, e);
+      throw IoFailures.ofWrite(what, e);
     }
     if (not.isPresent() && OptimizeOptions.set(optimize, "optimize_throw_if_noop")) {
       throw EngineException.of(
@@ -612,20 +641,21 @@ public final class Engine implements AutoCloseable {
   private void write(String verb, TableName name, Write statement) {
     String what = verb + " " + inDefault(name).text();
     refuseIfReadOnly(what);
-    onDisk(what, () -> statement.run(registry.storage(name)));
+    Cancellation.current().check();
+    ManagedStorage table = registry.storage(name);
+    // What a replica has written to the log cannot be taken back.
+    boolean replicated = Replication.of(TableRegistry.holder(table).create());
+    try (Cancellation.Binding finishing = replicated ? Cancellation.finishing() : () -> {}) {
+      onDisk(what, () -> statement.run(table));
+    }
   }
 
   private static void onDisk(String what, IoAction action) {
     try {
       action.run();
     } catch (IOException e) {
-      throw failed(what, e);
+      throw IoFailures.ofWrite(what, e);
     }
-  }
-
-  private static EngineException failed(String what, IOException e) {
-    return new EngineException(
-        ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR, "can't " + what + ": " + e, e);
   }
 
   /**
@@ -652,11 +682,18 @@ public final class Engine implements AutoCloseable {
    */
   @Override
   public void close() {
+    try (Cancellation.Binding finishing = Cancellation.finishing()) {
+      closeAll();
+    }
+  }
+
+  private void closeAll() {
     resources.closeAppenders();
     ddl.stop();
     backups.close();
     resources.asyncInserts().close();
     resources.distribution().beginClose();
+    finishCommits();
     Optional<List<ManagedStorage>> retired = registry.close();
     if (retired.isPresent()) {
       try {

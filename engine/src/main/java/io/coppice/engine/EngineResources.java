@@ -2,6 +2,7 @@ package io.coppice.engine;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.disk.ReadOnlyDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -14,6 +15,7 @@ import io.coppice.parts.scan.MarkCache;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
@@ -22,6 +24,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.apache.arrow.memory.BufferAllocator;
 
@@ -32,6 +35,8 @@ final class EngineResources {
 
   private final EngineConfig config;
   private final Disk disk;
+  private final DiskSpace space;
+  private final AtomicLong temporaries = new AtomicLong();
   private final Optional<DirectoryLock> directoryLock;
 
   /** The whole budget: statements and background work. */
@@ -66,7 +71,7 @@ final class EngineResources {
     }
     statistics = new EngineStatistics(config.time());
     if (config.path().isPresent() && !config.readOnly()) {
-      Files.createDirectories(config.path().get());
+      create(config.path().get().toAbsolutePath());
       directoryLock =
           Optional.of(
               DirectoryLock.take(
@@ -75,6 +80,7 @@ final class EngineResources {
       directoryLock = Optional.empty();
     }
 
+    space = new DiskSpace(disk, config);
     BufferPool.Pooled pooled = BufferPool.allocator(config.memoryBytes());
     memory = pooled.allocator();
     allocator = memory.newChildAllocator("statements", 0, config.memoryBytes());
@@ -100,6 +106,17 @@ final class EngineResources {
     distribution = new Distribution(this, tables);
   }
 
+  /** Makes the data directory and those above it, so that a power cut leaves their names. */
+  private static void create(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      create(directory.getParent());
+      Files.createDirectories(directory);
+      Cleanup.run(
+          "sync " + directory.getParent(),
+          () -> new LocalDisk(directory.getParent()).syncDirectory(""));
+    }
+  }
+
   private static Thread thread(Runnable task, String name) {
     Thread thread = new Thread(task, name);
     thread.setDaemon(true);
@@ -117,6 +134,15 @@ final class EngineResources {
 
   Disk disk() {
     return disk;
+  }
+
+  /** A number for a temporary name, which no table of this engine has had. */
+  long nextTemporary() {
+    return temporaries.incrementAndGet();
+  }
+
+  DiskSpace space() {
+    return space;
   }
 
   BufferAllocator allocator() {
@@ -204,12 +230,8 @@ final class EngineResources {
     background.close();
     housekeeping.shutdown();
     workers.shutdown();
-    try {
-      housekeeping.awaitTermination(1, TimeUnit.MINUTES);
-      workers.awaitTermination(1, TimeUnit.MINUTES);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    awaitEnd(housekeeping);
+    awaitEnd(workers);
     long heldBytes = memory.getAllocatedMemory();
     try (memory;
         backgroundAllocator) {
@@ -230,6 +252,22 @@ final class EngineResources {
               throw new UncheckedIOException(e);
             }
           });
+    }
+  }
+
+  /** An interrupt does not end the wait, because the tasks still use the engine's memory. */
+  private static void awaitEnd(ExecutorService threads) {
+    boolean interrupted = false;
+    while (true) {
+      try {
+        threads.awaitTermination(1, TimeUnit.MINUTES);
+        break;
+      } catch (InterruptedException e) {
+        interrupted = true;
+      }
+    }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
     }
   }
 }

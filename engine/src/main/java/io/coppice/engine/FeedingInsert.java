@@ -1,5 +1,6 @@
 package io.coppice.engine;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.distributed.insert.InsertOptions;
 import io.coppice.parts.write.GatheredBlock;
 import java.io.IOException;
@@ -52,7 +53,7 @@ abstract class FeedingInsert implements StorageInsert {
   abstract boolean local();
 
   /** The parts that a {@link #local} commit will rename. */
-  Optional<JointCommits.Staged> staged() {
+  Optional<PlainCommit> staged() {
     return Optional.empty();
   }
 
@@ -91,7 +92,9 @@ abstract class FeedingInsert implements StorageInsert {
 
   /** Puts what is prepared into the table, and into the targets of its views. */
   final InsertResult commit() throws IOException {
-    return views.isPresent() ? views.get().commit() : commitOwn();
+    try (Cancellation.Binding finishing = Cancellation.finishing()) {
+      return views.isPresent() ? views.get().commit() : commitOwn();
+    }
   }
 
   final void closeAll() throws IOException {

@@ -142,7 +142,7 @@ final class InsertGroups {
   private Optional<InsertResult> writeTogether(List<Member> group) throws IOException {
     boolean built = false;
     // A KILL of the first insert is not meant for the others.
-    try (Cancellation.Binding shielded = new Cancellation().bind();
+    try (Cancellation.Binding shielded = Cancellation.shield();
         TableInsert joint = target.beginGroup(group.get(0).begun(), group.size())) {
       for (Member member : group) {
         joint.addPending(member.builder());

@@ -113,6 +113,7 @@ final class InsertPipeline {
   /** Throws if the table takes no inserts now. */
   void admit(InsertSettings settings) {
     table.refuseIfReadOnly("insert into");
+    table.resources().space().admit(table);
     TableProtection.requireFreeSpace(table, table.create().settings());
     if (!settings.withoutViews()) {
       refuseViews(table.name(), tables);

@@ -2,6 +2,7 @@ package io.coppice.engine;
 
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.WritableFile;
+import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.catalog.Layout;
@@ -9,16 +10,20 @@ import io.coppice.parts.name.PartName;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Makes an insert into several plain tables atomic across a crash. Before the first table commits,
- * a file lists the parts of all, which are complete under their temporary names. The next start
- * commits those that are still there.
+ * Makes an insert of several parts, into one plain table or several, atomic across a crash or an
+ * error. Before the first part is renamed, a file lists the parts of all, which are complete under
+ * their temporary names. The next start commits those that are still there.
  *
  * <pre>
  * view_commits/TABLE-UUID.TEMPORARY.txt
@@ -42,25 +47,22 @@ final class JointCommits {
   private final boolean durable;
   private volatile boolean directoryMade;
 
-  /**
-   * The parts that one insert has written for a table.
-   *
-   * @param lastMutation of the table when the insert began
-   */
-  record Staged(UUID table, long lastMutation, String prefix, List<PartName> parts) {}
+  /** Files of failed commits that could not be deleted. */
+  private final Set<String> abandoned = ConcurrentHashMap.newKeySet();
 
   JointCommits(Disk disk, boolean durable) {
     this.disk = disk;
     this.durable = durable;
   }
 
-  /** The promise to commit some parts, until it is closed. */
+  /** Parts that are placed in their tables. Closing it takes back those that are not active. */
   final class Intent implements AutoCloseable {
-    private final Optional<String> path;
+    private final List<PlainCommit> commits;
+    private Optional<String> path = Optional.empty();
     private boolean fulfilled;
 
-    private Intent(Optional<String> path) {
-      this.path = path;
+    private Intent(List<PlainCommit> commits) {
+      this.commits = commits;
     }
 
     /** Says that all tables have committed. */
@@ -70,56 +72,96 @@ final class JointCommits {
 
     @Override
     public void close() throws IOException {
-      if (path.isEmpty()) {
-        return;
-      }
-      if (!fulfilled) {
-        disk.deleteRecursively(path.get());
-        disk.syncDirectory(DIRECTORY); // before the parts are deleted
-        return;
-      }
       try {
-        disk.delete(path.get());
-      } catch (IOException e) {
-        LOG.log(System.Logger.Level.DEBUG, "a fulfilled commit stays until the next start", e);
+        Closing.all(commits); // first, so that a crash finds all parts that the file lists
+      } finally {
+        path.ifPresent(this::delete);
+      }
+    }
+
+    private void delete(String file) {
+      if (fulfilled) {
+        Cleanup.run("delete the record of a commit", () -> disk.delete(file));
+        return;
+      }
+      abandoned.add(file);
+      deleteAbandoned();
+      if (abandoned.contains(file)) {
+        throw EngineException.of(
+            ErrorCode.UNKNOWN_STATUS_OF_INSERT,
+            "the disk failed a commit and its undoing. The rows are not visible; a restart commits"
+                + " them if it finds %s, which is deleted when the disk works again",
+            disk.describe(file));
       }
     }
   }
 
-  /** Records the parts, if those of several inserts are to be committed. */
-  Intent begin(List<Staged> inserts) throws IOException {
-    if (inserts.size() < 2) {
-      return new Intent(Optional.empty());
+  /** Places the parts of some inserts in their tables. The caller activates them. */
+  Intent begin(List<PlainCommit> commits) throws IOException {
+    // In the order in which a statement about two tables takes their locks.
+    List<PlainCommit> ordered = new ArrayList<>(commits);
+    ordered.sort(Comparator.comparing(PlainCommit::table));
+    Intent intent = new Intent(ordered);
+    try {
+      for (PlainCommit commit : ordered) {
+        commit.lock();
+      }
+      if (commits.stream().mapToInt(commit -> commit.written().size()).sum() > 1) {
+        record(intent);
+      }
+      for (PlainCommit commit : commits) {
+        commit.place();
+      }
+      return intent;
+    } catch (IOException | RuntimeException | Error e) {
+      try {
+        intent.close();
+      } catch (EngineException unknown) {
+        throw PlainCommit.causedBy(unknown, e);
+      }
+      throw e;
     }
+  }
+
+  private void record(Intent intent) throws IOException {
     if (!directoryMade) {
       disk.createDirectories(DIRECTORY);
       disk.syncDirectory("");
       directoryMade = true;
     }
     StringBuilder text = new StringBuilder(HEAD);
-    for (Staged insert : inserts) {
+    for (PlainCommit insert : intent.commits) {
       if (durable) {
         disk.syncDirectory(Layout.store(insert.table()));
       }
-      for (PartName part : insert.parts()) {
+      for (PartName part : insert.written()) {
         text.append(insert.table() + "\t" + insert.lastMutation() + "\t" + insert.prefix());
         text.append("\t" + part.text() + "\n");
       }
     }
-    String path = DIRECTORY + "/" + inserts.get(0).table() + "." + inserts.get(0).prefix() + ".txt";
-    Intent intent = new Intent(Optional.of(path));
+    PlainCommit first = intent.commits.get(0);
+    String path = DIRECTORY + "/" + first.table() + "." + first.prefix() + ".txt";
     try (WritableFile file = disk.create(path)) {
+      intent.path = Optional.of(path);
       file.write(ByteBuffer.wrap(text.append(END).toString().getBytes(StandardCharsets.UTF_8)));
       if (durable) {
         file.sync();
         disk.syncDirectory(DIRECTORY);
       }
-    } catch (IOException | RuntimeException e) {
-      try (intent) {
-        throw e;
-      }
     }
-    return intent;
+  }
+
+  /** Deletes the files of failed commits, so that no start carries them out. */
+  void deleteAbandoned() {
+    for (String file : abandoned) {
+      Cleanup.run(
+          "delete the record of a failed commit",
+          () -> {
+            disk.deleteRecursively(file);
+            disk.syncDirectory(DIRECTORY);
+            abandoned.remove(file);
+          });
+    }
   }
 
   /** Finishes the commits that a crash has interrupted, before any table is opened. */

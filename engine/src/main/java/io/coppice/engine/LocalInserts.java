@@ -1,14 +1,11 @@
 package io.coppice.engine;
 
 import io.coppice.base.check.Check;
-import io.coppice.base.disk.Disk;
 import io.coppice.engine.store.DeduplicationLog;
 import io.coppice.language.expression.Literal;
-import io.coppice.language.statement.Alter;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
-import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.SyncedFiles;
 import io.coppice.parts.write.WrittenPart;
 import java.io.IOException;
@@ -28,6 +25,7 @@ final class LocalInserts {
 
   private final TableState table;
   private final PartSet parts;
+  private final JointCommits jointCommits;
   private final Runnable afterCommit;
   private final AtomicInteger sharers = new AtomicInteger();
   private volatile Optional<SyncedFiles> synced = Optional.empty();
@@ -38,7 +36,9 @@ final class LocalInserts {
   /**
    * @param afterCommit runs after each attempt to commit
    */
-  LocalInserts(TableState table, Runnable afterCommit) throws IOException {
+  LocalInserts(TableState table, JointCommits jointCommits, Runnable afterCommit)
+      throws IOException {
+    this.jointCommits = jointCommits;
     this.table = table;
     this.parts = table.partSet();
     this.afterCommit = afterCommit;
@@ -56,18 +56,36 @@ final class LocalInserts {
   }
 
   /**
-   * Puts parts that were written into the table, all at once.
+   * The commit of parts that were written, not yet begun.
    *
    * @param known the last mutation when the rows' definition was taken: what has changed the
    *     definition since changes them too
    */
+  PlainCommit plan(String temporary, List<WrittenPart> written, long known) {
+    return new PlainCommit(table, temporary, names(written), known, this::numbered);
+  }
+
+  private static List<PartName> names(List<WrittenPart> written) {
+    return written.stream().map(WrittenPart::name).toList();
+  }
+
+  /** Puts parts into the table, all or none. They may have been placed with those of others. */
+  TableInsert.Committed commit(PlainCommit commit) throws IOException {
+    return committing(
+        () -> {
+          try (JointCommits.Intent intent =
+              jointCommits.begin(commit.placed() ? List.of() : List.of(commit))) {
+            commit.activate();
+            intent.fulfilled();
+            return new TableInsert.Committed(commit.number(), List.of(), 0);
+          }
+        });
+  }
+
+  /** Puts the parts whose blocks are new into the table, all at once. */
   TableInsert.Committed commit(
       String temporary, List<WrittenPart> written, List<String> blocks, long known)
       throws IOException {
-    if (blocks.isEmpty()) {
-      return new TableInsert.Committed(
-          commit(temporary, written, List.of(), known, false, this::numbered), List.of(), 0);
-    }
     synchronized (deduplication) {
       deduplication.window(remembered());
       List<Optional<PartName>> earlier = blocks.stream().map(deduplication::find).toList();
@@ -81,7 +99,8 @@ final class LocalInserts {
           freshBlocks.add(blocks.get(i));
         }
       }
-      List<PartName> names = commit(temporary, fresh, freshBlocks, known, true, this::numbered);
+      List<PartName> names =
+          committing(() -> commitRecorded(plan(temporary, fresh, known), freshBlocks));
       List<PartName> all = new ArrayList<>();
       List<String> holders = new ArrayList<>();
       int next = 0;
@@ -106,95 +125,43 @@ final class LocalInserts {
           long first = table.nextBlocks(inserts);
           return new PartName(name.partition(), first, first + inserts - 1, 1);
         };
-    return new TableInsert.Committed(
-        commit(temporary, written, List.of(), known, false, merged), List.of(), 0);
+    return commit(new PlainCommit(table, temporary, names(written), known, merged));
   }
 
-  private List<PartName> commit(
-      String temporary,
-      List<WrittenPart> written,
-      List<String> blocks,
-      long known,
-      boolean recorded,
-      UnaryOperator<PartName> numbering)
+  /** A crash can leave some of the parts. The retry then knows their blocks, and adds the rest. */
+  private List<PartName> commitRecorded(PlainCommit commit, List<String> blocks)
       throws IOException {
-    List<Part> prepared = new ArrayList<>();
-    List<PartName> names = new ArrayList<>();
-    table.commits().readLock().lock();
-    try {
+    try (commit) {
+      commit.lock();
+      List<PartName> names = commit.number();
       List<DeduplicationLog.Entry> entries = new ArrayList<>();
-      for (WrittenPart part : written) {
-        names.add(table.arriving().add(() -> numbering.apply(part.name())));
-        if (recorded) {
-          entries.add(new DeduplicationLog.Entry(blocks.get(entries.size()), last(names)));
-        }
+      for (PartName name : names) {
+        entries.add(new DeduplicationLog.Entry(blocks.get(entries.size()), name));
       }
-      boolean committed = false;
+      deduplication.record(entries);
       try {
-        if (recorded) {
-          deduplication.add(entries);
-        }
-        committed = commitAs(temporary, written, names, known, prepared);
-        return names;
-      } finally {
-        if (recorded && !committed) {
-          deduplication.forget(names::contains);
-        }
+        commit.place();
+        commit.activate();
+      } catch (IOException | RuntimeException | Error e) {
+        deduplication.abandon(entries);
+        commit.closeAfter(e);
+        throw e;
       }
-    } finally {
-      prepared.forEach(parts::rollback);
-      table.arriving().remove(names);
-      table.commits().readLock().unlock();
-      afterCommit.run();
+      deduplication.remember(entries);
+      return names;
     }
   }
 
-  private static PartName last(List<PartName> names) {
-    return names.get(names.size() - 1);
-  }
-
-  private boolean commitAs(
-      String temporary,
-      List<WrittenPart> written,
-      List<PartName> names,
-      long known,
-      List<Part> prepared)
-      throws IOException {
-    int next = 0;
-    TableDefinition now = table.definition();
-    for (WrittenPart part : written) {
-      List<Alter.Command> missed = table.mutations().changesSince(known, part.name());
-      String place = prefix(temporary) + part.name();
-      if (!missed.isEmpty()) {
-        Disk directory = table.directory();
-        directory.createDirectories(temporary);
-        directory.rename(place, temporary + "/" + part.name());
-        place =
-            temporary
-                + "/"
-                + new PartCopier(table)
-                    .follow(directory.within(temporary), part.name(), missed, now);
-      }
-      prepared.add(prepare(place, names.get(next++)));
-    }
-    List<Part> all = List.copyOf(prepared);
-    prepared.clear();
-    parts.replace(all, List.of());
-    return true;
-  }
-
-  private Part prepare(String place, PartName name) throws IOException {
+  private <T> T committing(CatalogLock.Step<T> commit) throws IOException {
     try {
-      return parts.prepare(place, name);
+      return commit.run();
     } catch (IOException | RuntimeException e) {
       synced = Optional.empty(); // a file that it shares may be damaged
-      throw e;
-    }
-  }
 
-  /** What the names of an insert's parts begin with until they are committed. */
-  static String prefix(String temporary) {
-    return temporary + "_";
+      throw e;
+    } finally {
+      afterCommit.run();
+    }
   }
 
   /** Durable files that an insert may hard-link, which spares it their syncs. */
@@ -220,16 +187,29 @@ final class LocalInserts {
   }
 
   /** Rows of parts that are not there any more may come again. */
-  void forgetDropped() throws IOException {
+  void forgetDropped() {
     synchronized (deduplication) {
       List<Part> active = parts.active();
-      deduplication.forget(
-          name ->
-              active.stream()
-                  .noneMatch(
-                      part ->
-                          part.loaded().orElseThrow().rowCount() > 0
-                              && (part.name().equals(name) || part.name().covers(name))));
+      Cleanup.run(
+          "write the deduplication log",
+          () ->
+              deduplication.forget(
+                  name ->
+                      active.stream()
+                          .noneMatch(
+                              part ->
+                                  part.loaded().orElseThrow().rowCount() > 0
+                                      && (part.name().equals(name) || part.name().covers(name)))));
+      table.skipBlocksUpTo(deduplication.lastUnsavedBlock());
+    }
+  }
+
+  /** Makes it durable that blocks were forgotten, before a merge can cover their numbers. */
+  void saveForgotten() throws IOException {
+    if (deduplication.hasUnsaved()) {
+      synchronized (deduplication) {
+        deduplication.save();
+      }
     }
   }
 

@@ -2,6 +2,7 @@ package io.coppice.engine;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.distributed.insert.InsertOptions;
 import io.coppice.distributed.link.BlockIds;
 import io.coppice.distributed.link.ShardConnection;
@@ -114,7 +115,9 @@ final class LocalShardConnection implements ShardConnection {
     } catch (IOException e) {
       // The outcome of the insert stands; the next start deletes its temporary files.
       System.getLogger(LocalShardConnection.class.getName())
-          .log(System.Logger.Level.WARNING, "can't delete the temporary files of an insert: " + e);
+          .log(
+              System.Logger.Level.WARNING,
+              "can't delete the temporary files of an insert: " + IoFailures.describe(e));
     }
   }
 

@@ -1,14 +1,18 @@
 package io.coppice.engine;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.alter.Alteration;
 import io.coppice.engine.alter.RowRules;
+import io.coppice.engine.alter.SessionZone;
 import io.coppice.engine.background.BackgroundTask;
 import io.coppice.engine.store.Mutations.Mutation;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.PartitionId;
+import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.WrittenPart;
 import java.io.IOException;
@@ -31,7 +35,9 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
 
   MergeTreeStorage(TableState table, StorageContext context) throws IOException {
     super(table, context);
-    this.localInserts = new LocalInserts(table, this::lookAfterInsert);
+    this.localInserts =
+        new LocalInserts(table, context.tables().jointCommits(), this::lookAfterInsert);
+    table.beforeMerges(localInserts::saveForgotten);
     table.onRetire(localInserts::close);
     if (!table.readOnly()) {
       // The power failed between the record and its part, or the part was dropped.
@@ -65,7 +71,7 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
 
   @Override
   public PartBuilder builder(Function<String, PartBuilder> in, String temporary) {
-    PartBuilder builder = in.apply("").staging(LocalInserts.prefix(temporary));
+    PartBuilder builder = in.apply("").staging(PlainCommit.prefix(temporary));
     if (inserts().underWay() > 1) {
       localInserts.syncedFiles().ifPresent(builder::reusing);
     }
@@ -76,11 +82,15 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
   public TableInsert.Commit commit(
       String temporary, TableState.Present begun, InsertSettings settings) {
     return new TableInsert.Commit() {
+      private Optional<PlainCommit> planned = Optional.empty();
+
       @Override
       public TableInsert.Committed run(List<WrittenPart> written, TableInsert.Blocks blocks)
           throws IOException {
         return offered(
-            localInserts.commit(temporary, written, blocks.ids(), begun.lastMutation()),
+            blocks.ids().isEmpty()
+                ? localInserts.commit(staged(written).orElseThrow())
+                : localInserts.commit(temporary, written, blocks.ids(), begun.lastMutation()),
             blocks,
             begun);
       }
@@ -94,13 +104,16 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
       }
 
       @Override
-      public Optional<JointCommits.Staged> staged(List<WrittenPart> written) {
-        return Optional.of(
-            new JointCommits.Staged(
-                table.uuid(),
-                begun.lastMutation(),
-                LocalInserts.prefix(temporary),
-                written.stream().map(WrittenPart::name).toList()));
+      public boolean plain() {
+        return true;
+      }
+
+      @Override
+      public Optional<PlainCommit> staged(List<WrittenPart> written) {
+        if (planned.isEmpty()) {
+          planned = Optional.of(localInserts.plan(temporary, written, begun.lastMutation()));
+        }
+        return planned;
       }
     };
   }
@@ -176,34 +189,71 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
   @Override
   void alterDefinition(List<Alter.Command> commands, Map<String, Literal> settings)
       throws IOException {
+    alter(commands, List.of(), settings);
+  }
+
+  @Override
+  void addDefinitionAndRows(
+      AlterSteps steps,
+      List<Alter.Command> definition,
+      List<Alter.Command> rows,
+      Map<String, Literal> settings) {
+    steps.add(definition, () -> table.using(() -> alter(definition, rows, settings)));
+  }
+
+  /** Stores a change of the definition, and a mutation of rows that follows it, all or nothing. */
+  private void alter(
+      List<Alter.Command> commands, List<Alter.Command> rows, Map<String, Literal> settings)
+      throws IOException {
     Alteration planned = Alteration.of(create(), commands, table.profile(), settings);
     mutating.finishAffected(commands);
     requireConvertible(planned);
-    Optional<Mutation> mutation;
+    TableDefinition after = table.definition(planned.create());
+    List<Alter.Command> pinned =
+        rows.stream().map(one -> SessionZone.pin(after, one, settings)).toList();
+    if (!rows.isEmpty()) {
+      table.refuseIfReadOnly("change rows of");
+      TableProtection.requireFewMutations(this, settings);
+      checkRows(after, pinned);
+      new AlterPreflight(table).checkMutation(planned, after, pinned);
+    }
+    Cancellation.current().check();
+    List<Mutation> stored;
     table.commits().writeLock().lock();
     try {
-      mutation = alterExclusively(commands, settings);
+      stored = alterExclusively(commands, pinned, settings);
     } finally {
       table.commits().writeLock().unlock();
     }
-    if (mutation.isPresent()) {
-      follow(mutation.get(), unlessOff(settings, "alter_sync"));
+    for (int i = 0; i < stored.size(); i++) {
+      boolean ofRows = !rows.isEmpty() && i == stored.size() - 1;
+      follow(
+          stored.get(i),
+          unlessOff(settings, ofRows ? "mutations_sync" : "alter_sync"),
+          ofRows ? TableMutations.Stored.WITH_OTHER_CHANGES : TableMutations.Stored.AS_DEFINITION);
     }
   }
 
-  private Optional<Mutation> alterExclusively(
-      List<Alter.Command> commands, Map<String, Literal> settings) throws IOException {
+  private List<Mutation> alterExclusively(
+      List<Alter.Command> commands, List<Alter.Command> rows, Map<String, Literal> settings)
+      throws IOException {
     Alteration alteration = Alteration.of(create(), commands, table.profile(), settings);
     mutating.refuseAffected(commands);
-    if (alteration.mutation().isEmpty()) {
-      table.store(alteration.create(), Map.of(), table::become);
-      return Optional.empty();
+    List<List<Alter.Command>> mutations = new ArrayList<>();
+    Map<String, String> missed = Map.of();
+    if (!alteration.mutation().isEmpty()) {
+      requireColumnsLeft(alteration);
+      missed = DetachedHistory.after(table, alteration.create(), alteration.mutation());
+      mutations.add(alteration.mutation());
     }
-    mutating.requireServed();
-    requireColumnsLeft(alteration);
-    Map<String, String> missed =
-        DetachedHistory.after(table, alteration.create(), alteration.mutation());
-    return Optional.of(store(alteration.create(), alteration.mutation(), missed));
+    if (!rows.isEmpty()) {
+      RowRules.check(table.definition(alteration.create()), rows); // an ALTER may have come between
+      mutations.add(rows);
+    }
+    if (!mutations.isEmpty()) {
+      mutating.requireServed();
+    }
+    return store(alteration.create(), mutations, missed);
   }
 
   @Override
@@ -217,52 +267,73 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
           table.commits().writeLock().lock();
           try {
             RowRules.check(table.definition(), commands); // an ALTER may have come between
-            mutation = store(create(), commands, Map.of());
+            mutation = store(create(), List.of(commands), Map.of()).get(0);
           } finally {
             table.commits().writeLock().unlock();
           }
-          follow(mutation, unlessOff(settings, sync));
+          follow(mutation, unlessOff(settings, sync), TableMutations.Stored.ALONE);
         });
   }
 
-  private void follow(Mutation mutation, boolean wait) throws IOException {
+  private void follow(Mutation mutation, boolean wait, TableMutations.Stored how)
+      throws IOException {
     lookForWork();
     if (wait) {
-      mutating.finish(mutation);
+      mutating.finishForStatement(mutation, how);
     }
   }
 
-  /** Makes a mutation durable together with the definition. */
-  private Mutation store(
-      CreateTable after, List<Alter.Command> commands, Map<String, String> others) {
+  /** Makes mutations durable together with the definition. */
+  private List<Mutation> store(
+      CreateTable after, List<List<Alter.Command>> commands, Map<String, String> others) {
     Instant now = Instant.ofEpochSecond(context.resources().config().time().wallMillis() / 1000);
-    Mutation mutation = Mutation.of(table.nextBlock(), now, commands);
+    List<Mutation> stored =
+        commands.stream().map(ofOne -> Mutation.of(table.nextBlock(), now, ofOne)).toList();
     Map<String, String> files = new LinkedHashMap<>(others);
-    files.put(mutation.file(), mutation.content());
-    boolean committed = false;
-    try {
-      table.store(after, files, altered -> table.become(altered, mutation));
-      committed = true;
-      return mutation;
-    } catch (EngineException e) {
-      committed = e.code().equals(ErrorCode.UNKNOWN_TABLE); // it is not there: nothing was written
-      throw e;
-    } finally {
-      if (!committed) {
-        // What is on the disk is not known: opening the table finds out.
-        retire("could not be altered and must be reopened", () -> {});
-      }
-    }
+    stored.forEach(mutation -> files.put(mutation.file(), mutation.content()));
+    table.store(after, files, altered -> table.become(altered, stored));
+    return stored;
   }
 
   // Parts
 
   @Override
-  void changeParts(Alter.Command command, Map<String, Literal> settings) throws IOException {
-    if (command instanceof Alter.DropPartition drop) {
-      partitionCommands.drop(table, drop.partition(), false);
-    } else if (command instanceof Alter.DetachPartition detach) {
-      partitionCommands.drop(table, detach.partition(), true);
+  List<List<Alter.Command>> groups(List<Alter.Command> commands) {
+    List<List<Alter.Command>> groups = new ArrayList<>();
+    Alter.Command last = null;
+    for (Alter.Command command : commands) {
+      boolean joins =
+          last != null
+              && leaving(last).isPresent()
+              && leaving(command).isPresent()
+              && last.getClass() == command.getClass();
+      if (!joins) {
+        groups.add(new ArrayList<>());
+      }
+      groups.get(groups.size() - 1).add(command);
+      last = command;
+    }
+    return groups;
+  }
+
+  /** The active parts that a command drops or detaches. */
+  private static Optional<PartitionId> leaving(Alter.Command command) {
+    if (command instanceof Alter.DropPartition drop && !drop.detached()) {
+      return Optional.of(drop.partition());
+    }
+    return command instanceof Alter.DetachPartition detach
+        ? Optional.of(detach.partition())
+        : Optional.empty();
+  }
+
+  @Override
+  void changeParts(List<Alter.Command> commands, Map<String, Literal> settings) throws IOException {
+    Alter.Command command = commands.get(0);
+    if (leaving(command).isPresent()) {
+      partitionCommands.dropAll(
+          table,
+          commands.stream().flatMap(one -> leaving(one).stream()).toList(),
+          command instanceof Alter.DetachPartition);
     } else if (command instanceof Alter.AttachPartition attach) {
       partitionCommands.attach(table, attach.partition());
     } else if (command instanceof Alter.ReplacePartition replace) {
@@ -298,12 +369,16 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
   }
 
   @Override
-  void deleteDropped() throws IOException {
+  void deleteDropped() {
     merges.cancelDropped();
     localInserts.forgetDropped();
-    cleaner.cleanNow();
-    cleaner.removeEmpty();
-    cleaner.cleanNow();
+    Cleanup.run(
+        "delete dropped parts",
+        () -> {
+          cleaner.cleanNow();
+          cleaner.removeEmpty();
+          cleaner.cleanNow();
+        });
   }
 
   @Override
@@ -311,6 +386,11 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
     if (!table.readOnly()) {
       lookForWork();
     }
+  }
+
+  @Override
+  public void shutdown() {
+    cleaner.deleteWithdrawn();
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.coppice.engine;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.base.time.TimeSource;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.parts.name.PartName;
@@ -94,7 +95,8 @@ final class PartLog implements PartSet.Listener {
     EngineException failure =
         why instanceof EngineException known
             ? known
-            : new EngineException(ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR, "" + why, why);
+            : new EngineException(
+                ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR, IoFailures.describe(why), why);
     statistics.note(
         new PartEvent(
             PartEvent.Kind.MERGE_PARTS,

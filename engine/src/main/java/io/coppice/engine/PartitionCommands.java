@@ -1,6 +1,7 @@
 package io.coppice.engine;
 
 import io.coppice.base.disk.Disk;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.catalog.Layout;
@@ -14,6 +15,7 @@ import io.coppice.language.statement.PartitionId;
 import io.coppice.parts.name.DetachedName;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.ActiveParts;
+import io.coppice.parts.set.DroppedParts;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import io.coppice.parts.table.ColumnDefinition;
@@ -23,6 +25,7 @@ import io.coppice.parts.write.EmptyPart;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,6 +41,11 @@ import java.util.stream.Collectors;
 final class PartitionCommands {
   private static final String COVERING = "tmp_empty_";
   private static final String CLONING = "tmp_replace_from_";
+
+  /** More than an empty part takes, and more than a statement needs besides. */
+  private static final long COVERING_BYTES = 256 << 10;
+
+  private static final long SPARE_BYTES = 4 << 20;
 
   private final Disk root;
   private final CatalogLock catalog;
@@ -189,6 +197,7 @@ final class PartitionCommands {
           commit(
               of,
               renames,
+              Map.of(),
               () -> {
                 for (Map.Entry<TableState, List<Part>> placed : staged.entrySet()) {
                   PartSet parts = placed.getKey().partSet();
@@ -199,7 +208,7 @@ final class PartitionCommands {
         }
         done = true;
       } finally {
-        if (!done) {
+        if (!done && of.stream().allMatch(TableState::isOpen)) {
           giveUp();
         }
       }
@@ -223,7 +232,8 @@ final class PartitionCommands {
   }
 
   /** Renames directories of parts at once, and says so to their sets. */
-  private void commit(List<TableState> of, Map<String, String> renames, IoAction then) {
+  private void commit(
+      List<TableState> of, Map<String, String> renames, Map<String, String> files, IoAction then) {
     catalog.change(
         "change parts of table " + of.get(0).name().text(),
         () -> {
@@ -233,20 +243,18 @@ final class PartitionCommands {
                   ErrorCode.UNKNOWN_TABLE, "table %s was removed meanwhile", table.name().text());
             }
           }
-          boolean done = false;
           try {
-            catalog.get().renameParts(renames);
-            then.run();
-            done = true;
-          } finally {
-            if (!done) {
-              // What is on the disk is not known: opening the directory finds out, and finishes it.
-              of.forEach(
-                  table ->
-                      table.retire(
-                          "must be reopened: a change of its parts was interrupted", () -> {}));
-            }
+            catalog.get().changeParts(renames, files);
+          } catch (EngineException e) {
+            // The directories are renamed when the disk works again, and opening them sees that.
+            of.forEach(
+                table ->
+                    table.retire(
+                        "is closed, because the disk failed in a change of its parts; DETACH and ATTACH it",
+                        () -> {}));
+            throw e;
           }
+          then.run();
         });
   }
 
@@ -259,6 +267,7 @@ final class PartitionCommands {
     boolean filled = false;
     try {
       filling.fill(change);
+      Cancellation.current().check();
       filled = true;
     } finally {
       if (!filled) {
@@ -267,7 +276,7 @@ final class PartitionCommands {
     }
     change.carryOut(of);
     for (String path : change.replaced) {
-      root.deleteRecursively(path);
+      Cleanup.run("delete a replaced part", () -> root.deleteRecursively(path));
     }
   }
 
@@ -286,15 +295,40 @@ final class PartitionCommands {
 
   /** Takes all rows out of a table. */
   void truncate(TableState table) throws IOException {
-    table.exclusively(
-        () ->
-            change(
-                List.of(table),
-                change -> {
-                  for (Part part : withRows(table, name -> true)) {
-                    change.drop(table, part);
-                  }
-                }));
+    table.exclusively(() -> drop(table, withRows(table, name -> true), false));
+  }
+
+  private void drop(TableState table, List<Part> parts, boolean detach) throws IOException {
+    long coveringBytes = SPARE_BYTES + COVERING_BYTES * parts.size();
+    if (!detach && !parts.isEmpty() && !table.resources().space().hasRoom(coveringBytes)) {
+      dropByList(table, parts.stream().map(Part::name).toList());
+      return;
+    }
+    change(
+        List.of(table),
+        change -> {
+          for (Part part : parts) {
+            if (detach) {
+              change.detach(table, part);
+            }
+            change.drop(table, part);
+          }
+        });
+  }
+
+  /** Drops parts with a few bytes for each, instead of a covering part. */
+  private void dropByList(TableState table, List<PartName> names) {
+    DroppedParts list = DroppedParts.of(names);
+    commit(
+        List.of(table),
+        Map.of(),
+        Map.of(Layout.store(table.uuid()) + "/" + list.file(), list.text()),
+        () -> {
+          PartSet parts = table.partSet();
+          parts.replace(List.of(), names);
+          parts.parts().stream().map(Part::name).filter(list::has).forEach(parts::expire);
+          table.dropLists().add(list);
+        });
   }
 
   /**
@@ -309,15 +343,36 @@ final class PartitionCommands {
     } else if (command instanceof Alter.FreezePartition freeze) {
       table.completeSnapshot().close(); // refused during a restore
       table.exclusively(
-          () -> freezing.freeze(table.uuid(), chosen(table, freeze.partition()), freeze.name()));
+          () ->
+              freezing.freeze(
+                  table.uuid(), chosen(table, freeze.partition()), freeze.name(), this::rename));
     } else if (command instanceof Alter.UnfreezePartition unfreeze) {
       Predicate<PartName> meant =
           unfreeze.partition().map(p -> meant(table, p)).orElse(name -> true);
-      freezing.unfreeze(table.uuid(), meant, unfreeze.name());
+      freezing.unfreeze(table.uuid(), meant, unfreeze.name(), this::rename);
     } else {
       return false;
     }
     return true;
+  }
+
+  /** Renames directories that are no active parts, all or none. */
+  private void rename(Map<String, String> renames) {
+    if (!renames.isEmpty()) {
+      catalog.change("rename directories of parts", () -> catalog.get().renameParts(renames));
+    }
+  }
+
+  /** Adds parts that lie in temporary directories of the table, all or none also after a crash. */
+  void add(TableState table, Map<PartName, String> parts) throws IOException {
+    table.directory().syncDirectory("");
+    change(
+        List.of(table),
+        change -> {
+          for (Map.Entry<PartName, String> part : parts.entrySet()) {
+            change.place(table, part.getValue(), part.getKey());
+          }
+        });
   }
 
   private static Predicate<PartName> meant(TableState table, PartitionId partition) {
@@ -356,34 +411,29 @@ final class PartitionCommands {
                 ErrorCode.BAD_DATA_PART_NAME, "'%s' is not a valid part name", text));
   }
 
-  void drop(TableState table, PartitionId partition, boolean detach) throws IOException {
+  /** Drops or detaches partitions and parts, all at once. */
+  void dropAll(TableState table, List<PartitionId> partitions, boolean detach) throws IOException {
     table.exclusively(
         () -> {
-          List<Part> chosen;
-          if (partition instanceof PartitionId.Part named) {
-            PartName name = partName(table, named.name());
-            chosen = there(table, name::equals, detach);
-            if (chosen.isEmpty()) {
-              throw EngineException.of(
-                  ErrorCode.NO_SUCH_DATA_PART,
-                  "table %s has no active part %s",
-                  table.name().text(),
-                  name);
-            }
-          } else {
-            chosen = there(table, meant(table, partition), detach);
+          Set<Part> chosen = new LinkedHashSet<>();
+          for (PartitionId partition : partitions) {
+            chosen.addAll(named(table, partition, detach));
           }
-          change(
-              List.of(table),
-              change -> {
-                for (Part part : chosen) {
-                  if (detach) {
-                    change.detach(table, part);
-                  }
-                  change.drop(table, part);
-                }
-              });
+          drop(table, List.copyOf(chosen), detach);
         });
+  }
+
+  private static List<Part> named(TableState table, PartitionId partition, boolean detach) {
+    if (!(partition instanceof PartitionId.Part named)) {
+      return there(table, meant(table, partition), detach);
+    }
+    PartName name = partName(table, named.name());
+    List<Part> part = there(table, name::equals, detach);
+    if (part.isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.NO_SUCH_DATA_PART, "table %s has no active part %s", table.name().text(), name);
+    }
+    return part;
   }
 
   private static Optional<DetachedName> detachedName(TableState table, String directory) {
@@ -525,8 +575,15 @@ final class PartitionCommands {
     }
     table.exclusively(
         () -> {
+          String detached = Layout.store(table.uuid()) + "/detached/";
+          Map<String, String> renames = new LinkedHashMap<>();
           for (String directory : detached(table, partition, true)) {
-            table.partSet().dropDetached(directory);
+            root.deleteRecursively(detached + "deleting_" + directory);
+            renames.put(detached + directory, detached + "deleting_" + directory);
+          }
+          rename(renames);
+          for (String path : renames.values()) {
+            Cleanup.run("delete a detached part", () -> root.deleteRecursively(path));
           }
         });
   }

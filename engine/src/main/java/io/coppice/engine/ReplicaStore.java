@@ -4,6 +4,7 @@ import io.coppice.base.disk.Disk;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.base.time.SimTime;
 import io.coppice.base.time.TimeSource;
 import io.coppice.engine.background.BackgroundTask;
@@ -114,7 +115,10 @@ final class ReplicaStore implements LocalTable {
       } catch (IOException e) {
         throw new EngineException(
             ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
-            "can't read the detached parts of " + table.name().text() + ": " + e,
+            "can't read the detached parts of "
+                + table.name().text()
+                + ": "
+                + IoFailures.describe(e),
             e);
       }
     }
@@ -445,7 +449,7 @@ final class ReplicaStore implements LocalTable {
       }
     }
     // Killed from here on, the statement would leave the table empty and its rows detached.
-    try (Cancellation.Binding shielded = new Cancellation().bind()) {
+    try (Cancellation.Binding shielded = Cancellation.shield()) {
       for (Part part : parts().active()) {
         detached.add(parts().detach(part.name(), Optional.empty()).text());
       }

@@ -440,8 +440,8 @@ final class ReplicatedStorage extends AbstractMergeTreeStorage implements Replic
   }
 
   @Override
-  void changeParts(Command command, Map<String, Literal> settings) throws IOException {
-    table.using(() -> changeParts(command, settings, awaited(settings, "alter_sync")));
+  void changeParts(List<Command> commands, Map<String, Literal> settings) throws IOException {
+    table.using(() -> changeParts(commands.get(0), settings, awaited(settings, "alter_sync")));
   }
 
   private void changeParts(Command command, Map<String, Literal> settings, Awaited awaited)
@@ -474,7 +474,7 @@ final class ReplicatedStorage extends AbstractMergeTreeStorage implements Replic
 
   @Override
   void dropAllParts(Map<String, Literal> settings) throws IOException {
-    changeParts(new Alter.DropPartition(new PartitionId.All(), false), settings);
+    changeParts(List.of(new Alter.DropPartition(new PartitionId.All(), false)), settings);
   }
 
   @Override

@@ -107,7 +107,7 @@ record RestoreReceipts(TableState table, PartitionCommands commands, String key)
   private static void delete(TableState table, String prefix) throws IOException {
     for (String file : files(table, prefix)) {
       table.directory().delete(file);
-      table.directory().syncDirectory("");
+      Cleanup.run("sync the deletion of " + file, () -> table.directory().syncDirectory(""));
     }
   }
 }

@@ -3,6 +3,7 @@ package io.coppice.engine;
 import io.coppice.engine.background.PartReservations;
 import io.coppice.language.expression.Literal;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.DroppedParts;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartCleaner;
 import io.coppice.parts.set.PartSet;
@@ -41,6 +42,15 @@ final class TableCleaner {
   void cleanOutdated() {
     while (cleanOnce().deleted() == MOST_CLEANED) {
       // More may be due.
+    }
+  }
+
+  /** Deletes the parts of failed commits that are still there, before the table is closed. */
+  void deleteWithdrawn() {
+    if (parts.withdrawalFailed()) {
+      synchronized (cleaner) {
+        new PartCleaner(parts, Integer.MAX_VALUE).run();
+      }
     }
   }
 
@@ -101,7 +111,20 @@ final class TableCleaner {
 
   private PartCleaner.Cleaned cleanOnce() {
     synchronized (cleaner) {
-      return cleaner.run(table::isOpen);
+      PartCleaner.Cleaned cleaned = cleaner.run(table::isOpen);
+      table.dropLists().removeIf(this::deleteIfSpent);
+      return cleaned;
     }
+  }
+
+  private boolean deleteIfSpent(DroppedParts list) {
+    return table.isOpen()
+        && parts.parts().stream().map(Part::name).noneMatch(list::has)
+        && Cleanup.run(
+            "delete a list of dropped parts",
+            () -> {
+              table.directory().deleteRecursively(list.file());
+              table.directory().syncDirectory("");
+            });
   }
 }

@@ -2,6 +2,7 @@ package io.coppice.engine;
 
 import io.coppice.base.check.Check;
 import io.coppice.base.disk.Disk;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.hash.Hash128;
 import io.coppice.base.hash.SipHash;
 import io.coppice.parts.name.PartName;
@@ -58,8 +59,13 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
       return alone.run();
     }
 
-    /** Where parts lie that the commit only has to rename; empty for a replicated table. */
-    default Optional<JointCommits.Staged> staged(List<WrittenPart> written) {
+    /** Whether the commit needs no other server. */
+    default boolean plain() {
+      return false;
+    }
+
+    /** The commit that {@link #run} will finish, to be begun with others; empty for a replica. */
+    default Optional<PlainCommit> staged(List<WrittenPart> written) {
       return Optional.empty();
     }
   }
@@ -130,6 +136,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
   /** Adds the rows of a batch, which is borrowed for the call, as a block of the input. */
   @Override
   public void add(VectorSchemaRoot batch) throws IOException {
+    Cancellation.current().check();
     builder.add(batch);
   }
 
@@ -141,11 +148,13 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
    */
   @Override
   public void add(VectorSchemaRoot batch, boolean ends) throws IOException {
+    Cancellation.current().check();
     builder.add(batch, ends);
   }
 
   /** Adds the rows of a batch with dictionary-encoded columns. */
   public void add(VectorSchemaRoot batch, DictionaryProvider dictionaries) throws IOException {
+    Cancellation.current().check();
     builder.add(batch, dictionaries);
   }
 
@@ -222,12 +231,12 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
 
   @Override
   boolean local() {
-    return !deduplicated && commit.staged(List.of()).isPresent();
+    return !deduplicated && commit.plain();
   }
 
   @Override
-  Optional<JointCommits.Staged> staged() {
-    return commit.staged(builder.written()).filter(staged -> !staged.parts().isEmpty());
+  Optional<PlainCommit> staged() {
+    return commit.staged(builder.written()).filter(staged -> !staged.written().isEmpty());
   }
 
   @Override
@@ -331,8 +340,12 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
   void closeOwn() throws IOException {
     try {
       closeBuilder();
-      builder.deleteStaged();
-      directory.deleteRecursively(temporary);
+      Cleanup.run(
+          "delete the temporary files of an insert",
+          () -> {
+            builder.deleteStaged();
+            directory.deleteRecursively(temporary);
+          });
     } finally {
       release.run();
     }

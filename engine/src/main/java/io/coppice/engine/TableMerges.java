@@ -481,6 +481,7 @@ final class TableMerges {
     String directory = run.task().take();
     boolean taken = false;
     try {
+      table.beforeMerge().run();
       activate(run, directory);
       taken = true;
     } finally {
@@ -512,7 +513,7 @@ final class TableMerges {
   /** Notes that a merge failed; its sources wait for a while, longer each time. */
   void failed(MergeRun run, Throwable why) {
     boolean cancelled =
-        why instanceof EngineException known && known.code().equals(ErrorCode.ABORTED);
+        why instanceof EngineException known && BackgroundPool.isCancellation(known);
     partLog.noteFailure(run, why);
     if (cancelled) {
       LOG.log(System.Logger.Level.DEBUG, "{0}: {1}", table.name().text(), why.getMessage());

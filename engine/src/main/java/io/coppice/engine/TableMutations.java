@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.base.time.TimeSource;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.engine.background.BackgroundPool;
@@ -34,6 +35,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Collectors;
 
@@ -46,6 +48,9 @@ import java.util.stream.Collectors;
 final class TableMutations {
   /** How often a part is asked for that nobody seems to have. */
   private static final int MOST_ATTEMPTS = 10;
+
+  /** How often a statement tries a part at which the disk fails. */
+  private static final int MAX_DISK_ATTEMPTS = 3;
 
   private static final Duration LOOK_AGAIN = Duration.ofSeconds(1);
   private static final System.Logger LOG = System.getLogger(TableMutations.class.getName());
@@ -66,6 +71,9 @@ final class TableMutations {
   private record Start(long millis, long nanos) {}
 
   private final PartBackoff backoffs;
+
+  /** The highest mutation that a part has gone through since the table was opened. */
+  private final AtomicLong lastApplied = new AtomicLong();
 
   /**
    * @param lookForWork makes the background pool look at the table soon
@@ -273,7 +281,8 @@ final class TableMutations {
     }
     mutations.succeeded(run.source());
     backoffs.keepOnly(parts());
-    mutations.forgetOld(parts().stream().mapToLong(PartName::dataVersion).min().orElse(0));
+    long done = parts().stream().mapToLong(PartName::dataVersion).min().orElse(0);
+    Cleanup.run("delete finished mutations", () -> mutations.forgetOld(done));
   }
 
   /** Notes that a part could not be mutated. */
@@ -281,8 +290,9 @@ final class TableMutations {
     EngineException reason =
         why instanceof EngineException known
             ? known
-            : new EngineException(ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR, "" + why, why);
-    if (reason.code().equals(ErrorCode.ABORTED)) {
+            : new EngineException(
+                ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR, IoFailures.describe(why), why);
+    if (BackgroundPool.isCancellation(reason)) {
       LOG.log(System.Logger.Level.DEBUG, "{0}: {1}", table.name().text(), why.getMessage());
       return;
     }
@@ -358,6 +368,75 @@ final class TableMutations {
       if (run.isEmpty()) {
         awaitFreed(todo);
       }
+    }
+  }
+
+  /** How a statement has stored a mutation. */
+  enum Stored {
+    /** As its only change. */
+    ALONE,
+    /** To make the parts follow a new definition, which reads apply already. */
+    AS_DEFINITION,
+    WITH_OTHER_CHANGES
+  }
+
+  /**
+   * As {@link #finish}, for the statement that has just stored the mutation. An interrupt or an
+   * error of the disk does not leave it failed and yet in effect: the mutation is withdrawn if no
+   * part has gone through it, and finished otherwise.
+   */
+  void finishForStatement(Mutation mutation, Stored how) throws IOException {
+    boolean interrupted = false;
+    try {
+      for (int failures = 0; ; ) {
+        try {
+          finish(mutation);
+          return;
+        } catch (IOException | EngineException e) {
+          boolean now = Thread.interrupted();
+          interrupted |= now;
+          if (Cancellation.current().ended() || !now && IoFailures.cause(e).isEmpty()) {
+            throw e;
+          }
+          if (how == Stored.AS_DEFINITION) {
+            return; // the parts follow in the background
+          }
+          if (how == Stored.ALONE && withdraw(mutation)) {
+            throw withdrawn(now, e);
+          }
+          if (!now && ++failures == MAX_DISK_ATTEMPTS) {
+            throw new EngineException(
+                ErrorCode.UNFINISHED,
+                "%s of table %s is not finished, and continues when the disk works again: %s"
+                    .formatted(mutation.file(), table.name().text(), IoFailures.describe(e)),
+                e);
+          }
+          mutations.failure(mutation.number()).ifPresent(last -> mutations.succeeded(last.part()));
+        }
+      }
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  private EngineException withdrawn(boolean interrupted, Exception cause) {
+    String what = "change rows of table " + table.name().text();
+    return interrupted
+        ? new EngineException(
+            ErrorCode.QUERY_WAS_CANCELLED, "can't " + what + ": the thread was interrupted", cause)
+        : IoFailures.ofWrite(what, IoFailures.cause(cause).orElseThrow());
+  }
+
+  /** Kills a mutation unless a part has gone through it, or the disk refuses. */
+  private boolean withdraw(Mutation mutation) {
+    table.commits().writeLock().lock();
+    try {
+      return lastApplied.get() < mutation.number()
+          && Cleanup.run("withdraw " + mutation.file(), () -> kill(mutation.number()));
+    } finally {
+      table.commits().writeLock().unlock();
     }
   }
 
@@ -519,18 +598,22 @@ final class TableMutations {
     if (mutation.isPresent() && !mutation.get().ofDefinition().isEmpty()) {
       return false;
     }
-    mutations.kill(info.number());
+    kill(info.number());
+    return true;
+  }
+
+  private void kill(long number) throws IOException {
+    mutations.kill(number);
     lock.lock();
     try {
       running.keySet().stream()
-          .filter(run -> run.numbers().contains(info.number()))
+          .filter(run -> run.numbers().contains(number))
           .forEach(MutationRun::cancel);
     } finally {
       lock.unlock();
     }
     backoffs.clear(); // what failed may do without it
     lookForWork.run();
-    return true;
   }
 
   /** The parts that are being mutated. */
@@ -603,6 +686,10 @@ final class TableMutations {
       }
       table.partSet().add(written, run.result());
     } finally {
+      // A part that a failed commit has left counts too, because a restart may find it.
+      if (table.partSet().part(run.result()).isPresent()) {
+        lastApplied.accumulateAndGet(run.result().mutation(), Math::max);
+      }
       table.commits().readLock().unlock();
     }
   }

@@ -2,6 +2,7 @@ package io.coppice.engine;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
@@ -174,7 +175,9 @@ public final class TableProtection {
       }
     } catch (IOException e) {
       throw new EngineException(
-          ErrorCode.NOT_ENOUGH_SPACE, "can't find the free space for " + FREE_BYTES + ": " + e, e);
+          ErrorCode.NOT_ENOUGH_SPACE,
+          "can't find the free space for " + FREE_BYTES + ": " + IoFailures.describe(e),
+          e);
     }
   }
 

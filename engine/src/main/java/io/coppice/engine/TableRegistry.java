@@ -401,10 +401,11 @@ final class TableRegistry {
           }
           Map<TableName, ManagedStorage> moved = new LinkedHashMap<>();
           for (TableEntry table : catalog.tables(from)) {
-            Optional.ofNullable(tables.remove(table.name()))
+            Optional.ofNullable(tables.get(table.name()))
                 .ifPresent(t -> moved.put(TableName.of(to, table.name().table()), t));
           }
           catalog.renameDatabase(from, to);
+          tables.keySet().removeIf(name -> name.database().equals(Optional.of(from)));
           moved.forEach(
               (name, table) -> {
                 tables.put(name, table);
@@ -530,14 +531,16 @@ final class TableRegistry {
         }
         made.add(opened(entry));
       }
+      catalog.change(old, entries);
     } catch (Throwable e) {
       made.forEach(table -> detach(table, "could not be created"));
       for (UUID uuid : fresh) {
-        disk.deleteRecursively(Layout.store(uuid));
+        Cleanup.run(
+            "delete the directory of a table that was not created",
+            () -> disk.deleteRecursively(Layout.store(uuid)));
       }
       throw e;
     }
-    catalog.change(old, entries);
     List<ManagedStorage> replaced = new ArrayList<>();
     for (TableEntry entry : old) {
       broken.remove(entry.name());
@@ -659,8 +662,13 @@ final class TableRegistry {
           }
           TableEntry entry = known(full, false).orElseThrow();
           ManagedStorage opened = opened(entry);
-          if (entry.detached()) {
-            opened.become(catalog.markDetached(entry, false));
+          try {
+            if (entry.detached()) {
+              opened.become(catalog.markDetached(entry, false));
+            }
+          } catch (IOException e) {
+            detach(opened, "could not be attached");
+            throw e;
           }
           serve(full, opened);
           broken.remove(full);

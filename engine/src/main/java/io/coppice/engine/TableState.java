@@ -18,6 +18,7 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
+import io.coppice.parts.set.DroppedParts;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import io.coppice.parts.set.PartSetSettings;
@@ -56,8 +57,10 @@ final class TableState {
   private final Mutations mutations;
   private final CommittingParts arriving = new CommittingParts();
   private final AtomicLong lastBlock = new AtomicLong();
-  private final AtomicLong inserts = new AtomicLong();
+
+  private final List<DroppedParts> dropLists = new CopyOnWriteArrayList<>();
   private final List<Runnable> onRetire = new CopyOnWriteArrayList<>();
+  private volatile IoAction beforeMerge = () -> {};
   private volatile ReplicaHooks hooks = new ReplicaHooks() {};
 
   /**
@@ -302,6 +305,11 @@ final class TableState {
     return arriving;
   }
 
+  /** The lists of dropped parts that are on the disk. */
+  List<DroppedParts> dropLists() {
+    return dropLists;
+  }
+
   ReplicaHooks hooks() {
     return hooks;
   }
@@ -309,6 +317,15 @@ final class TableState {
   /** Called once, before the table is used. */
   void hooks(ReplicaHooks given) {
     hooks = given;
+  }
+
+  /** Sets a step that must succeed before a merge is committed. Before the table is used. */
+  void beforeMerges(IoAction step) {
+    beforeMerge = step;
+  }
+
+  IoAction beforeMerge() {
+    return beforeMerge;
   }
 
   boolean durable() {
@@ -332,6 +349,11 @@ final class TableState {
     return lastBlock.incrementAndGet();
   }
 
+  /** Makes later block numbers greater than this one. */
+  void skipBlocksUpTo(long block) {
+    lastBlock.accumulateAndGet(block, Math::max);
+  }
+
   /** The first of that many consecutive block numbers. */
   long nextBlocks(int count) {
     return lastBlock.getAndAdd(count) + 1;
@@ -339,7 +361,7 @@ final class TableState {
 
   /** A name for the directory of an insert. */
   String temporary() {
-    return "tmp_insert_" + inserts.incrementAndGet();
+    return "tmp_insert_" + resources.nextTemporary();
   }
 
   /** The active parts for a read of all rows, held until the caller closes the snapshot. */
@@ -455,16 +477,18 @@ final class TableState {
         PartSetSettings.of(changed).with(other.create().settings()).oldPartsLifetime());
   }
 
-  /** Takes a definition together with the mutation that was stored with it. */
-  void become(TableEntry altered, Mutation mutation) {
+  /** Takes a definition together with the mutations that were stored with it. */
+  void become(TableEntry altered, List<Mutation> stored) {
     TableDefinition after = definition(altered.create());
     lock.lock();
     try {
       adopt(altered, after);
-      if (!mutation.ofDefinition().isEmpty()) {
-        dataVersion++;
+      for (Mutation mutation : stored) {
+        if (!mutation.ofDefinition().isEmpty()) {
+          dataVersion++;
+        }
+        mutations.add(mutation);
       }
-      mutations.add(mutation);
     } finally {
       lock.unlock();
     }

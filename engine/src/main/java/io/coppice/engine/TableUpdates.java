@@ -18,14 +18,13 @@ import io.coppice.merge.mutate.UpdatedRows;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.BatchStream;
-import io.coppice.parts.set.Part;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.PatchParts;
 import io.coppice.parts.write.WrittenPart;
 import java.io.IOException;
 import java.time.ZoneOffset;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -48,11 +47,13 @@ import java.util.concurrent.locks.ReentrantLock;
 final class TableUpdates {
   private final TableState table;
   private final SnapshotReader reader;
+  private final PartitionCommands commands;
   private final TimeSource time;
   private final SplittableRandom chance = new SplittableRandom();
   private final ReentrantLock turn = new ReentrantLock(true);
 
-  TableUpdates(TableState table, SnapshotReader reader) {
+  TableUpdates(TableState table, SnapshotReader reader, PartitionCommands commands) {
+    this.commands = commands;
     this.table = table;
     this.reader = reader;
     this.time = table.resources().config().time();
@@ -137,7 +138,11 @@ final class TableUpdates {
     try {
       commit(temporary, version, write(parts, rows, where, here, directory.within(temporary)));
     } finally {
-      directory.deleteRecursively(temporary);
+      if (table.isOpen()) { // else a committed change may still rename the parts
+        Cleanup.run(
+            "delete the temporary files of an update",
+            () -> directory.deleteRecursively(temporary));
+      }
     }
   }
 
@@ -179,22 +184,17 @@ final class TableUpdates {
   /** Puts the parts among those of the table, all at once. */
   private void commit(String temporary, long version, List<WrittenPart> written)
       throws IOException {
-    List<Part> prepared = new ArrayList<>();
-    try {
-      for (WrittenPart part : written) {
-        long block = table.nextBlock();
-        prepared.add(
-            table
-                .partSet()
-                .prepare(
-                    temporary + "/" + part.name().text(),
-                    new PartName(part.name().partition(), block, block, 0, version)));
-      }
-      List<Part> all = List.copyOf(prepared);
-      prepared.clear();
-      table.partSet().replace(all, List.of());
-    } finally {
-      prepared.forEach(table.partSet()::rollback);
+    Map<PartName, String> parts = new LinkedHashMap<>();
+    for (WrittenPart part : written) {
+      long block = table.nextBlock();
+      parts.put(
+          new PartName(part.name().partition(), block, block, 0, version),
+          temporary + "/" + part.name().text());
+    }
+    if (parts.size() > 1) {
+      commands.add(table, parts);
+    } else {
+      table.partSet().replace(table.partSet().prepare(parts), List.of());
     }
   }
 }

@@ -281,7 +281,7 @@ final class ViewFeed implements GatheredBlock.Observer {
         commit(delivery, committed);
       }
     }
-    List<JointCommits.Staged> staged =
+    List<PlainCommit> staged =
         Stream.concat(Stream.of(source), local.stream().map(Delivery::insert))
             .filter(FeedingInsert::local)
             .flatMap(insert -> insert.staged().stream())

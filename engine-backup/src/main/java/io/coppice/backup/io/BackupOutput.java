@@ -2,6 +2,7 @@ package io.coppice.backup.io;
 
 import io.coppice.backup.store.FileStore;
 import io.coppice.base.disk.Disk;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.io.BufferedOutputStream;
@@ -195,7 +196,7 @@ public abstract class BackupOutput implements Closeable {
   }
 
   private void release() throws IOException {
-    try {
+    try (Cancellation.Binding finishing = Cancellation.finishing()) {
       stopWriting();
       if (isLocked()) {
         if (claimed) {

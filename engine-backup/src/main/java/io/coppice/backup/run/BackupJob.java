@@ -6,6 +6,7 @@ import io.coppice.backup.io.Locations;
 import io.coppice.backup.manifest.BackupChain;
 import io.coppice.backup.manifest.Manifest;
 import io.coppice.backup.store.FileStore;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.statement.Backup;
@@ -125,7 +126,10 @@ record BackupJob(Operation operation, BackupSource source) implements Job {
             operation.settings().deduplicate(),
             base.filter(any -> usesBase));
     operation.cancellation().check();
-    long manifestBytes = output.commit(out -> manifest.write(out, plan.entries()));
+    long manifestBytes;
+    try (Cancellation.Binding finishing = Cancellation.finishing()) {
+      manifestBytes = output.commit(out -> manifest.write(out, plan.entries()));
+    }
     long storedBytes = operation.state().totals().storedBytes() + manifestBytes;
     operation.stored(storedBytes, output.storedBytes(storedBytes));
   }

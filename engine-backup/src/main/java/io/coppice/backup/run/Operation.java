@@ -12,6 +12,7 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.base.duty.Signal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.base.time.TimeSource;
 import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.BackupLocation;
@@ -164,7 +165,7 @@ final class Operation implements BackupOperation {
             .formatted(
                 statement().restore() ? "restore from" : "back up to",
                 statement().location(),
-                cause),
+                IoFailures.describe(cause)),
         cause);
   }
 

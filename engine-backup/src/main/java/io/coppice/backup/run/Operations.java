@@ -12,6 +12,7 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.base.duty.Scheduler;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.BackupLocation;
@@ -100,7 +101,9 @@ public final class Operations {
       }
     } catch (IOException e) {
       throw new EngineException(
-          ErrorCode.CANNOT_OPEN_FILE, "can't open " + statement.location() + ": " + e, e);
+          ErrorCode.CANNOT_OPEN_FILE,
+          "can't open " + statement.location() + ": " + IoFailures.describe(e),
+          e);
     }
     return statement.restore()
         ? new RestoreJob(operation, host.target())

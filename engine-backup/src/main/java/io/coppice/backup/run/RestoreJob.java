@@ -9,6 +9,7 @@ import io.coppice.backup.manifest.Copier;
 import io.coppice.backup.manifest.FileInfo;
 import io.coppice.backup.store.FileStore;
 import io.coppice.base.disk.Disk;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.statement.Backup;
@@ -82,6 +83,16 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
     }
     barrier.accept("checking files");
     operation.cancellation().check();
+    try (Cancellation.Binding finishing = Cancellation.finishing()) {
+      create(plan, staged, barrier);
+    }
+  }
+
+  private void create(
+      RestorePlan plan,
+      Map<TableName, List<RestoreTarget.StagedPart>> staged,
+      Consumer<String> barrier)
+      throws IOException {
     plan.databases.forEach(target::createDatabase);
     plan.tables.forEach(one -> target.createTable(one.table().create()));
     barrier.accept("creating tables");

@@ -97,6 +97,11 @@ public interface Disk {
   /** Bytes that can still be written. */
   long freeBytes() throws IOException;
 
+  /** The size of the whole disk; empty where it does not say. */
+  default OptionalLong totalBytes() throws IOException {
+    return OptionalLong.empty();
+  }
+
   /** A disk whose root is {@code directory} of this one. */
   Disk within(String directory);
 

@@ -84,16 +84,28 @@ final class LocalDirectory implements OpenDirectory {
   public byte[] readListed(String name, int sizeBytes) throws IOException {
     DiskPath.checkBelow(name);
     Path file = path.resolve(name);
-    try (SeekableByteChannel channel =
-        stream instanceof SecureDirectoryStream<Path> relative
-            ? relative.newByteChannel(file.getFileName(), READ)
-            : Files.newByteChannel(file, READ)) {
-      return readListed(channel, file, sizeBytes);
-    }
+    return readListed(
+        () ->
+            stream instanceof SecureDirectoryStream<Path> relative
+                ? relative.newByteChannel(file.getFileName(), READ)
+                : Files.newByteChannel(file, READ),
+        file,
+        sizeBytes);
   }
 
   /** The whole content of a file that has so many bytes. */
-  static byte[] readListed(SeekableByteChannel channel, Path file, int sizeBytes)
+  static byte[] readListed(
+      UninterruptibleFile.Read<SeekableByteChannel> opener, Path file, int sizeBytes)
+      throws IOException {
+    return UninterruptibleFile.repeating(
+        () -> {
+          try (SeekableByteChannel channel = opener.run()) {
+            return read(channel, file, sizeBytes);
+          }
+        });
+  }
+
+  private static byte[] read(SeekableByteChannel channel, Path file, int sizeBytes)
       throws IOException {
     Check.argument(sizeBytes > 0, "%s is listed with %d bytes", file, sizeBytes);
     ByteBuffer target = ByteBuffer.allocate(sizeBytes + 1);

@@ -4,7 +4,6 @@ import io.coppice.base.check.Check;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
-import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.FileVisitResult;
@@ -20,7 +19,10 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Predicate;
 
-/** Files of the machine, below a directory. Thread-safe; holds nothing that needs closing. */
+/**
+ * Files of the machine, below a directory. An interrupt fails no operation and closes no file.
+ * Thread-safe; holds nothing that needs closing.
+ */
 public final class LocalDisk implements Disk {
   private final Path root;
 
@@ -49,7 +51,8 @@ public final class LocalDisk implements Disk {
   public WritableFile create(String path) throws IOException {
     Path file = below(path);
     return new Writing(
-        file, FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE));
+        file,
+        UninterruptibleFile.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE));
   }
 
   @Override
@@ -57,7 +60,7 @@ public final class LocalDisk implements Disk {
     return new Reading(openToRead(below(path)));
   }
 
-  private static FileChannel openToRead(Path file) throws IOException {
+  private static UninterruptibleFile openToRead(Path file) throws IOException {
     // Looked at first: opening a pipe waits for somebody to write, and a device may do anything.
     BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
     if (attributes.isDirectory()) { // Linux opens directories too, and fails only when reading
@@ -67,21 +70,21 @@ public final class LocalDisk implements Disk {
       throw new FileSystemException(
           file.toString(), null, "is not a regular file but a pipe, socket or device");
     }
-    return FileChannel.open(file, StandardOpenOption.READ);
+    return UninterruptibleFile.open(file, StandardOpenOption.READ);
   }
 
   @Override
   public byte[] readAll(String path, int limitBytes) throws IOException {
     Path file = below(path);
-    try (FileChannel channel = openToRead(file)) {
-      long size = channel.size();
+    try (UninterruptibleFile channel = openToRead(file)) {
+      long size = channel.sizeBytes();
       if (size > limitBytes) {
         throw tooLarge(file.toString(), size, limitBytes);
       }
       byte[] bytes = new byte[(int) size];
       ByteBuffer target = ByteBuffer.wrap(bytes);
       while (target.hasRemaining()) {
-        if (channel.read(target) < 0) {
+        if (channel.read(target, target.position()) < 0) {
           throw new FileSystemException(file.toString(), null, "shrank while it was read");
         }
       }
@@ -93,9 +96,7 @@ public final class LocalDisk implements Disk {
   public byte[] readListed(String path, int sizeBytes) throws IOException {
     Path file = below(path);
     // No pipe and no device: those are listed with no bytes, and need not be looked for again.
-    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-      return LocalDirectory.readListed(channel, file, sizeBytes);
-    }
+    return LocalDirectory.readListed(() -> Files.newByteChannel(file), file, sizeBytes);
   }
 
   /** The error of {@link Disk#readAll} for a file above the limit. */
@@ -213,8 +214,8 @@ public final class LocalDisk implements Disk {
     if (Files.exists(path) && !Files.isDirectory(path)) {
       throw new FileSystemException(path.toString(), null, "is not a directory");
     }
-    try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
-      channel.force(true);
+    try (UninterruptibleFile channel = UninterruptibleFile.open(path, StandardOpenOption.READ)) {
+      channel.sync();
     }
   }
 
@@ -238,6 +239,12 @@ public final class LocalDisk implements Disk {
   }
 
   @Override
+  public OptionalLong totalBytes() {
+    long bytes = root.toFile().getTotalSpace();
+    return bytes > 0 ? OptionalLong.of(bytes) : OptionalLong.empty();
+  }
+
+  @Override
   public Disk within(String directory) {
     return new LocalDisk(at(directory));
   }
@@ -254,10 +261,10 @@ public final class LocalDisk implements Disk {
 
   private static final class Writing implements WritableFile {
     private final Path path;
-    private final FileChannel channel;
+    private final UninterruptibleFile channel;
     private long sizeBytes;
 
-    Writing(Path path, FileChannel channel) {
+    Writing(Path path, UninterruptibleFile channel) {
       this.path = path;
       this.channel = channel;
     }
@@ -276,7 +283,7 @@ public final class LocalDisk implements Disk {
     public void write(ByteBuffer bytes) throws IOException {
       try {
         while (bytes.hasRemaining()) {
-          sizeBytes += channel.write(bytes);
+          sizeBytes += channel.write(bytes, sizeBytes);
         }
       } catch (IOException e) {
         throw named(e);
@@ -286,7 +293,7 @@ public final class LocalDisk implements Disk {
     @Override
     public void sync() throws IOException {
       try {
-        channel.force(true);
+        channel.sync();
       } catch (IOException e) {
         throw named(e);
       }
@@ -304,15 +311,15 @@ public final class LocalDisk implements Disk {
   }
 
   private static final class Reading implements ReadableFile {
-    private final FileChannel channel;
+    private final UninterruptibleFile channel;
 
-    Reading(FileChannel channel) {
+    Reading(UninterruptibleFile channel) {
       this.channel = channel;
     }
 
     @Override
     public long sizeBytes() throws IOException {
-      return channel.size();
+      return channel.sizeBytes();
     }
 
     @Override

@@ -117,6 +117,11 @@ public final class ReadOnlyDisk implements Disk {
   }
 
   @Override
+  public OptionalLong totalBytes() throws IOException {
+    return disk.totalBytes();
+  }
+
+  @Override
   public Disk within(String directory) {
     return new ReadOnlyDisk(disk.within(directory));
   }

@@ -99,6 +99,11 @@ public final class SubDisk implements Disk {
   }
 
   @Override
+  public OptionalLong totalBytes() throws IOException {
+    return disk.totalBytes();
+  }
+
+  @Override
   public Disk within(String path) {
     return new SubDisk(disk, at(path));
   }

@@ -13,14 +13,19 @@ import java.util.function.BooleanSupplier;
 /**
  * Ends a statement when somebody says so, or when its time is over.
  *
- * <p>An interrupt would end it anywhere, also by closing the file that a commit is writing. This
- * ends it only where the code asks: between batches, and in waits for others that may be given up.
- * Those find it by {@link #current}, as the statement's thread is {@linkplain #bind bound} to it.
+ * <p>An interrupt of the thread that asks counts as a cancellation. Either one ends it only where
+ * the code asks: between batches, and in waits for others that may be given up. Those find it by
+ * {@link #current}, as the statement's thread is {@linkplain #bind bound} to it.
  *
  * <p>Thread-safe; one thread at a time waits by it.
  */
 public final class Cancellation {
   private static final ThreadLocal<Cancellation> BOUND = new ThreadLocal<>();
+
+  private static final ThreadLocal<Finishing> FINISHING = new ThreadLocal<>();
+
+  /** How long an interrupted statement that has taken effect still waits for others. */
+  private static final Duration GRACE = Duration.ofSeconds(10);
 
   /** Stands for any longer time, so that sums of nanoseconds do not overflow. */
   private static final Duration FOR_EVER = Duration.ofDays(36_500);
@@ -35,6 +40,11 @@ public final class Cancellation {
     }
   }
 
+  /** The grace of a statement that is finishing. It begins at the first interrupted wait. */
+  private static final class Finishing {
+    Optional<Limit> grace = Optional.empty();
+  }
+
   /** The time for which a thread is bound; that thread closes it. */
   public interface Binding extends AutoCloseable {
     @Override
@@ -45,6 +55,50 @@ public final class Cancellation {
   public static Cancellation current() {
     Cancellation bound = BOUND.get();
     return bound == null ? new Cancellation() : bound;
+  }
+
+  /**
+   * Marks the rest of a statement that has begun to take effect. Until the binding is closed, an
+   * interrupt ends no work of this thread, and ends its waits only after ten seconds. The thread
+   * stays interrupted.
+   */
+  public static Binding finishing() {
+    if (FINISHING.get() != null) {
+      return () -> {};
+    }
+    FINISHING.set(new Finishing());
+    return FINISHING::remove;
+  }
+
+  /** As {@link #finishing}, for work that the statement's cancellation does not end either. */
+  public static Binding shield() {
+    Binding finishing = finishing();
+    Binding bound = new Cancellation().bind();
+    return () -> {
+      bound.close();
+      finishing.close();
+    };
+  }
+
+  /** How much longer this thread may wait although it is interrupted; 0 unless it is finishing. */
+  public static long graceNanos(TimeSource time) {
+    Finishing finishing = FINISHING.get();
+    if (finishing == null) {
+      return 0;
+    }
+    if (finishing.grace.isEmpty()) {
+      finishing.grace =
+          Optional.of(new Limit(time, GRACE, time.monotonicNanos() + GRACE.toNanos()));
+    }
+    return finishing.grace.get().leftNanos();
+  }
+
+  private static boolean interrupted() {
+    if (!Thread.currentThread().isInterrupted()) {
+      return false;
+    }
+    Finishing finishing = FINISHING.get();
+    return finishing == null || finishing.grace.filter(grace -> grace.leftNanos() == 0).isPresent();
   }
 
   /** Makes it the {@link #current} one of this thread. */
@@ -80,8 +134,13 @@ public final class Cancellation {
     return cancelled() || (limit.isPresent() && limit.get().leftNanos() == 0);
   }
 
+  /** Whether {@link #check} would throw on this thread. */
+  public boolean endedOrInterrupted() {
+    return ended() || interrupted();
+  }
+
   /**
-   * Returns unless it has {@link #ended}.
+   * Returns unless it has {@link #ended} or the calling thread is interrupted, which it stays.
    *
    * @throws EngineException QUERY_WAS_CANCELLED; TIMEOUT_EXCEEDED
    */
@@ -104,6 +163,9 @@ public final class Cancellation {
           "the statement has taken more than max_execution_time, %d ms%s",
           limit.orElseThrow().length().toMillis(),
           more);
+    }
+    if (interrupted()) {
+      throw new EngineException(ErrorCode.QUERY_WAS_CANCELLED, "the thread was interrupted" + more);
     }
   }
 

@@ -15,7 +15,7 @@ public interface Signal {
    *
    * @return false if it did not hold within {@code limit}
    * @throws io.coppice.base.error.EngineException QUERY_WAS_CANCELLED when the thread is
-   *     interrupted, which it stays
+   *     interrupted, which it stays; but see {@link Cancellation#finishing}
    */
   boolean await(Duration limit, BooleanSupplier condition);
 }

@@ -3,6 +3,7 @@ package io.coppice.distributed.insert;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.base.hash.Hash128;
 import io.coppice.base.hash.SipHash;
 import io.coppice.distributed.cluster.Cluster;
@@ -329,7 +330,9 @@ public final class DistributedInsert implements AutoCloseable {
       } catch (NoSuchFileException e) {
         // It was never created, or its table was dropped.
       } catch (IOException e) {
-        LOG.log(System.Logger.Level.WARNING, Destination.masked("can't delete a spool file: " + e));
+        LOG.log(
+            System.Logger.Level.WARNING,
+            Destination.masked("can't delete a spool file: " + IoFailures.describe(e)));
       }
     }
     temporary.clear();

@@ -2,6 +2,7 @@ package io.coppice.distributed.send;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.distributed.spool.Destination;
 import java.io.IOException;
 import java.util.EnumSet;
@@ -81,6 +82,6 @@ public final class SendErrors {
     } else {
       code = ErrorCode.STD_EXCEPTION;
     }
-    return new EngineException(code, Destination.masked(failure.toString()), failure);
+    return new EngineException(code, Destination.masked(IoFailures.describe(failure)), failure);
   }
 }

@@ -6,6 +6,7 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.base.duty.Signal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.distributed.spool.Destination;
 import io.coppice.distributed.spool.SpoolDirectory;
@@ -235,7 +236,8 @@ public final class Spool {
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.UNKNOWN_STATUS_OF_INSERT,
-          Destination.masked("the rows are queued, but may not survive a power cut: " + e),
+          Destination.masked(
+              "the rows are queued, but may not survive a power cut: " + IoFailures.describe(e)),
           e);
     }
   }

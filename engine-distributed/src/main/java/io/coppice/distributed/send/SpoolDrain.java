@@ -2,6 +2,7 @@ package io.coppice.distributed.send;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.distributed.spool.Destination;
 import io.coppice.distributed.spool.SpoolDirectory;
 import io.coppice.distributed.spool.SpoolFile;
@@ -215,7 +216,9 @@ public final class SpoolDrain {
       try {
         directory.recordBatch(numbers);
       } catch (IOException e) {
-        LOG.log(System.Logger.Level.WARNING, Destination.masked("can't record a batch: " + e));
+        LOG.log(
+            System.Logger.Level.WARNING,
+            Destination.masked("can't record a batch: " + IoFailures.describe(e)));
         return false;
       }
     }

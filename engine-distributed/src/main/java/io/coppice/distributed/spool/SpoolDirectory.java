@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.WritableFile;
+import io.coppice.base.error.IoFailures;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -252,7 +253,9 @@ public final class SpoolDirectory {
       write(reasonPath(free), (reason + "\n").getBytes(StandardCharsets.UTF_8));
     } catch (IOException e) {
       // A full disk must not keep the queue from moving on, which frees space.
-      LOG.log(System.Logger.Level.WARNING, Destination.masked("can't write the reason: " + e));
+      LOG.log(
+          System.Logger.Level.WARNING,
+          Destination.masked("can't write the reason: " + IoFailures.describe(e)));
     }
     disk.rename(fileName(number), brokenPath(free));
     forget(number);

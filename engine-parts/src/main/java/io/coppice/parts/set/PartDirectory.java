@@ -69,11 +69,17 @@ final class PartDirectory {
     }
     List<String> leftovers = new ArrayList<>();
     TreeSet<PartName> names = new TreeSet<>();
-    for (Disk.Entry entry : disk.list("")) {
+    List<Disk.Entry> entries = disk.list("");
+    List<DroppedParts> dropped =
+        DroppedParts.read(disk, entries.stream().map(Disk.Entry::name).toList());
+    for (Disk.Entry entry : entries) {
       if (!entry.directory()) {
+        if (entry.name().endsWith(".txt" + AtomicFile.TEMPORARY_SUFFIX)) {
+          leftovers.add(entry.name());
+        }
         continue;
       }
-      if (temporary(entry.name())) {
+      if (temporary(entry.name()) || isListed(entry.name(), dropped)) {
         leftovers.add(entry.name());
       } else if (entry.name().startsWith(PartSet.REWRITTEN_PREFIX) && !settings.readOnly()) {
         String part = entry.name().substring(PartSet.REWRITTEN_PREFIX.length());
@@ -90,6 +96,11 @@ final class PartDirectory {
     Detached detached = new Detached(disk);
     if (!settings.readOnly()) {
       delete(leftovers);
+      for (DroppedParts list : dropped) {
+        disk.syncDirectory(""); // its parts are gone for good
+        disk.delete(list.file());
+        disk.syncDirectory(""); // their block numbers can be used again
+      }
       leftovers.addAll(detached.clean());
     }
     formatVersion();
@@ -107,6 +118,10 @@ final class PartDirectory {
     active.putAll(found.active());
     outdated.addAll(found.outdated());
     return new LoadReport(active.size(), outdated.size(), broken, leftovers);
+  }
+
+  private boolean isListed(String directory, List<DroppedParts> dropped) {
+    return dropped.stream().anyMatch(list -> name(directory).filter(list::has).isPresent());
   }
 
   private void delete(List<String> leftovers) throws IOException {

@@ -81,6 +81,7 @@ public final class PartSet {
   private final ReentrantLock lock = new ReentrantLock();
   private volatile Listener listener = Listener.NONE;
   private volatile Duration oldPartsLifetime;
+  private volatile boolean withdrawalFailed;
   private volatile Predicate<PartName> kept = name -> false;
 
   /** All parts but those that are gone. */
@@ -517,27 +518,92 @@ public final class PartSet {
    *     kind CORRUPTION when it is not a whole part. The directory is then as it was
    */
   public Part prepare(String directory, PartName name) throws IOException {
-    Check.argument(
-        PartDirectory.temporary(DiskPath.names(directory).get(0)),
-        "directory \"%s\" of a part to add has no temporary name",
-        directory);
-    Part part = stage(directory, name);
-    boolean renamed = false;
+    return prepare(Map.of(name, directory)).get(0);
+  }
+
+  /**
+   * Prepares several parts with one sync, all or none. After a failure the renamed ones are taken
+   * back as by {@link #withdraw}.
+   *
+   * @param directories where each part lies, in the order of the result
+   */
+  public List<Part> prepare(Map<PartName, String> directories) throws IOException {
+    List<Part> staged = new ArrayList<>();
+    int renamed = 0;
     try {
-      disk.rename(directory, name.text());
-      renamed = true;
-      if (settings.fsyncPartDirectory()) {
+      Set<String> parents = new TreeSet<>();
+      for (Map.Entry<PartName, String> one : directories.entrySet()) {
+        String directory = one.getValue();
+        Check.argument(
+            PartDirectory.temporary(DiskPath.names(directory).get(0)),
+            "directory \"%s\" of a part to add has no temporary name",
+            directory);
+        staged.add(stage(directory, one.getKey()));
+        parents.add(DiskPath.parent(directory));
+      }
+      for (Part part : staged) {
+        disk.rename(directories.get(part.name()), part.name().text());
+        renamed++;
+      }
+      if (settings.fsyncPartDirectory() && renamed > 0) {
         renames.sync();
-        if (!DiskPath.parent(directory).isEmpty()) {
-          disk.syncDirectory(DiskPath.parent(directory));
+        parents.remove("");
+        for (String parent : parents) {
+          disk.syncDirectory(parent);
         }
       }
     } catch (Throwable e) {
-      moveBack(part, renamed);
+      staged.subList(renamed, staged.size()).forEach(this::unstage);
+      staged.subList(0, renamed).forEach(this::placed);
+      withdraw(staged.subList(0, renamed), directories).ifPresent(e::addSuppressed);
       throw e;
     }
-    placed(part);
-    return part;
+    staged.forEach(this::placed);
+    return staged;
+  }
+
+  /**
+   * Takes prepared parts back, and durably renames them to where they were, so that no restart
+   * finds them.
+   *
+   * @param directories where each part lay before it was prepared
+   * @return the disk's error, if any; the parts are then outdated, and left to the cleaner
+   */
+  public Optional<IOException> withdraw(List<Part> prepared, Map<PartName, String> directories) {
+    if (prepared.isEmpty()) {
+      return Optional.empty();
+    }
+    try {
+      Set<String> parents = new TreeSet<>(Set.of(""));
+      for (Part part : prepared) {
+        disk.rename(part.name().text(), directories.get(part.name()));
+        parents.add(DiskPath.parent(directories.get(part.name())));
+      }
+      for (String parent : parents) {
+        disk.syncDirectory(parent);
+      }
+    } catch (IOException e) {
+      withdrawalFailed = true;
+      prepared.forEach(this::rollback);
+      return Optional.of(e);
+    }
+    lock.lock();
+    try {
+      for (Part part : prepared) {
+        outdate(part, false);
+        part.move(PartState.DELETING);
+        part.move(PartState.GONE);
+        parts.remove(part.name());
+      }
+    } finally {
+      lock.unlock();
+    }
+    return Optional.empty();
+  }
+
+  /** Whether a {@link #withdraw} has failed, so that the cleaner must run before a restart. */
+  public boolean withdrawalFailed() {
+    return withdrawalFailed;
   }
 
   /**
@@ -589,19 +655,10 @@ public final class PartSet {
 
   /** Gives the name of a staged part free that was not renamed. */
   public void unstage(Part part) {
-    moveBack(part, false);
-  }
-
-  private void moveBack(Part part, boolean renamed) {
     lock.lock();
     try {
-      if (renamed) {
-        part.move(PartState.PRE_ACTIVE);
-        outdate(part, false);
-      } else {
-        part.move(PartState.GONE);
-        parts.remove(part.name());
-      }
+      part.move(PartState.GONE);
+      parts.remove(part.name());
     } finally {
       lock.unlock();
     }

@@ -3,7 +3,6 @@ package io.coppice.parts.set;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.disk.Disk;
 import java.io.IOException;
-import java.nio.channels.ClosedByInterruptException;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -71,11 +70,8 @@ final class SharedSync {
   private void end(Round round, Throwable failure) {
     lock.lock();
     try {
-      // An interrupt closes only the channel of its own thread, and the others sync by themselves.
-      if (!(failure instanceof ClosedByInterruptException)) {
-        round.over = true;
-        round.failure = failure;
-      }
+      round.over = true;
+      round.failure = failure;
       running = false;
       ended.signalAll();
     } finally {

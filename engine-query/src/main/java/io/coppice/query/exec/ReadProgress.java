@@ -22,6 +22,7 @@ public final class ReadProgress {
   private final LongAdder bytes = new LongAdder();
   private final AtomicLong temporaryBytes = new AtomicLong();
   private final Cancellation cancellation;
+  private volatile boolean tookEffect;
   private final Runnable progress;
   private final Optional<ReadProgress> whole;
   private final long mostRows;
@@ -123,11 +124,20 @@ public final class ReadProgress {
    */
   public void refuseIfCancelled() {
     progress.run();
-    cancellation.check();
-    if (Thread.currentThread().isInterrupted()) {
-      throw new EngineException(
-          ErrorCode.QUERY_WAS_CANCELLED, "the query was cancelled before its end");
+    if (!tookEffect) {
+      cancellation.check();
+      return;
     }
+    try (Cancellation.Binding finishing = Cancellation.finishing()) {
+      cancellation.check();
+    }
+  }
+
+  /**
+   * Says that the statement has made its changes, so that an interrupt does not fail its result.
+   */
+  public void tookEffect() {
+    tookEffect = true;
   }
 
   /** Changes the size of the statement's temporary files, and returns it. */

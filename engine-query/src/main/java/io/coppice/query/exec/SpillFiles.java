@@ -5,6 +5,7 @@ import io.coppice.base.disk.Disk;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.language.expression.Literal;
 import io.coppice.query.settings.Settings;
 import java.io.IOException;
@@ -109,10 +110,7 @@ public final class SpillFiles implements AutoCloseable {
   /** The error of a write that the disk has refused. */
   static EngineException failed(IOException e, String file) {
     String reason = String.valueOf(e.getMessage());
-    if (Thread.currentThread().isInterrupted()) {
-      return new EngineException(
-          ErrorCode.QUERY_WAS_CANCELLED, "the query was cancelled before its end", e);
-    }
+
     return reason.contains("No space left") || reason.contains("quota exceeded")
         ? new EngineException(
             ErrorCode.NOT_ENOUGH_SPACE,
@@ -122,7 +120,10 @@ public final class SpillFiles implements AutoCloseable {
             e)
         : new EngineException(
             ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR,
-            "the query does not fit in memory, and " + file + " can't be written: " + e,
+            "the query does not fit in memory, and "
+                + file
+                + " can't be written: "
+                + IoFailures.describe(e),
             e);
   }
 

@@ -2,6 +2,8 @@ package io.coppice.engine.background;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
 import io.coppice.merge.select.MergePool;
 import java.io.IOException;
@@ -106,6 +108,11 @@ public final class BackgroundPool implements AutoCloseable {
     }
   }
 
+  /** Whether a task has ended because somebody wanted it to, which is no failure of its parts. */
+  public static boolean isCancellation(EngineException end) {
+    return end.code() == ErrorCode.ABORTED || end.code() == ErrorCode.QUERY_WAS_CANCELLED;
+  }
+
   /** How busy it is. */
   public MergePool state() {
     lock.lock();
@@ -142,7 +149,7 @@ public final class BackgroundPool implements AutoCloseable {
     Cancellation statement = Cancellation.current();
     try {
       while (work.advance()) {
-        if (Thread.currentThread().isInterrupted() || statement.ended()) {
+        if (statement.endedOrInterrupted()) {
           work.cancel();
         }
       }

@@ -5,6 +5,7 @@ import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.DiskPath;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.distributed.ddl.Receipts;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.parse.QueryTables;
@@ -58,6 +59,7 @@ public final class Catalog {
   private static final System.Logger LOG = System.getLogger(Catalog.class.getName());
 
   private final Disk disk;
+  private final Journal journal;
   private final Links links;
   private final Supplier<UUID> uuids;
   private final boolean readOnly;
@@ -72,6 +74,7 @@ public final class Catalog {
       Disk disk, Links links, Supplier<UUID> uuids, boolean readOnly, Predicate<String> supported) {
     this.supported = supported;
     this.disk = disk;
+    this.journal = new Journal(disk);
     this.links = links;
     this.uuids = uuids;
     this.readOnly = readOnly;
@@ -102,7 +105,7 @@ public final class Catalog {
         disk.createDirectories(directory);
       }
       disk.syncDirectory("");
-      if (Journal.recover(disk)) {
+      if (catalog.journal.recover()) {
         LOG.log(System.Logger.Level.INFO, "finished a change that a crash had interrupted");
       }
       catalog.finishDrops();
@@ -110,6 +113,7 @@ public final class Catalog {
     catalog.loadDatabases();
     if (!readOnly && !catalog.databases.containsKey(DEFAULT_DATABASE)) {
       catalog.addDefault();
+      catalog.finishChange();
     }
     for (DatabaseEntry database : List.copyOf(catalog.databases.values())) {
       catalog.loadTables(database);
@@ -354,7 +358,55 @@ public final class Catalog {
   private void apply(List<Journal.Change> changes) throws IOException {
     List<Journal.Change> all = new ArrayList<>(changes);
     Receipts.take().ifPresent(path -> all.add(Journal.Change.write(path, Receipts.TEXT)));
-    Journal.apply(disk, all);
+    journal.apply(all);
+  }
+
+  /**
+   * Finishes a committed change at which the disk kept failing. Until then no other change can be
+   * made, and the files do not say what there is.
+   */
+  public void finishChange() throws IOException {
+    journal.finish();
+  }
+
+  /** Whether {@link #finishChange} has work to do. Any thread may ask. */
+  public boolean hasUnfinishedChange() {
+    return journal.progress() != Journal.Progress.FINISHED;
+  }
+
+  /**
+   * Fails if the last change has taken effect, but could not be synced.
+   *
+   * @throws EngineException UNKNOWN_STATUS_OF_TRANSACTION
+   */
+  public void requireDurable(String what) {
+    if (journal.progress() == Journal.Progress.COMMITTED) {
+      throw unfinished(what + ": it has taken effect, but a power cut may undo it");
+    }
+  }
+
+  private EngineException unfinished(String outcome) {
+    IOException failure = journal.failure().orElseThrow();
+    return new EngineException(
+        ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
+        outcome + ", because the disk keeps failing: " + IoFailures.describe(failure),
+        failure);
+  }
+
+  private interface Step {
+    void run() throws IOException;
+  }
+
+  /** Runs a step after a commit, whose failure changes nothing of what there is. */
+  private static void tidy(Step step) {
+    try {
+      step.run();
+    } catch (IOException e) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "can''t tidy the data directory after a change: {0}",
+          IoFailures.describe(e));
+    }
   }
 
   /**
@@ -424,7 +476,7 @@ public final class Catalog {
     DatabaseEntry database = new DatabaseEntry(create.database(), uuid, create.comment());
     makeStore(uuid);
     apply(List.of(Journal.Change.write(Layout.databaseFile(database.name()), text(database))));
-    links.make(Layout.databaseLink(database.name()), Layout.store(uuid));
+    tidy(() -> links.make(Layout.databaseLink(database.name()), Layout.store(uuid)));
     add(database);
     return database;
   }
@@ -467,19 +519,20 @@ public final class Catalog {
     }
     List<Journal.Change> changes = new ArrayList<>();
     for (TableEntry table : tables(name)) {
-      changes.add(toDropped(table));
-      changes.add(Journal.Change.delete(file(table.name())));
+      changes.add(Journal.Change.rename(file(table.name()), droppedFile(table)));
     }
     changes.add(Journal.Change.delete(Layout.databaseFile(name)));
     apply(changes);
     for (TableEntry table : tables(name)) {
       forget(table);
     }
-    links.remove(Layout.databaseLink(name));
     databases.remove(name);
     tables.remove(name);
-    disk.deleteRecursively(Layout.store(database.uuid()));
-    disk.deleteRecursively(Layout.dataDirectory(name));
+    tidy(() -> links.remove(Layout.databaseLink(name)));
+    if (!hasUnfinishedChange()) {
+      tidy(() -> disk.deleteRecursively(Layout.store(database.uuid())));
+    }
+    tidy(() -> disk.deleteRecursively(Layout.dataDirectory(name)));
   }
 
   /** Gives a database another name. */
@@ -492,8 +545,8 @@ public final class Catalog {
         List.of(
             Journal.Change.write(Layout.databaseFile(to), text(renamed)),
             Journal.Change.delete(Layout.databaseFile(from))));
-    links.remove(Layout.databaseLink(from));
-    links.make(Layout.databaseLink(to), Layout.store(database.uuid()));
+    tidy(() -> links.remove(Layout.databaseLink(from)));
+    tidy(() -> links.make(Layout.databaseLink(to), Layout.store(database.uuid())));
     Map<String, TableEntry> moved = tables.remove(from);
     databases.remove(from);
     add(renamed);
@@ -506,10 +559,10 @@ public final class Catalog {
       }
     }
     for (TableEntry table : moved.values()) {
-      links.remove(Layout.dataLink(from, table.name().table()));
+      tidy(() -> links.remove(Layout.dataLink(from, table.name().table())));
       put(under(table, TableName.of(to, table.name().table())));
     }
-    disk.deleteRecursively(Layout.dataDirectory(from));
+    tidy(() -> disk.deleteRecursively(Layout.dataDirectory(from)));
   }
 
   /** A new identity for a table that is about to be made. */
@@ -539,6 +592,17 @@ public final class Catalog {
           Layout.store(uuid),
           used ? ", of a database or table" : "");
     }
+    for (Disk.Entry dropped : disk.list(Layout.DROPPED, name -> name.endsWith(uuid + Layout.SQL))) {
+      if (there) {
+        throw EngineException.of(
+            ErrorCode.TABLE_ALREADY_EXISTS,
+            "the directory %s belongs to a dropped table and is being deleted; name another UUID",
+            Layout.store(uuid));
+      }
+      disk.delete(
+          Layout.DROPPED + "/" + dropped.name()); // the next start would delete the new data
+      disk.syncDirectory(Layout.DROPPED);
+    }
     if (!there) {
       makeStore(uuid);
     }
@@ -565,13 +629,19 @@ public final class Catalog {
             .filter(old -> made.stream().noneMatch(one -> one.name().equals(old.name())))
             .toList();
     List<Journal.Change> changes = new ArrayList<>();
-    dropped.forEach(old -> changes.add(toDropped(old)));
-    gone.forEach(old -> changes.add(Journal.Change.delete(file(old.name()))));
+    for (TableEntry old : dropped) {
+      changes.add(
+          gone.contains(old)
+              ? Journal.Change.rename(file(old.name()), droppedFile(old))
+              : Journal.Change.write(droppedFile(old), text(old)));
+      if (old.detached()) {
+        changes.add(Journal.Change.delete(flag(old)));
+      }
+    }
     made.forEach(one -> changes.add(Journal.Change.write(file(one.name()), text(one))));
     apply(changes);
     for (TableEntry old : gone) {
       forget(old);
-      deleteFlag(old);
     }
     for (TableEntry one : made) {
       put(one);
@@ -611,9 +681,26 @@ public final class Catalog {
    * @param renames the old path and the new one of each
    */
   public void renameParts(Map<String, String> renames) throws IOException {
+    changeParts(renames, Map.of());
+  }
+
+  /**
+   * Renames directories of parts and writes files, all at once.
+   *
+   * @param files their contents by path
+   * @throws IOException if nothing has changed
+   * @throws EngineException UNKNOWN_STATUS_OF_TRANSACTION if the change is committed, but the
+   *     directories do not have their names yet
+   */
+  public void changeParts(Map<String, String> renames, Map<String, String> files)
+      throws IOException {
     List<Journal.Change> changes = new ArrayList<>();
     renames.forEach((from, to) -> changes.add(Journal.Change.rename(from, to)));
+    files.forEach((path, content) -> changes.add(Journal.Change.write(path, content)));
     apply(changes);
+    if (journal.progress().compareTo(Journal.Progress.CARRIED_OUT) < 0) {
+      throw unfinished("the change of parts is committed but not carried out");
+    }
   }
 
   /** Forgets a table; {@link #finishDrop} then deletes its data. A crash between is made good. */
@@ -621,12 +708,18 @@ public final class Catalog {
     change(List.of(table), List.of());
   }
 
-  /** Deletes the data of a table that was dropped. */
+  /** Deletes the data of a table that was dropped. What fails is left to the next start. */
   public void finishDrop(TableEntry table) throws IOException {
-    disk.deleteRecursively(Layout.store(table.uuid()));
-    deleteIfThere(
-        Layout.droppedFile(
-            table.name().database().orElseThrow(), table.name().table(), table.uuid()));
+    tidy(
+        () -> {
+          if (!disk.exists(droppedFile(table))) {
+            return; // the drop is not carried out yet, and a power cut could undo it
+          }
+          disk.deleteRecursively(Layout.store(table.uuid()));
+          disk.syncDirectory(DiskPath.parent(Layout.store(table.uuid())));
+          deleteIfThere(droppedFile(table));
+          disk.syncDirectory(Layout.DROPPED); // a new table may be given the same UUID
+        });
   }
 
   private void finishDrops() throws IOException {
@@ -651,11 +744,9 @@ public final class Catalog {
     }
   }
 
-  private Journal.Change toDropped(TableEntry table) {
-    return Journal.Change.write(
-        Layout.droppedFile(
-            table.name().database().orElseThrow(), table.name().table(), table.uuid()),
-        text(table));
+  private static String droppedFile(TableEntry table) {
+    return Layout.droppedFile(
+        table.name().database().orElseThrow(), table.name().table(), table.uuid());
   }
 
   /** Says on the disk that a table stays detached after a restart, or no longer does. */
@@ -673,13 +764,6 @@ public final class Catalog {
   private String flag(TableEntry table) {
     return Layout.detachedFlag(
         databases.get(table.name().database().orElseThrow()).uuid(), table.name().table());
-  }
-
-  private void deleteFlag(TableEntry table) throws IOException {
-    if (disk.exists(flag(table))) {
-      disk.delete(flag(table));
-      disk.syncDirectory(DiskPath.parent(flag(table)));
-    }
   }
 
   /** One table's move to another name. */
@@ -718,16 +802,19 @@ public final class Catalog {
         name, table.uuid(), named(table.create(), name, table.uuid()), table.detached());
   }
 
-  private void put(TableEntry table) throws IOException {
+  private void put(TableEntry table) {
     String database = table.name().database().orElseThrow();
     tables.get(database).put(table.name().table(), table);
-    links.make(Layout.dataLink(database, table.name().table()), Layout.store(table.uuid()));
+    tidy(
+        () ->
+            links.make(
+                Layout.dataLink(database, table.name().table()), Layout.store(table.uuid())));
   }
 
-  private void forget(TableEntry table) throws IOException {
+  private void forget(TableEntry table) {
     String database = table.name().database().orElseThrow();
     tables.get(database).remove(table.name().table());
-    links.remove(Layout.dataLink(database, table.name().table()));
+    tidy(() -> links.remove(Layout.dataLink(database, table.name().table())));
   }
 
   private String file(TableName name) {

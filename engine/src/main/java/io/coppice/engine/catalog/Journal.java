@@ -3,12 +3,18 @@ package io.coppice.engine.catalog;
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.DiskPath;
+import io.coppice.base.disk.WritableFile;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -16,13 +22,19 @@ import java.util.TreeSet;
 
 /**
  * Changes several small files and names of directories as one: either all changes are there after a
- * crash, or none.
+ * crash or an error, or none.
  *
- * <p>What the files are to hold is written to one file first, which is then carried out and
+ * <p>The new contents are written to temporary files first, so that nothing later needs space. Then
+ * all changes are written to one file, whose rename commits them. That file is carried out and
  * deleted. Carrying it out again changes nothing, so that a crash in between is mended by {@link
  * #recover}. The file {@code coppice.journal} has a line {@code coppice journal 1}, then for each
  * change {@code write BYTES PATH} and that many bytes and a line feed, {@code delete PATH}, or
  * {@code rename BYTES PATH} and as many bytes of the new path and a line feed.
+ *
+ * <p>An error after the commit does not undo it. The step is repeated, and if the disk keeps
+ * failing, the remaining steps wait for {@link #finish}.
+ *
+ * <p>Guarded by the catalog's lock, except {@link #progress}.
  */
 final class Journal {
   static final String FILE = "coppice.journal";
@@ -30,7 +42,32 @@ final class Journal {
   private static final String HEADER = "coppice journal 1";
   private static final int LIMIT_BYTES = 256 << 20;
 
-  private Journal() {}
+  private static final int MAX_ATTEMPTS = 3;
+  private static final System.Logger LOG = System.getLogger(Journal.class.getName());
+
+  private final Disk disk;
+  private final Deque<Step> remaining = new ArrayDeque<>();
+  private volatile Progress progress = Progress.FINISHED;
+  private Optional<IOException> failure = Optional.empty();
+
+  /** How far the last committed change has come. */
+  enum Progress {
+    /** A restart carries it out, but a power cut may undo it. */
+    COMMITTED,
+    /** It survives a power cut, but the files are not changed yet. */
+    DURABLE,
+    /** The files are changed, and only the journal is left. */
+    CARRIED_OUT,
+    FINISHED
+  }
+
+  private interface Step {
+    void run() throws IOException;
+  }
+
+  Journal(Disk disk) {
+    this.disk = disk;
+  }
 
   /**
    * What becomes of one file or directory.
@@ -53,69 +90,161 @@ final class Journal {
     }
   }
 
-  /** Makes all changes durable. */
-  static void apply(Disk disk, List<Change> changes) throws IOException {
-    if (changes.size() == 1 && changes.get(0).content().isPresent()) {
-      carryOut(disk, changes);
-      return;
+  /**
+   * Commits all changes and carries them out, as far as {@link #progress} then says.
+   *
+   * @throws IOException if nothing has changed
+   */
+  void apply(List<Change> changes) throws IOException {
+    finish();
+    boolean oneFile = changes.size() == 1 && changes.get(0).content().isPresent();
+    String committing = oneFile ? changes.get(0).path() : FILE;
+    List<String> staged = new ArrayList<>();
+    try {
+      Set<String> sources = new TreeSet<>();
+      for (Change change : changes) {
+        if (change.content().isPresent()) {
+          stage(change.path(), bytes(change), staged);
+        } else if (change.to().isPresent()) {
+          sources.add(DiskPath.parent(change.path()));
+        }
+      }
+      for (String directory : sources) {
+        disk.syncDirectory(directory); // what is to get another name must have the one it has
+      }
+      if (!oneFile) {
+        stage(FILE, write(changes), staged);
+      }
+      disk.replace(temporary(committing), committing);
+    } catch (IOException | RuntimeException e) {
+      for (String path : staged) {
+        try {
+          deleteIfExists(path);
+        } catch (IOException left) {
+          e.addSuppressed(left);
+        }
+      }
+      throw e;
     }
-    Set<String> sources = new TreeSet<>();
-    for (Change change : changes) {
-      if (change.to().isPresent()) {
-        sources.add(DiskPath.parent(change.path()));
+    progress = Progress.COMMITTED;
+    remaining.add(() -> disk.syncDirectory(DiskPath.parent(committing)));
+    if (!oneFile) {
+      plan(changes);
+    }
+    try {
+      finish();
+    } catch (IOException e) {
+      LOG.log(
+          System.Logger.Level.ERROR,
+          "a committed change of the catalog waits for the disk: {0}",
+          IoFailures.describe(e));
+    }
+  }
+
+  Progress progress() {
+    return progress;
+  }
+
+  /** The error at which the last change has stopped; empty if it is finished. */
+  Optional<IOException> failure() {
+    return failure;
+  }
+
+  /** Runs the steps that a committed change has left. */
+  void finish() throws IOException {
+    for (int failures = 0; !remaining.isEmpty(); ) {
+      try {
+        remaining.getFirst().run();
+        remaining.removeFirst();
+      } catch (IOException e) {
+        failure = Optional.of(e);
+        if (++failures == MAX_ATTEMPTS) {
+          throw e;
+        }
       }
     }
-    for (String directory : sources) {
-      disk.syncDirectory(directory); // what is to get another name must have the one it has
-    }
-    AtomicFile.write(disk, FILE, write(changes));
-    finish(disk, changes);
+    failure = Optional.empty();
+    progress = Progress.FINISHED;
   }
 
   /** Finishes what a crash interrupted; says whether there was something. */
-  static boolean recover(Disk disk) throws IOException {
+  boolean recover() throws IOException {
     byte[] bytes;
     try {
       bytes = disk.readAll(FILE, LIMIT_BYTES);
     } catch (NoSuchFileException e) {
       return false;
     }
-    finish(disk, read(bytes, disk.describe(FILE)));
+    List<Change> changes = read(bytes, disk.describe(FILE));
+    for (Change change : changes) {
+      if (change.content().isPresent()) {
+        stage(change.path(), bytes(change), new ArrayList<>());
+      }
+    }
+    disk.syncDirectory(""); // the process may have ended before it made the journal durable
+    plan(changes);
+    finish();
     return true;
   }
 
-  private static void finish(Disk disk, List<Change> changes) throws IOException {
-    carryOut(disk, changes);
-    disk.delete(FILE);
-    disk.syncDirectory("");
+  private static byte[] bytes(Change change) {
+    return change.content().orElseThrow().getBytes(StandardCharsets.UTF_8);
   }
 
-  private static void carryOut(Disk disk, List<Change> changes) throws IOException {
-    Set<String> renamedIn = new TreeSet<>();
+  private static String temporary(String path) {
+    return path + AtomicFile.TEMPORARY_SUFFIX;
+  }
+
+  private void stage(String path, byte[] content, List<String> staged) throws IOException {
+    staged.add(temporary(path));
+    deleteIfExists(temporary(path));
+    try (WritableFile file = disk.create(temporary(path))) {
+      file.write(ByteBuffer.wrap(content));
+      file.sync();
+    }
+  }
+
+  /** Queues the steps that carry out a durable journal. Each can be repeated. */
+  private void plan(List<Change> changes) {
+    remaining.add(() -> progress = Progress.DURABLE);
+    Set<String> changed = new TreeSet<>();
     for (Change change : changes) {
+      changed.add(DiskPath.parent(change.path()));
+      change.to().ifPresent(to -> changed.add(DiskPath.parent(to)));
+      remaining.add(() -> carryOut(change));
+    }
+    remaining.add(() -> progress = Progress.CARRIED_OUT);
+    for (String directory : changed) {
+      remaining.add(() -> disk.syncDirectory(directory));
+    }
+    remaining.add(() -> deleteIfExists(FILE));
+    remaining.add(() -> disk.syncDirectory(""));
+  }
+
+  private void carryOut(Change change) throws IOException {
+    if (change.content().isEmpty() && change.to().isEmpty()) {
+      deleteIfExists(change.path());
+      return;
+    }
+    String from = change.to().isPresent() ? change.path() : temporary(change.path());
+    try {
       if (change.to().isPresent()) {
-        if (disk.exists(change.path())) { // else it has the other name already
-          disk.rename(change.path(), change.to().get());
-        }
-        renamedIn.add(DiskPath.parent(change.path()));
-        renamedIn.add(DiskPath.parent(change.to().get()));
-        continue;
+        disk.rename(from, change.to().get());
+      } else {
+        disk.replace(from, change.path());
       }
-      if (change.content().isPresent()) {
-        AtomicFile.write(
-            disk, change.path(), change.content().get().getBytes(StandardCharsets.UTF_8));
-        continue;
-      }
-      try {
-        disk.delete(change.path());
-      } catch (NoSuchFileException e) {
-        // Gone already.
-      } finally {
-        disk.syncDirectory(DiskPath.parent(change.path()));
+    } catch (NoSuchFileException | FileAlreadyExistsException e) {
+      if (disk.exists(from)) { // else it has the other name already
+        throw e;
       }
     }
-    for (String directory : renamedIn) {
-      disk.syncDirectory(directory);
+  }
+
+  private void deleteIfExists(String path) throws IOException {
+    try {
+      disk.delete(path);
+    } catch (NoSuchFileException e) {
+      return;
     }
   }
 

@@ -1,12 +1,12 @@
 package io.coppice.engine.runtime;
 
+import io.coppice.base.disk.UninterruptibleFile;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
@@ -37,11 +37,11 @@ public final class DirectoryLock implements AutoCloseable {
    */
   private static final String HELD = "io.coppice.lock.";
 
-  private final FileChannel channel;
+  private final UninterruptibleFile channel;
   private final FileLock lock;
   private final String key;
 
-  private DirectoryLock(FileChannel channel, FileLock lock, String key) {
+  private DirectoryLock(UninterruptibleFile channel, FileLock lock, String key) {
     this.channel = channel;
     this.lock = lock;
     this.key = key;
@@ -80,8 +80,8 @@ public final class DirectoryLock implements AutoCloseable {
   }
 
   private static DirectoryLock lock(Path directory, String text, String key) throws IOException {
-    FileChannel channel =
-        FileChannel.open(
+    UninterruptibleFile channel =
+        UninterruptibleFile.open(
             directory.resolve(FILE),
             StandardOpenOption.CREATE,
             StandardOpenOption.READ,
@@ -100,7 +100,7 @@ public final class DirectoryLock implements AutoCloseable {
     }
   }
 
-  private static FileLock tryLock(FileChannel channel) throws IOException {
+  private static FileLock tryLock(UninterruptibleFile channel) throws IOException {
     try {
       return channel.tryLock();
     } catch (OverlappingFileLockException e) {
@@ -108,7 +108,7 @@ public final class DirectoryLock implements AutoCloseable {
     }
   }
 
-  private static String owner(FileChannel channel) throws IOException {
+  private static String owner(UninterruptibleFile channel) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(LIMIT_BYTES);
     channel.read(bytes, 0);
     return new String(bytes.array(), 0, bytes.position(), StandardCharsets.UTF_8);

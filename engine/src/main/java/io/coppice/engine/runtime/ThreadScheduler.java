@@ -1,6 +1,7 @@
 package io.coppice.engine.runtime;
 
 import io.coppice.base.check.Check;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.duty.Scheduler;
 import io.coppice.base.duty.Scheduler.Lane;
 import io.coppice.base.duty.Signal;
@@ -219,20 +220,32 @@ public final class ThreadScheduler implements Scheduler, AutoCloseable {
     @Override
     public boolean await(Duration limit, BooleanSupplier condition) {
       long untilNanos = after(limit);
-      while (true) {
-        long seen = raises.get();
-        if (condition.getAsBoolean()) {
-          return true;
+      boolean interrupted = false;
+      try {
+        while (true) {
+          long seen = raises.get();
+          if (condition.getAsBoolean()) {
+            return true;
+          }
+          long now = time.monotonicNanos();
+          if (now >= untilNanos) {
+            return false;
+          }
+          long graceNanos = interrupted ? Cancellation.graceNanos(time) : 0;
+          if (interrupted && graceNanos == 0) {
+            throw new EngineException(
+                ErrorCode.QUERY_WAS_CANCELLED,
+                "the thread was interrupted while it waited; the work it started continues");
+          }
+          try {
+            awaitRaise(seen, interrupted ? Math.min(untilNanos, now + graceNanos) : untilNanos);
+          } catch (InterruptedException e) {
+            interrupted = true;
+          }
         }
-        if (time.monotonicNanos() >= untilNanos) {
-          return false;
-        }
-        try {
-          awaitRaise(seen, untilNanos);
-        } catch (InterruptedException e) {
+      } finally {
+        if (interrupted) {
           Thread.currentThread().interrupt();
-          throw new EngineException(
-              ErrorCode.QUERY_WAS_CANCELLED, "the thread was interrupted while it waited", e);
         }
       }
     }

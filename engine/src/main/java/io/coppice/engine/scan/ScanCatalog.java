@@ -17,6 +17,7 @@ import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.MarkCache;
 import io.coppice.parts.scan.SharedContents;
 import io.coppice.parts.set.ActiveParts;
+import io.coppice.parts.set.DroppedParts;
 import io.coppice.parts.set.PartSetSettings;
 import io.coppice.parts.stream.ArrowFlags;
 import io.coppice.parts.table.TableDefinition;
@@ -133,7 +134,8 @@ public abstract sealed class ScanCatalog permits DirectoryCatalog, BackupCatalog
         Decompressor decompressor = new Decompressor(allocator)) {
       SharedContents shared = new SharedContents();
       List<ScanSource.StoredPart> parts = new ArrayList<>();
-      for (String part : ActiveParts.of(names, format).active()) {
+      List<String> counted = DroppedParts.without(DroppedParts.read(directory, names), names);
+      for (String part : ActiveParts.of(counted, format).active()) {
         PartName name = ActiveParts.name(part, format).orElseThrow();
         LoadedPart loaded =
             LoadedPart.open(directory.within(part), part, settings.hints(), decompressor, shared);

@@ -2,6 +2,7 @@ package io.coppice.engine.scan;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.CreateTable;
@@ -81,7 +82,9 @@ public final class TableScan {
       table = source.describe();
     } catch (IOException e) {
       throw new EngineException(
-          ErrorCode.CANNOT_OPEN_FILE, "can't read a table's definition: " + e, e);
+          ErrorCode.CANNOT_OPEN_FILE,
+          "can't read a table's definition: " + IoFailures.describe(e),
+          e);
     }
     Options options = new Options();
     options.columns =

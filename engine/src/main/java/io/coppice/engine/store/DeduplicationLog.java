@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -39,7 +40,11 @@ public final class DeduplicationLog implements AutoCloseable {
   /** How many blocks each file remembers, by its number. */
   private final TreeMap<Long, Integer> files = new TreeMap<>();
 
+  /** Blocks that are forgotten in memory, but not yet in the files. */
+  private final List<Entry> unsaved = new CopyOnWriteArrayList<>();
+
   private long window;
+  private boolean directorySynced;
   private Optional<WritableFile> open = Optional.empty();
 
   /** A block that a part holds. */
@@ -117,13 +122,40 @@ public final class DeduplicationLog implements AutoCloseable {
     return Optional.ofNullable(records.get(block));
   }
 
-  /** Remembers blocks; durable when this returns. */
+  /** Remembers blocks; durable when this returns. After a failure they count as forgotten. */
   public void add(List<Entry> entries) throws IOException {
-    write("1", entries);
+    record(entries);
+    remember(entries);
+  }
+
+  /**
+   * Writes blocks to the files before their parts are committed. The caller then calls {@link
+   * #remember(List)} or {@link #abandon}. After a failure they count as abandoned.
+   */
+  public void record(List<Entry> entries) throws IOException {
+    save();
+    try {
+      write("1", entries);
+    } catch (IOException e) {
+      abandon(entries); // the lines may be in the file
+      throw e;
+    }
+  }
+
+  /** Remembers recorded blocks whose parts are committed. */
+  public void remember(List<Entry> entries) {
     entries.forEach(entry -> remember(entry.block(), entry.part()));
   }
 
-  /** Forgets the blocks of parts; durable when this returns. */
+  /** Takes back recorded blocks whose parts were not committed; durable after {@link #save}. */
+  public void abandon(List<Entry> entries) {
+    unsaved.addAll(entries);
+  }
+
+  /**
+   * Forgets the blocks of parts; durable when this returns. After a failure they are forgotten in
+   * memory, and durably so after {@link #save}.
+   */
   public void forget(Predicate<PartName> gone) throws IOException {
     List<Entry> entries = new ArrayList<>();
     records.forEach(
@@ -132,14 +164,45 @@ public final class DeduplicationLog implements AutoCloseable {
             entries.add(new Entry(block, part));
           }
         });
-    write("2", entries);
     entries.forEach(entry -> records.remove(entry.block()));
+    unsaved.addAll(entries);
+    save();
+  }
+
+  /**
+   * Writes what was forgotten only in memory. This must succeed before a part covers the block
+   * number of a forgotten one, or the next start would take that part for its holder.
+   */
+  public void save() throws IOException {
+    write("2", unsaved);
+    unsaved.clear();
+  }
+
+  /** Whether {@link #save} has work to do. Any thread may ask. */
+  public boolean hasUnsaved() {
+    return !unsaved.isEmpty();
+  }
+
+  /** The highest block number of the parts that {@link #save} has yet to write; 0 if none. */
+  public long lastUnsavedBlock() {
+    return unsaved.stream().mapToLong(entry -> entry.part().maxBlock()).max().orElse(0);
   }
 
   private void write(String operation, List<Entry> entries) throws IOException {
     if (entries.isEmpty()) {
       return;
     }
+    try {
+      append(operation, entries);
+    } catch (IOException e) {
+      // The file may end in half a line, so later records go to a new one.
+      try (DeduplicationLog closing = this) {
+        throw e;
+      }
+    }
+  }
+
+  private void append(String operation, List<Entry> entries) throws IOException {
     StringBuilder lines = new StringBuilder();
     for (Entry entry : entries) {
       lines
@@ -163,14 +226,15 @@ public final class DeduplicationLog implements AutoCloseable {
   /** Goes on in a new file, and deletes those that say nothing any more. */
   private void next() throws IOException {
     close();
-    boolean made = !directory.exists(DIRECTORY);
+
     directory.createDirectories(DIRECTORY);
     long number = files.isEmpty() ? 1 : files.lastKey() + 1;
     open = Optional.of(directory.create(path(number)));
     files.put(number, 0);
     directory.syncDirectory(DIRECTORY);
-    if (made) {
+    if (!directorySynced) {
       directory.syncDirectory("");
+      directorySynced = true;
     }
     long later = 0;
     for (long old : List.copyOf(files.descendingKeySet())) {
@@ -186,8 +250,9 @@ public final class DeduplicationLog implements AutoCloseable {
   @Override
   public void close() throws IOException {
     if (open.isPresent()) {
-      open.get().close();
+      WritableFile file = open.get();
       open = Optional.empty();
+      file.close();
     }
   }
 }

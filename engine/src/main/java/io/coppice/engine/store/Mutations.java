@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
@@ -35,6 +36,8 @@ import java.util.stream.Collectors;
 public final class Mutations {
   /** So many stay when they are done, as with ClickHouse's finished_mutations_to_keep. */
   private static final int KEPT = 100;
+
+  private static final int MAX_SYNC_ATTEMPTS = 3;
 
   /**
    * A mutation.
@@ -301,12 +304,30 @@ public final class Mutations {
       Mutation mutation = known.get(number);
       if (mutation != null) {
         directory.delete(mutation.file());
-        directory.syncDirectory("");
         known.remove(number);
         failures.remove(number);
+        syncKill(mutation);
       }
     } finally {
       lock.unlock();
+    }
+  }
+
+  /** The deletion cannot be undone, so a failed sync is repeated. */
+  private void syncKill(Mutation mutation) {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        directory.syncDirectory("");
+        return;
+      } catch (IOException e) {
+        if (attempt == MAX_SYNC_ATTEMPTS) {
+          throw new EngineException(
+              ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
+              "%s is killed, but a power cut may bring it back, because the disk keeps failing: %s"
+                  .formatted(mutation.file(), IoFailures.describe(e)),
+              e);
+        }
+      }
     }
   }
 

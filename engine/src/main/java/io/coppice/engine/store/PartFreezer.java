@@ -6,14 +6,17 @@ import io.coppice.base.disk.DiskPath;
 import io.coppice.base.disk.SecondNames;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.engine.catalog.Layout;
 import io.coppice.parts.name.FileNames;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
@@ -39,6 +42,24 @@ public final class PartFreezer {
    * @throws EngineException DIRECTORY_ALREADY_EXISTS when a part is in the backup already
    */
   public void freeze(UUID table, List<Part> parts, Optional<String> name) throws IOException {
+    freeze(table, parts, name, this::renameEach);
+  }
+
+  /** Renames directories below the root, from each key to its value. */
+  public interface Renaming {
+    void run(Map<String, String> renames) throws IOException;
+  }
+
+  private void renameEach(Map<String, String> renames) throws IOException {
+    for (Map.Entry<String, String> rename : renames.entrySet()) {
+      root.rename(rename.getKey(), rename.getValue());
+      root.syncDirectory(DiskPath.parent(rename.getValue()));
+    }
+  }
+
+  /** Freezes all parts or none, if the renaming is atomic. */
+  public void freeze(UUID table, List<Part> parts, Optional<String> name, Renaming renaming)
+      throws IOException {
     synchronized (PartFreezer.class) { // one number for one backup
       long number = increment();
       String backup = SHADOW + "/" + name.map(FileNames::escape).orElse(Long.toString(number));
@@ -55,16 +76,38 @@ public final class PartFreezer {
         return;
       }
       root.createDirectories(directory);
-      for (Part part : parts) {
-        String temporary = directory + "/" + TEMPORARY + part.name().text();
-        root.deleteRecursively(temporary);
-        SecondNames.ofDirectory(root, Layout.store(table) + "/" + part.name().text(), temporary);
-        root.rename(temporary, directory + "/" + part.name().text());
+      Map<String, String> renames = new LinkedHashMap<>();
+      try {
+        for (Part part : parts) {
+          String temporary = directory + "/" + TEMPORARY + part.name().text();
+          renames.put(temporary, directory + "/" + part.name().text());
+          root.deleteRecursively(temporary);
+          SecondNames.ofDirectory(root, Layout.store(table) + "/" + part.name().text(), temporary);
+        }
+        for (String path = directory; !path.isEmpty(); path = DiskPath.parent(path)) {
+          root.syncDirectory(path);
+        }
+        root.syncDirectory("");
+      } catch (IOException e) {
+        delete(renames.keySet());
+        throw e;
       }
-      for (String path = directory; !path.isEmpty(); path = DiskPath.parent(path)) {
-        root.syncDirectory(path);
+      renaming.run(renames);
+    }
+  }
+
+  private void delete(Collection<String> temporary) {
+    for (String path : temporary) {
+      try {
+        root.deleteRecursively(path);
+      } catch (IOException e) {
+        System.getLogger(PartFreezer.class.getName())
+            .log(
+                System.Logger.Level.WARNING,
+                "delete {0} by hand: {1}",
+                root.describe(path),
+                IoFailures.describe(e));
       }
-      root.syncDirectory("");
     }
   }
 
@@ -86,23 +129,27 @@ public final class PartFreezer {
 
   /** Deletes parts of a backup; those that are not there are no error. */
   public void unfreeze(UUID table, Predicate<PartName> meant, String name) throws IOException {
+    unfreeze(table, meant, name, this::renameEach);
+  }
+
+  /** Deletes all of the frozen parts that are meant or none, if the renaming is atomic. */
+  public void unfreeze(UUID table, Predicate<PartName> meant, String name, Renaming renaming)
+      throws IOException {
     String directory = SHADOW + "/" + FileNames.escape(name) + "/" + Layout.store(table);
     if (!root.exists(directory)) {
       return;
     }
-    List<String> gone = new ArrayList<>();
+    Map<String, String> renames = new LinkedHashMap<>();
     for (Disk.Entry entry : root.list(directory)) {
       Optional<PartName> part =
           PartName.tryParse(entry.name()).or(() -> PartName.tryParseWithDays(entry.name()));
       if (entry.directory() && part.filter(meant).isPresent()) {
         String temporary = directory + "/" + TEMPORARY + entry.name();
-        root.rename(directory + "/" + entry.name(), temporary);
-        gone.add(temporary);
+        root.deleteRecursively(temporary);
+        renames.put(directory + "/" + entry.name(), temporary);
       }
     }
-    root.syncDirectory(directory);
-    for (String path : gone) {
-      root.deleteRecursively(path);
-    }
+    renaming.run(renames);
+    delete(renames.values());
   }
 }

@@ -2,6 +2,7 @@ package io.coppice.engine.store;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.Column;
@@ -34,7 +35,7 @@ public record ReplicaSchema(CreateTable create, TableDefinition definition, Sche
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
-          "can't read the version of part " + part.name() + ": " + e,
+          "can't read the version of part " + part.name() + ": " + IoFailures.describe(e),
           e);
     }
     // An ALTER in the way of 18.16 leaves no commands: the columns tell.

@@ -12,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.FileSystemException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.function.Predicate;
 
@@ -57,6 +58,13 @@ public final class FaultyDisk implements Disk {
   @GuardedBy("lock")
   private long flippedBit;
 
+  @GuardedBy("lock")
+  private long failFrom = NEVER;
+
+  @GuardedBy("lock")
+  private long actAt = NEVER;
+
+  private volatile Runnable action = () -> {};
   private volatile Predicate<String> unsynced = path -> false;
 
   /** Borrows {@code disk}. */
@@ -69,6 +77,36 @@ public final class FaultyDisk implements Disk {
     Check.argument(number >= 0, "operation %d", number);
     synchronized (lock) {
       failAt = number;
+    }
+    return this;
+  }
+
+  /** Fails operation {@code number} and all after it with an IOException, until {@link #heal}. */
+  public FaultyDisk failFrom(long number) {
+    Check.argument(number >= 0, "operation %d", number);
+    synchronized (lock) {
+      failFrom = number;
+    }
+    return this;
+  }
+
+  /** Runs an action before operation {@code number}, for example to interrupt a thread. */
+  public FaultyDisk runAt(long number, Runnable newAction) {
+    Check.argument(number >= 0, "operation %d", number);
+    synchronized (lock) {
+      actAt = number;
+      action = newAction;
+    }
+    return this;
+  }
+
+  /** Cancels the failures, the full disk and the action that were ordered. */
+  public FaultyDisk heal() {
+    synchronized (lock) {
+      failAt = NEVER;
+      failFrom = NEVER;
+      fullFrom = NEVER;
+      actAt = NEVER;
     }
     return this;
   }
@@ -140,7 +178,10 @@ public final class FaultyDisk implements Disk {
       if (number >= powerCutAt) {
         throw new PowerCutException(name);
       }
-      if (number == failAt) {
+      if (number == actAt) {
+        action.run();
+      }
+      if (number == failAt || number >= failFrom) {
         throw new IOException("injected failure of operation " + number + ": " + name);
       }
       if (writes && number >= fullFrom) {
@@ -253,6 +294,11 @@ public final class FaultyDisk implements Disk {
   public long freeBytes() throws IOException {
     operation("free space", false);
     return disk.freeBytes();
+  }
+
+  @Override
+  public OptionalLong totalBytes() throws IOException {
+    return disk.totalBytes();
   }
 
   @Override

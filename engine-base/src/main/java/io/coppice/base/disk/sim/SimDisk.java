@@ -141,6 +141,13 @@ public final class SimDisk implements Disk {
     return this;
   }
 
+  /** Leaves no free space, as when another program has taken it. Deleting files makes room. */
+  public void fill() {
+    synchronized (lock) {
+      capacityBytes = usedBytes;
+    }
+  }
+
   /** How many operations have changed this disk, or tried to. */
   public long operations() {
     synchronized (lock) {
