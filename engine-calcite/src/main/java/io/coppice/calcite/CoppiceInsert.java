@@ -4,6 +4,8 @@ import io.coppice.parts.table.ColumnDefinition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
+import org.apache.calcite.DataContext;
 import org.apache.calcite.adapter.enumerable.EnumerableConvention;
 import org.apache.calcite.adapter.enumerable.EnumerableRel;
 import org.apache.calcite.adapter.enumerable.EnumerableRelImplementor;
@@ -26,6 +28,7 @@ import org.apache.calcite.rel.core.TableModify;
 import org.apache.calcite.rel.logical.LogicalProject;
 import org.apache.calcite.rel.type.RelDataType;
 import org.apache.calcite.rex.RexBuilder;
+import org.apache.calcite.rex.RexDynamicParam;
 import org.apache.calcite.rex.RexNode;
 import org.apache.calcite.sql.type.SqlTypeUtil;
 import org.apache.calcite.sql2rel.RelStructuredTypeFlattener;
@@ -114,6 +117,12 @@ final class CoppiceInsert extends TableModify
   @Override
   public Result implement(EnumerableRelImplementor implementor, Prefer prefer) {
     BlockBuilder block = new BlockBuilder();
+    List<RexDynamicParam> parameters = Parameters.in(getInput());
+    if (!parameters.isEmpty()) {
+      Consumer<DataContext> check =
+          values -> parameters.forEach(one -> Parameters.check(one, values));
+      block.add(GeneratedCalls.run(implementor, check));
+    }
     Result input = implementor.visitChild(this, 0, (EnumerableRel) getInput(), Prefer.ARRAY);
     Expression rows =
         input.physType.convertTo(block.append("rows", input.block), JavaRowFormat.ARRAY);

@@ -29,6 +29,31 @@ final class CoppicePrepare extends CalcitePrepareImpl {
     return new Preparing(this, context, catalog, prefer, cluster);
   }
 
+  /** The statement checks its parameters at each execution. */
+  @Override
+  public <T> CalciteSignature<T> prepareSql(
+      Context context, Query<T> query, Type elementType, long maxRowCount) {
+    CalciteSignature<T> plain = super.prepareSql(context, query, elementType, maxRowCount);
+    if (plain.parameters.isEmpty()) {
+      return plain;
+    }
+    return new CalciteSignature<>(
+        plain.sql,
+        plain.parameters,
+        plain.internalParameters,
+        plain.rowType,
+        plain.columns,
+        plain.cursorFactory,
+        plain.rootSchema,
+        plain.getCollationList(),
+        maxRowCount,
+        values -> {
+          Parameters.check(plain.parameters, values);
+          return plain.enumerable(values);
+        },
+        plain.statementType);
+  }
+
   private static final class Preparing extends CalcitePreparingStmt {
     Preparing(
         CoppicePrepare prepare,

@@ -45,10 +45,20 @@ public final class CoppiceTypeSystem extends RelDataTypeSystemImpl {
     if (!SqlTypeUtil.isExactNumeric(argument)) {
       return argument;
     }
-    int more = Math.min(AVERAGE_DIGITS, MOST_DIGITS - argument.getPrecision());
+    // Calcite casts sums and squares to this type, so it gets all digits.
+    int scale =
+        argument.getScale() + Math.min(AVERAGE_DIGITS, MOST_DIGITS - argument.getPrecision());
     return types.createTypeWithNullability(
-        types.createSqlType(
-            SqlTypeName.DECIMAL, argument.getPrecision() + more, argument.getScale() + more),
+        types.createSqlType(SqlTypeName.DECIMAL, MOST_DIGITS, Math.min(MOST_SCALE, scale)),
         argument.isNullable());
+  }
+
+  @Override
+  public RelDataType deriveCovarType(
+      RelDataTypeFactory types, RelDataType first, RelDataType second) {
+    return SqlTypeUtil.isExactNumeric(first) && SqlTypeUtil.isExactNumeric(second)
+        ? deriveAvgAggType(types, first.getScale() < second.getScale() ? second : first)
+        : types.createTypeWithNullability(
+            SqlTypeUtil.isApproximateNumeric(first) ? first : second, first.isNullable());
   }
 }

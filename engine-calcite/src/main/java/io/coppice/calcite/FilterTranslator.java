@@ -166,6 +166,7 @@ final class FilterTranslator {
       Filter open = new Filter.Comparison(column(side).orElseThrow().name(), operator, parameter);
       return Optional.of(new Translation(open, false, true));
     }
+    Parameters.check(parameter, context.get());
     return Constants.ofParameter(context.get().get(parameter.getName()), type)
         .flatMap(value -> compare(side, operator, value, shifts));
   }

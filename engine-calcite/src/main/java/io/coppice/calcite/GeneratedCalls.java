@@ -1,10 +1,13 @@
 package io.coppice.calcite;
 
+import java.util.function.Consumer;
 import java.util.function.Function;
+import org.apache.calcite.DataContext;
 import org.apache.calcite.adapter.enumerable.EnumerableRelImplementor;
 import org.apache.calcite.linq4j.Enumerable;
 import org.apache.calcite.linq4j.tree.Expression;
 import org.apache.calcite.linq4j.tree.Expressions;
+import org.apache.calcite.linq4j.tree.Statement;
 import org.apache.calcite.linq4j.tree.Types;
 
 /** Lets Calcite's generated code call this package, whose classes it cannot name. */
@@ -22,5 +25,14 @@ final class GeneratedCalls {
             Types.lookupMethod(Function.class, "apply", Object.class),
             argument),
         Enumerable.class);
+  }
+
+  /** Code that passes the context of an execution to an action. */
+  static Statement run(EnumerableRelImplementor implementor, Consumer<DataContext> action) {
+    return Expressions.statement(
+        Expressions.call(
+            implementor.stash(action, Consumer.class),
+            Types.lookupMethod(Consumer.class, "accept", Object.class),
+            DataContext.ROOT));
   }
 }

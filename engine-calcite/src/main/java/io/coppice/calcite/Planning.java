@@ -60,6 +60,7 @@ final class Planning {
               true,
               METADATA),
           Programs.trim(),
+          (planner, plan, traits, materializations, lattices) -> CheckedArithmetic.of(plan),
           rewrite(
               List.of(
                   CoreRules.PROJECT_MERGE,
