@@ -3,10 +3,12 @@ package io.coppice.jdbc;
 import io.coppice.base.check.Check;
 import io.coppice.engine.Durability;
 import io.coppice.engine.EngineConfig;
+import java.time.ZoneId;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
 
@@ -16,12 +18,14 @@ import java.util.Properties;
  * @param location a directory, {@code temp:NAME}, or empty for a private temporary database
  * @param engine the options of the engine, which all its connections share
  * @param settings of the session
+ * @param keep whether a named temporary database outlives its last connection
  */
 record ConnectionUrl(
     String location,
     Map<String, String> engine,
     Optional<String> database,
-    Map<String, String> settings) {
+    Map<String, String> settings,
+    boolean keep) {
   static final String PREFIX = "jdbc:coppice:";
 
   static final List<String> ENGINE_OPTIONS =
@@ -36,21 +40,40 @@ record ConnectionUrl(
     String[] halves = url.substring(PREFIX.length()).split("\\?", 2);
     for (String pair : halves.length == 2 ? halves[1].split("&") : new String[0]) {
       String[] option = pair.split("=", 2);
-      Check.argument(option.length == 2, "expected name=value in the URL, found '%s'", pair);
+      Check.argument(
+          option.length == 2,
+          "expected name=value in the URL, found '%s'",
+          options.containsKey("password") ? "[HIDDEN]" : pair); // perhaps the rest of the password
       options.put(option[0], option[1]);
     }
     // Pools and tools always send these. The files' permissions are the only access control.
     options.remove("user");
     options.remove("password");
     Optional<String> database = Optional.ofNullable(options.remove("database"));
+    if (takeFlag(options, "jvm_timezone")) {
+      Check.argument(
+          options.put("session_timezone", ZoneId.systemDefault().getId()) == null,
+          "give either jvm_timezone or session_timezone");
+    }
+    boolean keep = takeFlag(options, "keep");
+    Check.argument(!keep || halves[0].startsWith("temp:"), "the option keep is for temp:NAME");
     Map<String, String> engine = new LinkedHashMap<>(options);
     engine.keySet().retainAll(ENGINE_OPTIONS);
     options.keySet().removeAll(ENGINE_OPTIONS);
     Check.argument(
         !halves[0].startsWith("//") || halves[0].startsWith("///"),
         "%s names a host, but this driver opens a directory; reach a server with ClickHouse's driver",
-        halves[0]);
-    return new ConnectionUrl(halves[0], engine, database, options);
+        halves[0].replaceFirst("//.*@", "//"));
+    return new ConnectionUrl(halves[0], engine, database, options, keep);
+  }
+
+  private static boolean takeFlag(Map<String, String> options, String name) {
+    return flag(Objects.requireNonNullElse(options.remove(name), "0").toUpperCase(Locale.ROOT));
+  }
+
+  /** A URL as tools may show it. */
+  static String withoutPassword(String url) {
+    return url.replaceAll("([?&]password=)[^&]*", "$1[HIDDEN]");
   }
 
   boolean temporary() {

@@ -14,7 +14,8 @@ import java.util.stream.Stream;
  * The driver for {@code jdbc:coppice:DIR}. {@link DriverManager} finds it on the class path.
  *
  * <p>{@code jdbc:coppice:} opens a temporary database of its own, and {@code
- * jdbc:coppice:temp:NAME} one that connections share. Either is deleted with its last connection.
+ * jdbc:coppice:temp:NAME} one that connections share. Either is deleted with its last connection;
+ * with {@code ?keep=true}, the named one lasts until the JVM ends.
  */
 public final class CoppiceDriver implements Driver {
   /** The version in the jar's manifest; classes outside a jar have none. */
@@ -41,7 +42,8 @@ public final class CoppiceDriver implements Driver {
     }
     ConnectionUrl parsed = Errors.translated(() -> ConnectionUrl.parse(url, properties));
     SharedEngine shared = Errors.translated(() -> SharedEngine.acquire(parsed));
-    CoppiceConnection connection = new CoppiceConnection(url, shared.engine(), shared::release);
+    CoppiceConnection connection =
+        new CoppiceConnection(ConnectionUrl.withoutPassword(url), shared.engine(), shared::release);
     try {
       connection.configure(parsed);
       return connection;
@@ -61,7 +63,8 @@ public final class CoppiceDriver implements Driver {
 
   @Override
   public DriverPropertyInfo[] getPropertyInfo(String url, Properties given) {
-    return Stream.concat(Stream.of("database"), ConnectionUrl.ENGINE_OPTIONS.stream())
+    return Stream.concat(
+            Stream.of("database", "jvm_timezone", "keep"), ConnectionUrl.ENGINE_OPTIONS.stream())
         .map(name -> new DriverPropertyInfo(name, given == null ? null : given.getProperty(name)))
         .toArray(DriverPropertyInfo[]::new);
   }

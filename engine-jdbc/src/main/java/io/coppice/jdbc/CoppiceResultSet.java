@@ -3,6 +3,7 @@ package io.coppice.jdbc;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.row.ColumnValues;
 import io.coppice.parts.row.RowCursor;
 import io.coppice.query.ResultColumn;
@@ -23,8 +24,8 @@ import java.sql.Timestamp;
 import java.sql.Types;
 import java.time.Instant;
 import java.time.LocalDate;
-import java.time.LocalDateTime;
 import java.time.LocalTime;
+import java.time.ZonedDateTime;
 import java.util.Calendar;
 import java.util.HashMap;
 import java.util.List;
@@ -247,12 +248,20 @@ final class CoppiceResultSet extends ForwardOnlyResultSet {
 
   // Times. A DateTime is an instant, so a calendar matters only for its day and its time of day.
 
+  /** Whether a column has instants, or texts that may be times. */
   private boolean isInstant(int column) throws SQLException {
-    return type(column).code() == Types.TIMESTAMP;
+    return type(column).code() == Types.TIMESTAMP || isText(column);
   }
 
-  private LocalDateTime local(int column, Calendar calendar) throws SQLException {
-    return LocalDateTime.ofInstant(get(column, Instant.class), JdbcValues.zone(calendar));
+  private boolean isText(int column) throws SQLException {
+    DataType type = type(column).type().bare();
+    return type == PlainType.STRING || type instanceof DataType.FixedStringType;
+  }
+
+  private ZonedDateTime local(int column, Calendar calendar) throws SQLException {
+    return isText(column)
+        ? JdbcValues.parse(getString(column).replace("\0", ""), calendar)
+        : get(column, Instant.class).atZone(JdbcValues.zone(calendar));
   }
 
   @Override
@@ -265,9 +274,11 @@ final class CoppiceResultSet extends ForwardOnlyResultSet {
     if (isNull(column)) {
       return null;
     }
-    return type(column).code() == Types.DATE
-        ? new Timestamp(getDate(column, calendar).getTime())
-        : Timestamp.from(get(column, Instant.class));
+    if (type(column).code() == Types.DATE) {
+      return new Timestamp(getDate(column, calendar).getTime());
+    }
+    return Timestamp.from(
+        isText(column) ? local(column, calendar).toInstant() : get(column, Instant.class));
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.coppice.jdbc;
 
+import io.coppice.base.error.ErrorCode;
+import io.coppice.parts.row.ZonedDay;
 import java.io.InputStream;
 import java.io.Reader;
 import java.sql.Array;
@@ -8,11 +10,14 @@ import java.sql.Clob;
 import java.sql.Date;
 import java.sql.SQLException;
 import java.sql.Time;
+import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.Calendar;
 import java.util.Collection;
@@ -20,12 +25,17 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TimeZone;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Conversions between the classes of {@code java.sql} and those of the engine. Stateless. */
 @SuppressWarnings("JavaUtilDate") // JDBC is made of these classes
 final class JdbcValues {
   /** The length of a stream for which none is given. */
   static final long TO_THE_END = Long.MIN_VALUE;
+
+  private static final Pattern TIME_TEXT =
+      Pattern.compile("(\\d{4}-\\d\\d-\\d\\d)?(?:(?:^|[ T])(\\d\\d:[\\d:.]+)(Z|[+-][\\d:]+)?)?");
 
   private JdbcValues() {}
 
@@ -41,7 +51,7 @@ final class JdbcValues {
     } else if (value instanceof java.util.Date time) {
       return time(time, calendar);
     } else if (value instanceof Calendar time) {
-      return time.toInstant();
+      return time.toInstant().atZone(zone(time));
     } else if (value instanceof byte[] bytes) {
       return bytes.clone();
     } else if (value instanceof Array array) {
@@ -70,13 +80,48 @@ final class JdbcValues {
 
   private static Object time(java.util.Date value, Calendar calendar) {
     if (value instanceof Date day) {
-      return calendar == null ? day.toLocalDate() : local(value, calendar).toLocalDate();
+      return new ZonedDay(
+          calendar == null ? day.toLocalDate() : local(value, calendar).toLocalDate(),
+          zone(calendar));
     }
-    return value instanceof Time ? local(value, calendar).toLocalTime() : value.toInstant();
+    return value instanceof Time
+        ? local(value, calendar).toLocalTime()
+        : value.toInstant().atZone(zone(calendar));
   }
 
   private static LocalDateTime local(java.util.Date value, Calendar calendar) {
     return LocalDateTime.ofInstant(Instant.ofEpochMilli(value.getTime()), zone(calendar));
+  }
+
+  /**
+   * Reads a day, a time of day or both from a text. Without an offset, it is in the calendar's
+   * zone.
+   */
+  static ZonedDateTime parse(String text, Calendar calendar) throws SQLException {
+    Matcher parts = TIME_TEXT.matcher(text.strip());
+    try {
+      if (parts.matches() && (parts.group(1) != null || parts.group(2) != null)) {
+        LocalDateTime local =
+            LocalDateTime.of(
+                parts.group(1) == null ? LocalDate.EPOCH : LocalDate.parse(parts.group(1)),
+                parts.group(2) == null ? LocalTime.MIDNIGHT : LocalTime.parse(parts.group(2)));
+        return parts.group(3) == null
+            ? local.atZone(zone(calendar))
+            : local.atOffset(ZoneOffset.of(parts.group(3))).atZoneSameInstant(zone(calendar));
+      }
+    } catch (DateTimeException e) {
+      throw notATime(text, e);
+    }
+    throw notATime(text, null);
+  }
+
+  private static SQLException notATime(String text, Exception cause) {
+    return Errors.of(
+        ErrorCode.CANNOT_PARSE_DATETIME,
+        "expected a time like 2024-01-02 03:04:05, found '"
+            + text.substring(0, Math.min(80, text.length()))
+            + "'",
+        cause);
   }
 
   static Date date(LocalDate day, Calendar calendar) {

@@ -26,6 +26,7 @@ final class SharedEngine {
   private Optional<Path> temporary = Optional.empty();
   private int users;
   private boolean retired;
+  private boolean kept;
 
   private SharedEngine(Object key) {
     this.key = key;
@@ -66,7 +67,22 @@ final class SharedEngine {
           url.engine());
     }
     users++;
+    if (url.keep() && !kept) {
+      Runtime.getRuntime().addShutdownHook(new Thread(this::closeAtExit, "coppice-jdbc-exit"));
+      kept = true;
+    }
     return true;
+  }
+
+  /** Connections that are still open keep it, because other hooks may be using them. */
+  private synchronized void closeAtExit() {
+    kept = false;
+    try {
+      closeIfUnused();
+    } catch (IOException e) {
+      System.getLogger(SharedEngine.class.getName())
+          .log(System.Logger.Level.WARNING, "can't delete the temporary database " + key, e);
+    }
   }
 
   private void open(ConnectionUrl url) throws IOException {
@@ -91,7 +107,12 @@ final class SharedEngine {
   }
 
   synchronized void release() throws IOException {
-    if (--users == 0) {
+    users--;
+    closeIfUnused();
+  }
+
+  private void closeIfUnused() throws IOException {
+    if (users == 0 && !kept) {
       try {
         engine.close();
       } finally {

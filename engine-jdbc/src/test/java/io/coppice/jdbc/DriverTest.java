@@ -347,4 +347,28 @@ class DriverTest {
       }
     }
   }
+
+  /** Regression: a pool that replaced its only connection found an empty database. */
+  @Test
+  void aKeptTemporaryDatabaseOutlivesItsConnections() throws SQLException {
+    String url = "jdbc:coppice:temp:kept?keep=true&background_threads=0";
+    try (Connection first = DriverManager.getConnection(url)) {
+      withTable(first);
+    }
+    try (Connection second = DriverManager.getConnection(url)) {
+      assertThat(value(second, "SELECT count() FROM t")).isEqualTo("0");
+    }
+    refused(ErrorCode.BAD_ARGUMENTS, () -> connect("?keep=true"));
+  }
+
+  @Test
+  void aPasswordInTheUrlIsNotShown() throws SQLException {
+    try (Connection connection = connect("?password=hush&user=me")) {
+      assertThat(connection.getMetaData().getURL()).endsWith("?password=[HIDDEN]&user=me");
+    }
+    for (String url :
+        List.of("jdbc:coppice://me:hush@localhost", "jdbc:coppice:?password=a&hush")) {
+      assertThatThrownBy(() -> DriverManager.getConnection(url)).hasMessageNotContaining("hush");
+    }
+  }
 }

@@ -5,11 +5,13 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.ParameterUse;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.row.ColumnValues;
 import io.coppice.parts.row.RecordShape;
+import io.coppice.parts.row.ZonedDay;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.net.Inet4Address;
@@ -80,7 +82,9 @@ final class BoundValues {
     }
     return value instanceof byte[] bytes
         ? new Literal.StringLiteral(ByteText.of(bytes))
-        : value instanceof String text ? new Literal.StringLiteral(text) : untyped(value);
+        : value instanceof String text
+            ? new Literal.StringLiteral(text)
+            : untyped(value, ParameterUse.OTHER);
   }
 
   private static Expression inner(Object value, DataType type) {
@@ -88,13 +92,17 @@ final class BoundValues {
   }
 
   /** The value of {@code ?}, whose type follows from its class. */
-  static Expression untyped(Object value) {
+  static Expression untyped(Object value, ParameterUse use) {
     if (value == null) {
       return new Literal.NullLiteral();
     } else if (value instanceof Number number) {
       return number(number);
     } else if (value instanceof Boolean flag) {
       return new Literal.BoolLiteral(flag);
+    } else if (value instanceof ZonedDay day) {
+      return day(day, use);
+    } else if (value instanceof ZonedDateTime time && use != ParameterUse.OTHER) {
+      return cast(time(time), zoned(time, use));
     } else if (value instanceof TemporalAccessor || value instanceof Duration) {
       return value instanceof Enum<?> ? string(value) : time(value);
     } else if (value instanceof UUID) {
@@ -109,7 +117,7 @@ final class BoundValues {
         || value instanceof Enum<?>) {
       return string(value);
     }
-    return container(value);
+    return container(value, use);
   }
 
   private static Expression string(Object value) {
@@ -192,6 +200,34 @@ final class BoundValues {
     throw unknown(value);
   }
 
+  /**
+   * A day that is compared becomes its first instant. A Date is compared with a time in that time's
+   * zone, so the one constant is right beside a column of either type.
+   */
+  private static Expression day(ZonedDay day, ParameterUse use) {
+    Expression date = time(day.day());
+    DataType type = zoned(day.start(), use);
+    return use == ParameterUse.OTHER
+            || use == ParameterUse.MEMBER && type instanceof DataType.DateTime64Type
+        ? date
+        : cast(new Literal.StringLiteral(LOCAL_TIME.format(day.start())), type);
+  }
+
+  /**
+   * The type of a time that keeps its zone. ClickHouse heeds only a DateTime64's zone beside a
+   * Date32, but refuses that type in the IN of a Date.
+   */
+  private static DataType zoned(ZonedDateTime time, ParameterUse use) {
+    ZoneId zone =
+        time.getZone() instanceof ZoneOffset offset
+            ? ZoneId.ofOffset("UTC", offset)
+            : time.getZone();
+    Optional<String> name = Optional.of(zone.getId());
+    return use == ParameterUse.MEMBER && time.getNano() == 0 && time.toEpochSecond() >>> 32 == 0
+        ? new DataType.DateTimeType(name)
+        : new DataType.DateTime64Type(time.getNano() == 0 ? 0 : scale(time.getNano()), name);
+  }
+
   private static int scale(int nanos) {
     return nanos % 1_000_000 == 0 ? 3 : nanos % 1000 == 0 ? 6 : 9;
   }
@@ -203,21 +239,24 @@ final class BoundValues {
         new DataType.DateTime64Type(scale, Optional.of("UTC")));
   }
 
-  private static Expression container(Object value) {
+  private static Expression container(Object value, ParameterUse use) {
     List<Expression> parts = new ArrayList<>();
     if (value instanceof Collection<?> elements) {
-      elements.forEach(element -> parts.add(untyped(element)));
+      elements.forEach(element -> parts.add(untyped(element, use)));
     } else if (value.getClass().isArray()) {
       for (int i = 0; i < java.lang.reflect.Array.getLength(value); i++) {
-        parts.add(untyped(java.lang.reflect.Array.get(value, i)));
+        parts.add(untyped(java.lang.reflect.Array.get(value, i), use));
       }
     } else if (value instanceof Map<?, ?> map) {
-      map.forEach((key, own) -> Collections.addAll(parts, untyped(key), untyped(own)));
+      map.forEach(
+          (key, own) ->
+              Collections.addAll(
+                  parts, untyped(key, ParameterUse.OTHER), untyped(own, ParameterUse.OTHER)));
       return call("map", parts);
     } else if (value instanceof Record record) {
       RecordShape shape = RecordShape.of(record.getClass());
       for (int i = 0; i < shape.size(); i++) {
-        parts.add(untyped(shape.component(record, i)));
+        parts.add(untyped(shape.component(record, i), use));
       }
       return call("tuple", parts);
     } else {

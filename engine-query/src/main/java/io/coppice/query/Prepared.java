@@ -149,7 +149,7 @@ public final class Prepared {
       }
       return type.isPresent()
           ? BoundValues.typed(value, type.get(), session.zone())
-          : BoundValues.untyped(value);
+          : BoundValues.untyped(value, template.use(index));
     } catch (EngineException e) {
       throw e.within(described(index));
     }

@@ -7,6 +7,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +17,7 @@ import java.util.function.IntFunction;
 import org.antlr.v4.runtime.CommonTokenStream;
 import org.antlr.v4.runtime.ListTokenSource;
 import org.antlr.v4.runtime.Token;
+import org.antlr.v4.runtime.tree.ParseTree;
 
 /**
  * A statement with parameters, {@code ?} or {@code {name:Type}}. It is parsed once. Values become
@@ -28,6 +30,7 @@ public final class Template {
   private final List<Token> tokens;
   private final List<Parameter> parameters = new ArrayList<>();
   private final Map<Token, Integer> indexes = new IdentityHashMap<>();
+  private final Map<Integer, ParameterUse> uses = new HashMap<>();
   private final Optional<Script.Item> plain;
   private final Tree tree;
 
@@ -71,6 +74,11 @@ public final class Template {
       if (tree != null && token instanceof Placeholder placeholder) {
         indexes.put(token, index(placeholder));
       }
+    }
+    if (tree != null) {
+      List<ParseTree> roots = new ArrayList<>(tree.rows());
+      roots.add(tree.insert() == null ? tree.statement() : tree.insert());
+      ParameterUse.find(roots).forEach((token, use) -> uses.put(indexes.get(token), use));
     }
   }
 
@@ -153,6 +161,11 @@ public final class Template {
   /** The parameters in the order of their first appearance. */
   public List<Parameter> parameters() {
     return Collections.unmodifiableList(parameters);
+  }
+
+  /** What the statement does with the {@code ?} that has an index among the parameters. */
+  public ParameterUse use(int index) {
+    return uses.getOrDefault(index, ParameterUse.OTHER);
   }
 
   /**

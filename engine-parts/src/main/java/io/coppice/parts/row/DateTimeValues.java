@@ -70,6 +70,8 @@ final class DateTimeValues extends TickValues {
       return time.toInstant();
     } else if (value instanceof ZonedDateTime time) {
       return time.toInstant();
+    } else if (value instanceof ZonedDay day) {
+      return day.start().toInstant();
     } else if (value instanceof LocalDate day) {
       return day.atStartOfDay(zone).toInstant();
     } else if (value instanceof LocalDateTime local) {

@@ -7,6 +7,7 @@ import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
 
 /** Date and Date32 as LocalDate. */
 final class DateValues extends FixedWidthValues {
@@ -48,6 +49,13 @@ final class DateValues extends FixedWidthValues {
       putBits(row, day.toEpochDay());
     } else if (value instanceof LocalDateTime time) {
       if (!time.toLocalTime().equals(LocalTime.MIDNIGHT)) {
+        throw tooFine(value);
+      }
+      put(row, time.toLocalDate());
+    } else if (value instanceof ZonedDay day) {
+      put(row, day.day());
+    } else if (value instanceof ZonedDateTime time) {
+      if (!time.isEqual(time.toLocalDate().atStartOfDay(time.getZone()))) {
         throw tooFine(value);
       }
       put(row, time.toLocalDate());

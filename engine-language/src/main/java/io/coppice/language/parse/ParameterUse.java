@@ -1,0 +1,59 @@
+package io.coppice.language.parse;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.antlr.v4.runtime.Token;
+import org.antlr.v4.runtime.tree.ParseTree;
+
+/** What a statement does with a parameter that stands alone, or in a tuple or an array. */
+public enum ParameterUse {
+  /** It is an operand of a comparison or of BETWEEN. */
+  COMPARED,
+  /** It is an operand of IN. */
+  MEMBER,
+  /** Anything else. */
+  OTHER;
+
+  private static final Set<String> COMPARISONS =
+      Set.of("=", "==", "!=", "<>", "<=>", "<", "<=", ">", ">=");
+
+  /** The use of each placeholder of some trees. */
+  static Map<Token, ParameterUse> find(List<? extends ParseTree> roots) {
+    Map<Token, ParameterUse> uses = new IdentityHashMap<>();
+    Deque<ParseTree> open = new ArrayDeque<>(roots);
+    while (!open.isEmpty()) {
+      ParseTree node = open.pop();
+      if (node.getPayload() instanceof Placeholder placeholder) {
+        uses.put(placeholder, of(node));
+      }
+      for (int i = 0; i < node.getChildCount(); i++) {
+        open.push(node.getChild(i));
+      }
+    }
+    return uses;
+  }
+
+  private static ParameterUse of(ParseTree placeholder) {
+    ParseTree user = placeholder.getParent();
+    while (user != null
+        && (user.getChildCount() == 1
+            || user instanceof ClickHouseParser.ArgumentsContext
+            || user instanceof ClickHouseParser.TuplePrimaryContext
+            || user instanceof ClickHouseParser.ArrayPrimaryContext)) {
+      user = user.getParent();
+    }
+    if (user instanceof ClickHouseParser.InValueContext) {
+      return MEMBER;
+    }
+    return user instanceof ClickHouseParser.PredicateContext
+            || user instanceof ClickHouseParser.DistinctValueContext
+            || user instanceof ClickHouseParser.BinaryValueContext binary
+                && COMPARISONS.contains(binary.op.getText())
+        ? COMPARED
+        : OTHER;
+  }
+}
