@@ -61,8 +61,9 @@ public final class ClusterDdl {
                 ? create.database().orElse(database)
                 : database);
     try {
-      if (!settings.isEmpty()) {
-        session.execute(new SetSettings(settings)).close();
+      Map<String, Literal> applied = EntrySettings.of(statement, settings);
+      if (!applied.isEmpty()) {
+        session.execute(new SetSettings(applied)).close();
       }
       session.execute(statement).close();
     } catch (IOException e) {

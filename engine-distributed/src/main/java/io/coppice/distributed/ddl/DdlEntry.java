@@ -36,7 +36,8 @@ import java.util.stream.Stream;
  * initiator_roles: []           from 8
  * </pre>
  *
- * From version 3 on, the initiator has given a CREATE its UUID.
+ * From version 3 on, the initiator has given a CREATE its UUID. Version 3 has the lines of 2 and is
+ * written as 2, because ClickHouse refuses that number.
  */
 public record DdlEntry(
     int version,
@@ -50,6 +51,7 @@ public record DdlEntry(
   /** The newest version. */
   public static final int NEWEST = 8;
 
+  private static final Pattern SETTING = Pattern.compile(" ?([\\w.]+) = (.+)");
   private static final Pattern HOSTS = Pattern.compile("^hosts: \\[(.*)]$", Pattern.MULTILINE);
 
   public DdlEntry {
@@ -65,7 +67,7 @@ public record DdlEntry(
   }
 
   byte[] bytes() {
-    StringBuilder out = new StringBuilder("version: " + version + "\n");
+    StringBuilder out = new StringBuilder("version: " + (version == 3 ? 2 : version) + "\n");
     out.append("query: ").append(Escapes.escape(query)).append('\n');
     out.append(
         hosts.stream()
@@ -114,11 +116,7 @@ public record DdlEntry(
     String query = Escapes.unescape(lines.require("query"));
     lines.take("hosts");
     HostId initiator = HostId.parse(lines.take("initiator").orElse(""));
-    Map<String, Literal> settings =
-        lines
-            .take("settings")
-            .map(list -> ((SetSettings) Parser.statement("SET " + list)).settings())
-            .orElse(Map.of());
+    Map<String, Literal> settings = lines.take("settings").map(DdlEntry::settings).orElse(Map.of());
     if (lines.take("tracing").isPresent()) {
       lines.skip(3);
     }
@@ -132,6 +130,42 @@ public record DdlEntry(
             version, query, hosts(data).orElse(List.of()), initiator, settings, queryId, user);
     lines.requireEnd();
     return entry;
+  }
+
+  /** A value that is no literal, such as a Map, is kept as its text. */
+  private static Map<String, Literal> settings(String list) {
+    Map<String, Literal> settings = new LinkedHashMap<>();
+    int start = 0;
+    int depth = 0;
+    char quote = 0;
+    for (int at = 0; at < list.length(); at++) {
+      char c = list.charAt(at);
+      if (quote != 0) {
+        at += c == '\\' ? 1 : 0;
+        quote = c == quote ? 0 : quote;
+      } else if (c == '\'' || c == '`') {
+        quote = c;
+      } else if (c == ',' && depth == 0) {
+        settings.putAll(setting(list.substring(start, at)));
+        start = at + 1;
+      } else {
+        depth += "([{".indexOf(c) >= 0 ? 1 : ")]}".indexOf(c) >= 0 ? -1 : 0;
+      }
+    }
+    settings.putAll(setting(list.substring(start)));
+    return settings;
+  }
+
+  private static Map<String, Literal> setting(String text) {
+    try {
+      return ((SetSettings) Parser.statement("SET " + text)).settings();
+    } catch (EngineException e) {
+      Matcher parts = SETTING.matcher(text);
+      if (!parts.matches()) {
+        throw e;
+      }
+      return Map.of(parts.group(1), new Literal.StringLiteral(parts.group(2)));
+    }
   }
 
   /** The hosts, also of an entry that cannot be parsed; empty if it has no list of them. */

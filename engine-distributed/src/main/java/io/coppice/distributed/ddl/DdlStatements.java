@@ -233,7 +233,7 @@ public final class DdlStatements {
   }
 
   /** Whether a step can write rows outside the catalog's journal, so it has no atomic receipt. */
-  static boolean writesRows(Statement step, Map<String, Literal> settings) {
+  public static boolean writesRows(Statement step, Map<String, Literal> settings) {
     if (step instanceof DeleteRows delete) {
       Literal mode =
           delete

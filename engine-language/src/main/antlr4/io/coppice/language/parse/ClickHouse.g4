@@ -251,6 +251,9 @@ renamePair: (IF EXISTS)? tableName TO tableName;
 alter
   : ALTER TABLE tableName onCluster? alterItem (',' alterItem)*
     (SETTINGS setting (',' setting)*)?
+  | CREATE INDEX (IF NOT EXISTS)? identifier ON tableName onCluster? expression TYPE function
+    (GRANULARITY NUMBER)? (SETTINGS setting (',' setting)*)?
+  | DROP INDEX (IF EXISTS)? identifier ON tableName onCluster? (SETTINGS setting (',' setting)*)?
   ;
 
 alterItem: alterCommand | '(' alterCommand ')';

@@ -345,8 +345,34 @@ final class StatementBuilder {
         node.onCluster(),
         new Alter(
             QueryBuilder.tableName(node.tableName()),
-            node.alterItem().stream().flatMap(i -> commands(i.alterCommand()).stream()).toList(),
+            node.ALTER() == null
+                ? List.of(indexCommand(node))
+                : node.alterItem().stream()
+                    .flatMap(i -> commands(i.alterCommand()).stream())
+                    .toList(),
             expressions.settings(node.setting())));
+  }
+
+  /** CREATE INDEX and DROP INDEX are other spellings of an ALTER. */
+  private Alter.Command indexCommand(ClickHouseParser.AlterContext node) {
+    ClickHouseParser.IdentifierContext name =
+        node.getChild(ClickHouseParser.IdentifierContext.class, 0);
+    boolean conditional = node.getToken(ClickHouseParser.EXISTS, 0) != null;
+    if (node.getStart().getType() == ClickHouseParser.DROP) {
+      return new Alter.DropElement(Alter.Element.INDEX, TreeBuilder.name(name), conditional);
+    }
+    CreateTable.Index index =
+        new CreateTableBuilder(expressions)
+            .index(
+                name,
+                node.getChild(ClickHouseParser.ExpressionContext.class, 0),
+                node.getChild(ClickHouseParser.FunctionContext.class, 0),
+                node.getToken(ClickHouseParser.NUMBER, 0));
+    return new Alter.AddIndex(
+        new CreateTable.Index(
+            index.name(), index.expression().bare(), index.type(), index.granularity()),
+        conditional,
+        Optional.empty());
   }
 
   private List<Alter.Command> commands(ClickHouseParser.AlterCommandContext node) {

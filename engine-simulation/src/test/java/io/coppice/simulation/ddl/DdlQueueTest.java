@@ -9,11 +9,14 @@ import io.coppice.coordination.Op;
 import io.coppice.coordination.sim.Fault;
 import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.distributed.cluster.DdlConfig;
+import io.coppice.parts.table.RegisteredSetting;
+import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.simulation.SimWorld;
 import io.coppice.simulation.ddl.DdlWorld.Variant;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -99,7 +102,8 @@ class DdlQueueTest {
     assertThat(
             sql(
                 "SELECT DISTINCT entry_version, initiator_host, cluster, toString(status), exception_code = 0, settings['max_threads'] FROM system.distributed_ddl_queue"))
-        .containsExactly(version + "\ta\tgrid\tFinished\t1\t" + (version >= 2 ? "3" : ""));
+        .containsExactly(
+            (version == 3 ? 2 : version) + "\ta\tgrid\tFinished\t1\t" + (version >= 2 ? "3" : ""));
   }
 
   @Test
@@ -334,5 +338,78 @@ class DdlQueueTest {
     cluster.drain();
     assertThat(cluster.failures()).isEmpty();
     assertThat(cluster.c.sql("SELECT v FROM p")).containsExactly("2");
+  }
+
+  /** Queues an entry for host a as ClickHouse writes it, and returns the host's status. */
+  private String fromClickHouse(String query, String settings) {
+    String entry =
+        "version: 2\nquery: %s\nhosts: ['a:9000']\ninitiator: x:1\nsettings: %s\n"
+            .formatted(query, settings);
+    cluster
+        .world
+        .keeper()
+        .apply(Op.create(Op.Kind.CREATE_SEQUENTIAL, DdlWorld.QUEUE + "/query-", entry));
+    cluster.world.run(Duration.ofSeconds(5));
+    return sql("SELECT toString(exception_code) FROM system.distributed_ddl_queue ORDER BY entry DESC LIMIT 1")
+        .get(0);
+  }
+
+  /** Regression: each setting that Coppice refuses failed every entry of a ClickHouse user. */
+  @Test
+  void anUnsupportedSettingFailsOnlyTheEntriesThatItConcerns() {
+    start();
+    sql(
+        "CREATE TABLE t (k UInt8, v UInt8) ENGINE = MergeTree ORDER BY k",
+        "INSERT INTO t VALUES (1, 1)");
+    String every =
+        SettingsRegistry.ofQueries().values().stream()
+            .filter(setting -> setting.status() == RegisteredSetting.Status.REFUSED)
+            .map(setting -> setting.name() + " = 'other'")
+            .collect(Collectors.joining(", "));
+    String profile =
+        "compatibility = '24.3', enable_analyzer = false, max_sessions_for_user = 5, alter_sync = 2";
+    String more =
+        profile
+            + ", transform_null_in = true, of_a_later_release = 1, max_threads = 'x', additional_table_filters = {'t':'k, \\' }'}";
+    assertThat(
+            List.of(
+                fromClickHouse("ALTER TABLE t ON CLUSTER grid MODIFY COMMENT 'c'", every),
+                fromClickHouse("ALTER TABLE t ON CLUSTER grid ADD COLUMN w UInt8", more),
+                fromClickHouse("ALTER TABLE t ON CLUSTER grid UPDATE v = 2 WHERE k IN (1)", more),
+                fromClickHouse(
+                    "CREATE TABLE u ON CLUSTER grid ENGINE = MergeTree ORDER BY k AS SELECT * FROM t",
+                    profile)))
+        .containsOnly("0");
+    assertThat(sql("SELECT comment FROM system.tables WHERE name = 't'")).containsExactly("c");
+    assertThat(
+            List.of(
+                fromClickHouse(
+                    "ALTER TABLE t ON CLUSTER grid ADD COLUMN x UInt8",
+                    "data_type_default_nullable = true"),
+                fromClickHouse(
+                    "CREATE TABLE w ON CLUSTER grid ENGINE = MergeTree ORDER BY k AS SELECT * FROM t",
+                    "transform_null_in = true")))
+        .containsOnly("48");
+  }
+
+  @Test
+  void createIndexAndDropIndexAreAlters() {
+    start();
+    sql("CREATE TABLE t ON CLUSTER grid (k UInt8, v UInt8) ENGINE = MergeTree ORDER BY k");
+    sql(
+        "CREATE INDEX i ON t ON CLUSTER grid (v) TYPE minmax",
+        "CREATE INDEX j ON t ON CLUSTER grid (k, v) TYPE set(1) GRANULARITY 3");
+    for (String query :
+        List.of(
+            "CREATE INDEX IF NOT EXISTS i ON default.t ON CLUSTER grid k + 1 TYPE minmax GRANULARITY 2",
+            "DROP INDEX j ON default.t ON CLUSTER grid",
+            "DROP INDEX IF EXISTS j ON default.t ON CLUSTER grid")) {
+      assertThat(fromClickHouse(query, "max_threads = 1")).as(query).isEqualTo("0");
+    }
+    assertThat(String.join("\n", sql("SHOW CREATE TABLE t")))
+        .contains("INDEX i v TYPE minmax GRANULARITY 1\n")
+        .doesNotContain("INDEX j");
+    assertThat(String.join("\n", cluster.b.sql("SHOW CREATE TABLE t")))
+        .contains("INDEX j (k, v) TYPE set(1) GRANULARITY 3");
   }
 }
