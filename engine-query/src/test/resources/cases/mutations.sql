@@ -369,13 +369,14 @@ SELECT count() FROM none;
 CREATE TABLE other CLONE AS c ENGINE = MergeTree ORDER BY p;
 EXISTS other;
 CREATE OR REPLACE TABLE c CLONE AS c;
+SELECT sum(k) FROM c;
 -- expect:
 -- error 57
 -- 3
 -- 0
 -- error 36
 -- 0
--- error 48
+-- 3
 
 -- case partial_subquery: a subquery that may be cut short changes no rows
 CREATE TABLE t (k UInt64) ENGINE = MergeTree ORDER BY k;

@@ -3,9 +3,12 @@ package io.coppice.query;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
-import io.coppice.engine.Storage;
+import io.coppice.engine.FirstRows;
+import io.coppice.engine.InsertResult;
+import io.coppice.engine.InsertRoute;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.QueryTables;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.AttachTable;
 import io.coppice.language.statement.Column;
@@ -31,6 +34,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** The statements that make, rename and drop databases and tables, in the current database. */
 final class Definitions {
@@ -162,18 +166,34 @@ final class Definitions {
         .from(create.source().map(this::here));
   }
 
-  /** Makes the table of CREATE … AS SELECT; empty if it is there already and that is fine. */
-  Optional<Storage> createAs(CreateTable create, CreateTable.Source.Rows source)
-      throws IOException {
-    boolean there = engine.findStorage(here(create.name())).isPresent();
-    if (there && create.ifNotExists()) {
-      return Optional.empty();
+  /** CREATE TABLE … AS SELECT. */
+  QueryResult createAs(CreateTable create, CreateTable.Source.Rows source) throws IOException {
+    if (create.ifNotExists() && engine.findStorage(here(create.name())).isPresent()) {
+      return QueryResult.written(0);
     }
     List<Column> columns = create.columns().isEmpty() ? columns(source.body()) : create.columns();
-    return Optional.of(
-        engine.createStorage(
-            here(create).with(columns).from(Optional.empty()),
-            Settings.allowing(context.settings())));
+    CreateTable complete = here(create).with(columns).from(Optional.empty());
+    Map<String, Literal> allowing = Settings.allowing(context.settings());
+    if (source.empty()) {
+      engine.createStorage(complete, allowing);
+      return QueryResult.written(0);
+    }
+    FirstRows rows =
+        new FirstRows() {
+          @Override
+          public Set<TableName> sources() {
+            return QueryTables.of(new ViewStatements(context).stored(source.body())).all();
+          }
+
+          @Override
+          public InsertResult insert(InsertRoute table) throws IOException {
+            return new Inserts(context).insert(table, source.body());
+          }
+        };
+    return engine
+        .createStorage(complete, allowing, rows)
+        .map(QueryResult::inserted)
+        .orElseGet(() -> QueryResult.written(0));
   }
 
   /** The columns of a table for the result of a query. */
@@ -234,14 +254,16 @@ final class Definitions {
   }
 
   private void rename(Rename rename) {
+    if (!rename.database()) {
+      engine.renameTables(
+          rename.pairs().stream()
+              .map(pair -> new Rename.Pair(here(pair.from()), here(pair.to()), pair.ifExists()))
+              .toList());
+      return;
+    }
     for (Rename.Pair pair : rename.pairs()) {
-      if (rename.database()) {
-        boolean absent = !engine.databases().contains(pair.from().table());
-        if (!absent || !pair.ifExists()) {
-          engine.renameDatabase(pair.from().table(), pair.to().table());
-        }
-      } else if (!pair.ifExists() || engine.findStorage(here(pair.from())).isPresent()) {
-        engine.renameTable(here(pair.from()), here(pair.to()));
+      if (!pair.ifExists() || engine.databases().contains(pair.from().table())) {
+        engine.renameDatabase(pair.from().table(), pair.to().table());
       }
     }
   }

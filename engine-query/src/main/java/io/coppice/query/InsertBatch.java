@@ -50,7 +50,7 @@ public final class InsertBatch {
           ErrorCode.NOT_IMPLEMENTED, "VALUES with parameters can only be inserted into a table");
     }
     Storage table = session.storage(head.table().get());
-    List<ColumnDefinition> all = Inserts.columns(table, head.columns());
+    List<ColumnDefinition> all = Inserts.columns(session.engine().route(table), head.columns());
     for (List<Template.Cell> row : cells) {
       if (row.size() != all.size()) {
         throw EngineException.of(

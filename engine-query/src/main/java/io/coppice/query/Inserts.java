@@ -4,10 +4,10 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.insert.InsertOptions;
 import io.coppice.distributed.link.BlockIds;
-import io.coppice.engine.DistributedTable;
+import io.coppice.engine.Engine;
 import io.coppice.engine.InsertResult;
+import io.coppice.engine.InsertRoute;
 import io.coppice.engine.InsertSettings;
-import io.coppice.engine.Storage;
 import io.coppice.engine.StorageInsert;
 import io.coppice.engine.Table;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -15,6 +15,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.Query;
+import io.coppice.language.statement.TableName;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.table.ColumnDefinition;
@@ -60,7 +61,7 @@ final class Inserts {
       return new InsertResult(
           intoFunction(insert, insert.function().get(), data), List.of(), 0, 0, 0);
     }
-    Storage table = context.storage(insert.table().orElseThrow());
+    InsertRoute table = route(insert.table().orElseThrow());
     List<ColumnDefinition> columns = columns(table, insert.columns());
     if (insert.source() instanceof Insert.Source.Rows rows) {
       return insert(table, columns, rows.query().body());
@@ -74,8 +75,7 @@ final class Inserts {
       InputStream in = all.orElse(InputStream.nullInputStream());
       byte[] head = in.readNBytes(queued.mostBytes() + 1);
       if (head.length <= queued.mostBytes()) {
-        return queued.insert(
-            insert, table.table().orElseThrow(), columns, format(insert), head, token());
+        return queued.insert(insert, table, columns, format(insert), head, token());
       }
       all = Optional.of(new SequenceInputStream(new ByteArrayInputStream(head), in));
     }
@@ -85,9 +85,19 @@ final class Inserts {
     }
   }
 
+  private InsertRoute route(TableName name) {
+    Engine engine = context.engine();
+    return context
+        .scope()
+        .temporary()
+        .find(name)
+        .map(engine::route)
+        .orElseGet(() -> engine.route(name.in(context.database())));
+  }
+
   /** Inserts the blocks of the native protocol. */
   private InsertResult insert(
-      Insert insert, Storage table, List<ColumnDefinition> columns, InsertBlocks from)
+      Insert insert, InsertRoute table, List<ColumnDefinition> columns, InsertBlocks from)
       throws IOException {
     try (ReceivedBlocks blocks =
         new ReceivedBlocks(context, from, columns, table.definition().columns())) {
@@ -95,7 +105,7 @@ final class Inserts {
       if (queues(insert, table) && blocks.endWithin(queued.mostBytes())) {
         return queued.insert(
             insert,
-            table.table().orElseThrow(),
+            table,
             columns,
             DataFormat.NATIVE,
             blocks.takeAll(),
@@ -109,14 +119,15 @@ final class Inserts {
     }
   }
 
-  private StorageInsert begin(Storage table, List<ColumnDefinition> columns, boolean deduplicated) {
+  private StorageInsert begin(
+      InsertRoute table, List<ColumnDefinition> columns, boolean deduplicated) {
     StorageInsert into =
         begin(table).ofColumns(columns.stream().map(ColumnDefinition::name).toList());
     Optional<String> token = token();
     // 26.7 looks at insert_deduplicate for replicated tables only.
     if (!deduplicated
         || ReplicationSettings.deduplicationDisabled(context.settings())
-        || (table.table().flatMap(Table::replica).isPresent()
+        || (table.table().table().flatMap(Table::replica).isPresent()
             && InsertSetting.DEDUPLICATE.of(context.settings()) == 0)) {
       into.withoutDeduplication();
     }
@@ -124,19 +135,16 @@ final class Inserts {
     return into;
   }
 
-  private StorageInsert begin(Storage table) {
+  private StorageInsert begin(InsertRoute table) {
     InsertSettings settings = InsertSetting.insert(context.settings());
     InsertOptions options =
         new InsertOptions(
             context.settings(),
             context.client().map(Caller::user).orElse("default"),
             context.client().map(Caller::distributedDepth).orElse(0));
-    if (fromSpool()) {
-      return context.engine().distribution().receive(table.name(), settings, options);
-    }
-    return table instanceof DistributedTable distributed
-        ? distributed.insert(options, context.surroundings(), context.allocator())
-        : table.insert(settings).withOptions(options);
+    return fromSpool()
+        ? table.receive(settings, options)
+        : table.begin(settings, options, context.surroundings(), context.allocator());
   }
 
   /** Whether the blocks are files of another server's spool, each with an id of its own. */
@@ -146,8 +154,10 @@ final class Inserts {
   }
 
   /** A Distributed table needs no async inserts: its sender batches. */
-  private boolean queues(Insert insert, Storage table) {
-    return QueuedInsert.wanted(insert, context) && table.table().isPresent() && !fromSpool();
+  private boolean queues(Insert insert, InsertRoute table) {
+    return QueuedInsert.wanted(insert, context)
+        && table.table().table().isPresent()
+        && !fromSpool();
   }
 
   private Optional<String> token() {
@@ -249,11 +259,11 @@ final class Inserts {
   }
 
   /** Puts the rows of a query into all columns of a table. */
-  InsertResult insert(Storage table, Query.Body query) throws IOException {
+  InsertResult insert(InsertRoute table, Query.Body query) throws IOException {
     return insert(table, columns(table, List.of()), query);
   }
 
-  private InsertResult insert(Storage table, List<ColumnDefinition> columns, Query.Body query)
+  private InsertResult insert(InsertRoute table, List<ColumnDefinition> columns, Query.Body query)
       throws IOException {
     List<OutputColumn> named =
         columns.stream().map(column -> new OutputColumn(column.name(), column.type())).toList();
@@ -261,7 +271,7 @@ final class Inserts {
     Rows rows = planner.plan(query);
     try {
       if (rows.columns().size() != columns.size()) {
-        throw mismatch(table.name().text(), rows.columns().size(), columns.size());
+        throw mismatch(table.table().name().text(), rows.columns().size(), columns.size());
       }
       rows = planner.converted(rows, named);
       try (StorageInsert into =
@@ -302,7 +312,7 @@ final class Inserts {
     }
   }
 
-  static List<ColumnDefinition> columns(Storage table, List<Insert.InsertColumn> listed) {
+  static List<ColumnDefinition> columns(InsertRoute table, List<Insert.InsertColumn> listed) {
     List<ColumnDefinition> all =
         table.definition().columns().stream()
             .filter(column -> column.defaultKind() == DefaultKind.DEFAULT)
@@ -326,7 +336,7 @@ final class Inserts {
                       EngineException.of(
                           ErrorCode.NO_SUCH_COLUMN_IN_TABLE,
                           "table %s has no column %s",
-                          table.name().text(),
+                          table.table().name().text(),
                           name)));
     }
     Set<String> names = new HashSet<>();
@@ -335,7 +345,7 @@ final class Inserts {
         throw EngineException.of(
             ErrorCode.DUPLICATE_COLUMN,
             "INSERT INTO %s lists column %s twice",
-            table.name().text(),
+            table.table().name().text(),
             column.name());
       }
     }

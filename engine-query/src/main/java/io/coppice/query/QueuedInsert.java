@@ -2,7 +2,7 @@ package io.coppice.query;
 
 import io.coppice.engine.AsyncInserts;
 import io.coppice.engine.InsertResult;
-import io.coppice.engine.Table;
+import io.coppice.engine.InsertRoute;
 import io.coppice.language.statement.Insert;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.text.BatchReader;
@@ -15,7 +15,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
@@ -50,7 +49,7 @@ final class QueuedInsert {
    */
   InsertResult insert(
       Insert insert,
-      Table table,
+      InsertRoute table,
       List<ColumnDefinition> columns,
       DataFormat format,
       byte[] data,
@@ -64,7 +63,7 @@ final class QueuedInsert {
   /** Carries it out with rows that were read, which are taken over. */
   InsertResult insert(
       Insert insert,
-      Table table,
+      InsertRoute table,
       List<ColumnDefinition> columns,
       DataFormat format,
       List<VectorSchemaRoot> batches,
@@ -77,7 +76,7 @@ final class QueuedInsert {
       return new InsertResult(0, List.of(), 0, 0, 0);
     }
     AsyncInserts queue = context.engine().asyncInserts();
-    CompletableFuture<InsertResult> result =
+    AsyncInserts.Taken taken =
         queue.add(
             table,
             new AsyncInserts.Origin(names, insert.text(), format.text()),
@@ -86,16 +85,17 @@ final class QueuedInsert {
             token,
             InsertSetting.insert(context.settings()),
             InsertSetting.async(context.settings()));
-    if (InsertSetting.ASYNC_WAIT.of(context.settings()) == 0) {
+    if (taken.queued() && InsertSetting.ASYNC_WAIT.of(context.settings()) == 0) {
       return new InsertResult(rows, List.of(), 0, 0, 0);
     }
     return queue.await(
-        result, Duration.ofSeconds(InsertSetting.ASYNC_WAIT_SECONDS.of(context.settings())));
+        taken.result(),
+        Duration.ofSeconds(InsertSetting.ASYNC_WAIT_SECONDS.of(context.settings())));
   }
 
   /** The rows, in memory of the engine, as they outlast the statement. */
   private List<VectorSchemaRoot> read(
-      Table table, List<String> names, DataFormat format, byte[] data) throws IOException {
+      InsertRoute table, List<String> names, DataFormat format, byte[] data) throws IOException {
     List<VectorSchemaRoot> batches = new ArrayList<>();
     boolean done = false;
     try (BatchReader reader =

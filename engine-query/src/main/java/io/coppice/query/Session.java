@@ -494,10 +494,7 @@ public final class Session {
     Definitions definitions = new Definitions(context);
     if (statement instanceof CreateTable create
         && create.source().orElse(null) instanceof CreateTable.Source.Rows source) {
-      Optional<Storage> made = definitions.createAs(create, source);
-      return made.isPresent() && !source.empty()
-          ? QueryResult.inserted(new Inserts(context).insert(made.get(), source.body()))
-          : QueryResult.written(0);
+      return definitions.createAs(create, source);
     }
     definitions.run(statement);
     return QueryResult.written(0);

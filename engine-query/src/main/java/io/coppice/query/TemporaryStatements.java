@@ -108,7 +108,8 @@ final class TemporaryStatements {
     try {
       QueryResult result =
           create.source().orElse(null) instanceof CreateTable.Source.Rows rows && !rows.empty()
-              ? QueryResult.inserted(new Inserts(context).insert(made.table(), rows.body()))
+              ? QueryResult.inserted(
+                  new Inserts(context).insert(context.engine().route(made.table()), rows.body()))
               : QueryResult.written(0);
       tables.put(made);
       return result;

@@ -1,9 +1,12 @@
 package io.coppice.query;
 
+import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
+import io.coppice.engine.FirstRows;
 import io.coppice.engine.InsertResult;
+import io.coppice.engine.InsertRoute;
 import io.coppice.engine.Storage;
 import io.coppice.engine.StorageInsert;
 import io.coppice.engine.ViewTable;
@@ -19,6 +22,7 @@ import io.coppice.query.settings.Settings;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** CREATE VIEW and CREATE MATERIALIZED VIEW, and the checks of statements that say VIEW. */
 final class ViewStatements {
@@ -68,27 +72,47 @@ final class ViewStatements {
       engine.createStorage(create, allowing);
       return QueryResult.written(0);
     }
-    // The source is opened before the view exists, so no row of a concurrent insert comes twice.
-    try (Rows rows = QueryPlanner.ofSubqueries(context.inside(name)).plan(view.body())) {
-      Storage made = engine.createStorage(create, allowing);
-      try {
-        return QueryResult.inserted(populate(made, rows));
-      } catch (IOException | RuntimeException e) {
-        try {
-          engine.dropTable(name, true);
-        } catch (RuntimeException again) {
-          e.addSuppressed(again);
-        }
-        throw e;
-      }
+    try (Population rows = new Population(name, view.body())) {
+      return engine
+          .createStorage(create, allowing, rows)
+          .map(QueryResult::inserted)
+          .orElseGet(() -> QueryResult.written(0));
     }
   }
 
-  private InsertResult populate(Storage view, Rows rows) throws IOException {
-    try (StorageInsert into =
-        view.insert(InsertSetting.insert(context.settings())).withoutDeduplication()) {
-      SqlViewQueries.pass(context, rows, view.columns(), into::add);
-      return into.finish();
+  /** The rows of POPULATE. They are opened before the view is fed, so that none comes twice. */
+  private final class Population implements FirstRows, AutoCloseable {
+    private final TableName view;
+    private final Query.Body query;
+    private Optional<Rows> rows = Optional.empty();
+
+    Population(TableName view, Query.Body query) {
+      this.view = view;
+      this.query = query;
+    }
+
+    @Override
+    public Set<TableName> sources() {
+      return QueryTables.of(query).all();
+    }
+
+    @Override
+    public void open() throws IOException {
+      rows = Optional.of(QueryPlanner.ofSubqueries(context.inside(view)).plan(query));
+    }
+
+    @Override
+    public InsertResult insert(InsertRoute inner) throws IOException {
+      try (StorageInsert into =
+          inner.table().insert(InsertSetting.insert(context.settings())).withoutDeduplication()) {
+        SqlViewQueries.pass(context, rows.orElseThrow(), inner.definition().columns(), into::add);
+        return into.finish();
+      }
+    }
+
+    @Override
+    public void close() throws IOException {
+      Closing.all(rows.stream().toList());
     }
   }
 }

@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -124,8 +125,8 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
     return inserts;
   }
 
-  boolean feedsViews() {
-    return !context.tables().materializedViewsOf(name()).isEmpty();
+  InsertRoute route() {
+    return context.tables().route(this);
   }
 
   /** Makes the background pool look at this table soon. */
@@ -172,14 +173,20 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
 
   @Override
   public TableInsert insert(InsertSettings settings) {
-    TableInsert insert = inserts.begin(settings);
-    ViewFeed.attach(insert, this, settings, context);
-    return insert;
+    return route().beginParts(settings);
   }
 
   @Override
-  public FeedingInsert insertAlone(InsertSettings settings, InsertOptions options) {
-    return inserts.begin(settings);
+  public TableVersion version() {
+    TableState.Present now = table.present();
+    return new TableVersion(
+        this, now.entry().name(), now.definition(), Optional.of(now), Optional.empty());
+  }
+
+  @Override
+  public FeedingInsert insertAlone(
+      TableVersion version, InsertSettings settings, InsertOptions options) {
+    return inserts.begin(version.present().orElseThrow(), settings);
   }
 
   @Override
@@ -188,8 +195,18 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
   }
 
   @Override
+  public TableEntry entry() {
+    return table.entry();
+  }
+
+  @Override
   public void become(TableEntry entry) {
     table.become(entry);
+  }
+
+  @Override
+  public void whenUnwritten(Runnable then) {
+    table.whenUnwritten(then);
   }
 
   @Override
@@ -454,6 +471,15 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
   static boolean unlessOff(Map<String, Literal> settings, String name) {
     Literal value = settings.get(name);
     return value == null || !value.text().replace("'", "").equals("0");
+  }
+
+  /** Stores a definition and files in one step with the views that follow its commands. */
+  void storeDefinition(
+      CreateTable create,
+      Map<String, String> files,
+      List<Alter.Command> commands,
+      Consumer<TableEntry> then) {
+    table.store(create, files, context.tables().views().renames(this, commands), then);
   }
 
   /** Refuses commands about rows that could not be carried out. */

@@ -268,14 +268,32 @@ public final class Appender implements AutoCloseable {
   public void flush() {
     lock.lock();
     try {
-      long wanted = appendedRows;
-      dueNanos = time.monotonicNanos();
-      changed.signalAll();
-      await(() -> committedRows >= wanted || failure != null);
+      awaitAppended();
       requireWorking();
     } finally {
       lock.unlock();
     }
+  }
+
+  ManagedStorage table() {
+    return (ManagedStorage) table;
+  }
+
+  /** As {@link #flush}, before a statement changes a table. Only the owner learns of a failure. */
+  void flushForStatement() {
+    lock.lock();
+    try {
+      awaitAppended();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void awaitAppended() {
+    long wanted = appendedRows;
+    dueNanos = time.monotonicNanos();
+    changed.signalAll();
+    await(() -> committedRows >= wanted || failure != null);
   }
 
   /** Commits the remaining rows. Throws if any appended row was not committed. */

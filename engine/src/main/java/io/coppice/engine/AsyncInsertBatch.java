@@ -42,6 +42,7 @@ final class AsyncInsertBatch {
   }
 
   private final Key key;
+  private final InsertRoute route;
   private final long firstMillis;
   private final long dueNanos;
   private final List<Entry> entries = new ArrayList<>();
@@ -49,14 +50,19 @@ final class AsyncInsertBatch {
   private final List<Runnable> outcomes = new ArrayList<>();
   private long sizeBytes;
 
-  AsyncInsertBatch(Key key, long firstMillis, long dueNanos) {
+  AsyncInsertBatch(Key key, InsertRoute route, long firstMillis, long dueNanos) {
     this.key = key;
+    this.route = route;
     this.firstMillis = firstMillis;
     this.dueNanos = dueNanos;
   }
 
   Key key() {
     return key;
+  }
+
+  InsertRoute route() {
+    return route;
   }
 
   /** When it is to be written at the latest. */
@@ -94,7 +100,7 @@ final class AsyncInsertBatch {
       if (key.deduplicate()
           && replica.isPresent()
           && replica.get().deduplicationWindow() > 0
-          && !replica.get().feedsViews()) {
+          && !route.feedsViews()) {
         writeWithOwnIds(replica.get());
       } else if (key.deduplicate()) {
         entries.forEach(entry -> write(List.of(entry)));
@@ -114,15 +120,19 @@ final class AsyncInsertBatch {
     }
   }
 
+  @SuppressWarnings("try") // the entry only has to be there
   private void writeWithOwnIds(ReplicatedStorage replica) {
     List<Entry> left = new ArrayList<>(entries);
-    try {
+    RunningInserts running = route.context().tables().running();
+    try (RunningInserts.Entry counted = running.enter(replica)) {
       replica.inserts().waitForParts(key.settings());
       replica
           .state()
           .using(
               () -> {
-                ReplicatedInsertBatch gathering = new ReplicatedInsertBatch(key, replica);
+                ReplicatedInsertBatch gathering =
+                    new ReplicatedInsertBatch(
+                        key, replica, route.version().present().orElseThrow());
                 for (Entry entry : entries) {
                   try {
                     gathering.add(entry);
@@ -170,7 +180,7 @@ final class AsyncInsertBatch {
   }
 
   private TableInsert begin(Entry first) {
-    TableInsert into = key.table().insert(key.settings()).ofColumns(key.columns());
+    TableInsert into = route.beginParts(key.settings()).ofColumns(key.columns());
     if (!key.deduplicate()) {
       into.withoutDeduplication();
     } else {

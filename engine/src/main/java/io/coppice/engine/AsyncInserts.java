@@ -21,6 +21,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
@@ -59,6 +60,10 @@ public final class AsyncInserts {
           return size() > MOST_PACES;
         }
       };
+
+  /** The routes that statements are changing. */
+  @GuardedBy("lock")
+  private final List<Predicate<InsertRoute>> paused = new ArrayList<>();
 
   /** Watches the time; null until the first insert. */
   @GuardedBy("lock")
@@ -113,12 +118,35 @@ public final class AsyncInserts {
       Optional<String> token,
       InsertSettings settings,
       AsyncInsertSettings when) {
+    return add(table.storage().route(), origin, rows, sizeBytes, token, settings, when).result();
+  }
+
+  /**
+   * An insert that was taken. Internal.
+   *
+   * @param queued whether it may be acknowledged before it is written: any statement that changes
+   *     its tables writes it first
+   */
+  public record Taken(CompletableFuture<InsertResult> result, boolean queued) {}
+
+  /** As the other {@code add}, for rows with the columns of a MergeTree table's route. Internal. */
+  public Taken add(
+      InsertRoute route,
+      Origin origin,
+      List<VectorSchemaRoot> rows,
+      long sizeBytes,
+      Optional<String> token,
+      InsertSettings settings,
+      AsyncInsertSettings when) {
+    Table table = route.table().table().orElseThrow();
     AsyncInsertBatch.Key key =
         new AsyncInsertBatch.Key(
             table, origin.columns(), origin.query(), origin.format(), settings, when.deduplicate());
     AsyncInsertBatch.Entry entry =
         new AsyncInsertBatch.Entry(List.copyOf(rows), sizeBytes, token, new CompletableFuture<>());
-    AsyncInsertBatch full = null;
+    List<AsyncInsertBatch> due = new ArrayList<>();
+    boolean admitted = takesInserts(table, settings);
+    boolean queued;
     lock.lock();
     try {
       if (closed) {
@@ -128,20 +156,15 @@ public final class AsyncInserts {
             "rows for table %s are refused: the engine is closed",
             table.name().text());
       }
-      startWatch();
-      AsyncInsertBatch together =
-          gathering.computeIfAbsent(
-              key,
-              k ->
-                  new AsyncInsertBatch(
-                      k, time.wallMillis(), time.monotonicNanos() + wait(k, when).toNanos()));
-      together.add(entry);
-      if (together.full(when)) {
-        gathering.remove(key);
-        writing.add(together);
-        full = together;
+      queued =
+          admitted && route.usable() && paused.stream().noneMatch(changing -> changing.test(route));
+      if (queued) {
+        gather(key, route, entry, when, due);
+      } else {
+        due.add(new AsyncInsertBatch(key, route, time.wallMillis(), time.monotonicNanos()));
+        due.get(0).add(entry);
       }
-      changed.signalAll();
+      writing.addAll(due);
     } finally {
       lock.unlock();
     }
@@ -156,10 +179,63 @@ public final class AsyncInserts {
                     statistics.count(Event.FAILED_ASYNC_INSERT_QUERY, 1);
                   }
                 });
-    if (full != null) {
-      begin(full);
+    due.forEach(this::begin);
+    return new Taken(entry.result(), queued);
+  }
+
+  /** Adds an insert to its batch, and the batches that are to be written now to {@code due}. */
+  @GuardedBy("lock")
+  private void gather(
+      AsyncInsertBatch.Key key,
+      InsertRoute route,
+      AsyncInsertBatch.Entry entry,
+      AsyncInsertSettings when,
+      List<AsyncInsertBatch> due) {
+    startWatch();
+    AsyncInsertBatch earlier = gathering.get(key);
+    if (earlier != null && !earlier.route().routes().equals(route.routes())) {
+      due.add(gathering.remove(key));
     }
-    return entry.result();
+    AsyncInsertBatch together =
+        gathering.computeIfAbsent(
+            key,
+            k ->
+                new AsyncInsertBatch(
+                    k, route, time.wallMillis(), time.monotonicNanos() + wait(k, when).toNanos()));
+    together.add(entry);
+    if (together.full(when)) {
+      due.add(gathering.remove(key));
+    }
+    changed.signalAll();
+  }
+
+  /** Whether a table is open and admits inserts. Writing one tells its client why not. */
+  private static boolean takesInserts(Table table, InsertSettings settings) {
+    try {
+      table.storage().inserts().admit(settings);
+      return table.storage().state().isOpen();
+    } catch (EngineException | IllegalStateException refusedOrClosed) {
+      return false;
+    }
+  }
+
+  /** Until {@link #resume}, inserts on some routes are written at once. */
+  void pause(Predicate<InsertRoute> routes) {
+    lock.lock();
+    try {
+      paused.add(routes);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  void resume(Predicate<InsertRoute> routes) {
+    lock.lock();
+    try {
+      paused.remove(routes);
+    } finally {
+      lock.unlock();
+    }
   }
 
   /** How long the first of some inserts waits: longer from time to time while they keep coming. */
@@ -271,20 +347,27 @@ public final class AsyncInserts {
    * @param table whose inserts are meant; all if it is absent
    */
   public void flush(Optional<Table> table) {
+    flushWhere(one -> table.isEmpty() || one.key().table() == table.get());
+  }
+
+  /** As {@link #flush}, for the inserts on some routes. */
+  void flushRoutes(Predicate<InsertRoute> routes) {
+    flushWhere(one -> routes.test(one.route()));
+  }
+
+  private void flushWhere(Predicate<AsyncInsertBatch> wanted) {
     List<AsyncInsertBatch> taken = new ArrayList<>();
     List<AsyncInsertBatch> meant = new ArrayList<>();
     lock.lock();
     try {
       for (AsyncInsertBatch one : List.copyOf(gathering.values())) {
-        if (table.isEmpty() || one.key().table() == table.get()) {
+        if (wanted.test(one)) {
           taken.add(one);
           gathering.remove(one.key());
         }
       }
       writing.addAll(taken);
-      writing.stream()
-          .filter(one -> table.isEmpty() || one.key().table() == table.get())
-          .forEach(meant::add);
+      writing.stream().filter(wanted).forEach(meant::add);
     } finally {
       lock.unlock();
     }

@@ -33,7 +33,8 @@ final class BlockwiseInsert implements StorageInsert {
   /** The ids of one batch may fill this share of the window, for one partition each. */
   private static final int WINDOW_SHARE = 4;
 
-  private final ManagedStorage table;
+  private final InsertRoute route;
+  private final Storage table;
   private final InsertSettings settings;
   private final InsertOptions options;
   private final BlockIds ids;
@@ -47,12 +48,13 @@ final class BlockwiseInsert implements StorageInsert {
   private long duplicateRows;
 
   private BlockwiseInsert(
-      ManagedStorage table,
+      InsertRoute route,
       InsertSettings settings,
       InsertOptions options,
       BlockIds ids,
       BufferAllocator allocator) {
-    this.table = table;
+    this.route = route;
+    this.table = route.table();
     this.settings = settings;
     this.options = options;
     this.ids = ids;
@@ -65,29 +67,29 @@ final class BlockwiseInsert implements StorageInsert {
    * @throws EngineException TOO_MANY_ROWS_OR_BYTES if the table could not remember so many blocks
    */
   static StorageInsert begin(
-      ManagedStorage table,
+      InsertRoute route,
       InsertSettings settings,
       InsertOptions options,
       EngineResources resources) {
     BlockIds ids =
         BlockIds.parse(
             new SettingValue(BlockIds.SETTING, options.settings().get(BlockIds.SETTING)).text());
-    if (table instanceof AbstractMergeTreeStorage mergeTree) {
+    if (route.table() instanceof AbstractMergeTreeStorage mergeTree) {
       long window = mergeTree.deduplicationWindow();
       if (window == 0) {
-        return table.insert(settings).withOptions(options);
+        return route.begin(settings).withOptions(options);
       }
       if (ids.tokens().size() > Math.max(1, window / WINDOW_SHARE)) {
         throw EngineException.of(
             ErrorCode.TOO_MANY_ROWS_OR_BYTES,
             "a batch of %d blocks is too large for the deduplication window of table %s, %d",
             ids.tokens().size(),
-            table.name().text(),
+            mergeTree.name().text(),
             window);
       }
       mergeTree.inserts().admit(settings);
     }
-    return new BlockwiseInsert(table, settings, options, ids, resources.allocator());
+    return new BlockwiseInsert(route, settings, options, ids, resources.allocator());
   }
 
   @Override
@@ -119,9 +121,9 @@ final class BlockwiseInsert implements StorageInsert {
   }
 
   private void write() throws IOException {
-    if (table instanceof DistributedTable next) {
-      passOn(next);
-    } else if (!(table instanceof AbstractMergeTreeStorage mergeTree) || mergeTree.feedsViews()) {
+    if (table instanceof DistributedTable) {
+      passOn();
+    } else if (table.table().isEmpty() || route.feedsViews()) {
       insertEach();
     } else if (!blocks.isEmpty()) {
       commit(table.table().orElseThrow());
@@ -133,8 +135,7 @@ final class BlockwiseInsert implements StorageInsert {
   private void insertEach() throws IOException {
     try {
       for (AsyncInsertBatch.Entry entry : blocks) {
-        try (StorageInsert insert =
-            table.insert(settings).withOptions(options).ofColumns(columns)) {
+        try (StorageInsert insert = route.begin(settings).withOptions(options).ofColumns(columns)) {
           entry.token().ifPresent(insert::withToken);
           for (VectorSchemaRoot batch : entry.batches()) {
             insert.add(batch, false);
@@ -151,7 +152,8 @@ final class BlockwiseInsert implements StorageInsert {
 
   private void commit(Table into) {
     AsyncInsertBatch batch =
-        new AsyncInsertBatch(new AsyncInsertBatch.Key(into, columns, "", "", settings, true), 0, 0);
+        new AsyncInsertBatch(
+            new AsyncInsertBatch.Key(into, columns, "", "", settings, true), route, 0, 0);
     List<AsyncInsertBatch.Entry> taken = List.copyOf(blocks);
     blocks.clear();
     taken.forEach(batch::add);
@@ -176,7 +178,7 @@ final class BlockwiseInsert implements StorageInsert {
   }
 
   /** Each block becomes an insert with its id as the token; all are admitted before one ends. */
-  private void passOn(DistributedTable next) throws IOException {
+  private void passOn() throws IOException {
     List<StorageInsert> inserts = new ArrayList<>();
     try {
       for (AsyncInsertBatch.Entry entry : blocks) {
@@ -185,7 +187,8 @@ final class BlockwiseInsert implements StorageInsert {
                 .with(RemoteSettings.DEDUPLICATE, Literal.IntegerLiteral.of(1))
                 .with(RemoteSettings.DEDUPLICATE_MODE, new Literal.StringLiteral("enable"))
                 .with(RemoteSettings.TOKEN, new Literal.StringLiteral(entry.token().orElse("")));
-        StorageInsert insert = next.insert(own, Surroundings.system().atThisMoment(), allocator);
+        StorageInsert insert =
+            route.begin(settings, own, Surroundings.system().atThisMoment(), allocator);
         inserts.add(insert);
         for (VectorSchemaRoot batch : entry.batches()) {
           insert.add(batch, false);

@@ -113,6 +113,19 @@ final class CatalogLock {
     }
   }
 
+  /** Runs a step that only takes back what was never committed, also while the disk fails. */
+  void tidy(String what, IoAction step) {
+    lock.lock();
+    try {
+      if (!closed) {
+        Cleanup.run(what, step);
+        publish.run();
+      }
+    } finally {
+      unlock();
+    }
+  }
+
   /** Runs a step under the lock unless the catalog is closed; returns whether it ran. */
   boolean ifOpen(Runnable step) {
     lock.lock();

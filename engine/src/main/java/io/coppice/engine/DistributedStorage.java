@@ -11,6 +11,7 @@ import io.coppice.distributed.send.QueueStatus;
 import io.coppice.distributed.send.SendErrors;
 import io.coppice.distributed.send.Spool;
 import io.coppice.distributed.spool.SpoolDirectory;
+import io.coppice.engine.alter.ViewRules;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
@@ -144,47 +145,69 @@ final class DistributedStorage implements ManagedStorage, DistributedTable {
   @Override
   public StorageInsert insert(
       InsertOptions options, Surroundings surroundings, BufferAllocator allocator) {
-    if (context.tables().materializedViewsOf(name()).isEmpty()) {
-      return spooled(options, surroundings, allocator);
+    return insert(context.tables().route(this), options, surroundings, allocator);
+  }
+
+  StorageInsert insert(
+      InsertRoute route,
+      InsertOptions options,
+      Surroundings surroundings,
+      BufferAllocator allocator) {
+    TableDefinition columns = route.definition();
+    if (!route.feedsViews()) {
+      return spooled(columns, options, surroundings, allocator);
     }
     InsertSettings settings = ShardSettings.of(options.settings());
     FeedingInsert insert =
         new ForwardingInsert(
-            spooled(options, surroundings, allocator),
-            definition(),
+            spooled(columns, options, surroundings, allocator),
+            columns,
             settings,
             surroundings,
             allocator);
-    ViewFeed.attach(insert, this, settings, context);
+    ViewFeed.attach(insert, route, settings);
     options.token().ifPresent(insert::withToken);
     return (options.deduplicates() ? insert : insert.withoutDeduplication()).withOptions(options);
   }
 
   @Override
-  public FeedingInsert insertAlone(InsertSettings settings, InsertOptions options) {
+  public FeedingInsert insertAlone(
+      TableVersion version, InsertSettings settings, InsertOptions options) {
     Map<String, Literal> all = new HashMap<>(ShardSettings.named(settings));
     all.putAll(options.settings());
     Surroundings surroundings = Surroundings.system().atThisMoment();
     BufferAllocator allocator = context.resources().allocator();
     return new ForwardingInsert(
-        spooled(new InsertOptions(all, options.user(), options.depth()), surroundings, allocator),
-        definition(),
+        spooled(
+            version.definition(),
+            new InsertOptions(all, options.user(), options.depth()),
+            surroundings,
+            allocator),
+        version.definition(),
         settings,
         surroundings,
         allocator);
   }
 
+  @Override
+  public boolean sharesInserts() {
+    return true;
+  }
+
   private StorageInsert spooled(
-      InsertOptions options, Surroundings surroundings, BufferAllocator allocator) {
+      TableDefinition columns,
+      InsertOptions options,
+      Surroundings surroundings,
+      BufferAllocator allocator) {
     requireWritable("insert into");
     if (!ShardSettings.of(options.settings()).withoutViews()) {
-      InsertPipeline.refuseViews(name(), context.tables());
+      InsertPipeline.refuseViews(name(), uuid(), context.tables());
     }
     DistributedDefinition now = definition;
     InsertTarget target =
         new InsertTarget(
             name(),
-            now.columns(),
+            columns,
             cluster(),
             now.remote(),
             now.shardingKey(),
@@ -216,6 +239,26 @@ final class DistributedStorage implements ManagedStorage, DistributedTable {
     }
   }
 
+  /** Sends the waiting files, if there are any. */
+  void sendWaiting() {
+    if (spool.pending().files() > 0) {
+      flush(Map.of());
+    }
+  }
+
+  /**
+   * Refuses a statement after which the waiting files could not be delivered, unless they are now.
+   */
+  void requireSent(String statement) {
+    try {
+      sendWaiting();
+    } catch (EngineException e) {
+      throw e.within(
+          "can't %s %s while its spool has files; deliver them, or delete them with TRUNCATE"
+              .formatted(statement, name().text()));
+    }
+  }
+
   @Override
   public void stopSends(boolean stop) {
     if (!config.readOnly()) {
@@ -236,6 +279,10 @@ final class DistributedStorage implements ManagedStorage, DistributedTable {
       }
     }
     context.tables().views().checkAlter(this, alter.commands());
+    if (alter.commands().stream().anyMatch(command -> ViewRules.removed(command).isPresent())) {
+      requireSent("drop or rename a column of");
+    }
+    ViewDefinitions.Renames renames = context.tables().views().renames(this, alter.commands());
     context
         .catalog()
         .change(
@@ -243,7 +290,7 @@ final class DistributedStorage implements ManagedStorage, DistributedTable {
             () -> {
               requireWritable("alter");
               CreateTable altered = definition.altered(alter, durable()).create();
-              become(context.catalog().get().alterTable(entry, altered, Map.of()));
+              become(context.tables().store(entry, altered, Map.of(), renames));
             });
   }
 
@@ -267,6 +314,11 @@ final class DistributedStorage implements ManagedStorage, DistributedTable {
   }
 
   // Life cycle
+
+  @Override
+  public TableEntry entry() {
+    return entry;
+  }
 
   @Override
   public void become(TableEntry other) {

@@ -135,7 +135,7 @@ public final class Distribution {
    * setting {@code coppice_block_ids} gives them. The caller closes it. Internal.
    */
   public StorageInsert receive(TableName table, InsertSettings settings, InsertOptions options) {
-    return BlockwiseInsert.begin(tables.get().storage(table), settings, options, resources);
+    return tables.get().route(table).receive(settings, options);
   }
 
   SpoolServices services() {

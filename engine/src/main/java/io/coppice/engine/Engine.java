@@ -7,7 +7,6 @@ import io.coppice.base.duty.Scheduler;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
-import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.DatabaseEntry;
 import io.coppice.engine.catalog.Layout;
 import io.coppice.engine.catalog.Unserved;
@@ -19,6 +18,7 @@ import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.DeleteRows;
 import io.coppice.language.statement.OptimizeTable;
+import io.coppice.language.statement.Rename;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.UpdateRows;
 import io.coppice.merge.select.MergePool;
@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.apache.arrow.memory.BufferAllocator;
 
 /**
@@ -55,6 +56,7 @@ public final class Engine implements AutoCloseable {
   private final EngineConfig config;
   private final EngineResources resources;
   private final TableRegistry registry;
+  private final WaitingRows waiting;
   private final DdlQueue ddl;
   private final Backups backups;
   private final ScratchDirectories scratches;
@@ -96,6 +98,7 @@ public final class Engine implements AutoCloseable {
     try (DiskSpace.Loan room = resources.space().lendIfFull()) {
       scratches = new ScratchDirectories(resources.disk(), config.readOnly());
       registry = new TableRegistry(this, resources);
+      waiting = new WaitingRows(resources, registry);
       backups = new Backups(new EngineBackupHost(this, resources, registry));
       opened = true;
     } finally {
@@ -346,6 +349,20 @@ public final class Engine implements AutoCloseable {
     return registry.find(name).map(Storage.class::cast);
   }
 
+  /**
+   * Where the rows of an insert that begins now go. Internal.
+   *
+   * @throws EngineException as {@link #storage} does
+   */
+  public InsertRoute route(TableName name) {
+    return registry.route(name);
+  }
+
+  /** As {@link #route(TableName)}, also for a temporary table. Internal. */
+  public InsertRoute route(Storage table) {
+    return registry.route((ManagedStorage) table);
+  }
+
   /** Opens an appender for a table of any engine, as {@link Table#appender} does for its own. */
   public Appender appender(TableName name, AppenderSettings settings) {
     refuseIfReadOnly("append to " + inDefault(name).text());
@@ -373,21 +390,22 @@ public final class Engine implements AutoCloseable {
    */
   public void detachDatabase(String name, boolean ifExists) {
     refuseIfReadOnly("detach database " + name);
-    registry.detachDatabase(name, ifExists);
+    waiting.change(TableRegistry.in(name), () -> registry.detachDatabase(name, ifExists));
   }
 
   /** Drops a database with all its tables; fine if it is absent and {@code ifExists} says so. */
   public void dropDatabase(String name, boolean ifExists) {
     refuseIfReadOnly("drop database " + name);
     try (DiskSpace.Loan room = resources.space().lendIfFull()) {
-      registry.dropDatabase(name, ifExists);
+      waiting.drop(TableRegistry.in(name), () -> registry.dropDatabase(name, ifExists));
     }
   }
 
   /** Gives a database another name. */
   public void renameDatabase(String from, String to) {
     refuseIfReadOnly("rename database " + from);
-    registry.renameDatabase(from, to);
+    rename(
+        TableRegistry.in(from).or(TableRegistry.in(to)), () -> registry.renameDatabase(from, to));
   }
 
   // Tables
@@ -443,12 +461,19 @@ public final class Engine implements AutoCloseable {
 
   private ManagedStorage created(CreateTable create, Map<String, Literal> allowing) {
     refuseIfReadOnly("create table " + inDefault(create.name()).text());
-    if (create.view().isPresent()) {
-      return registry.create(registry.views().complete(create), allowing);
-    }
-    return create.source().orElse(null) instanceof CreateTable.Source.Like like && like.withRows()
-        ? TableClone.create(this, registry, create, like.table(), allowing)
-        : registry.create(create, allowing);
+    return new TableCreation(registry, waiting).create(create, allowing);
+  }
+
+  /**
+   * Makes a table or a materialized view, and gives it its name when it has its first rows.
+   * Internal.
+   *
+   * @return empty if the name is taken and IF NOT EXISTS allows that
+   */
+  public Optional<InsertResult> createStorage(
+      CreateTable create, Map<String, Literal> allowing, FirstRows rows) throws IOException {
+    refuseIfReadOnly("create table " + inDefault(create.name()).text());
+    return new TableCreation(registry, waiting).create(create, allowing, rows);
   }
 
   /** Makes a table of a session, which the caller closes. Internal. */
@@ -474,7 +499,10 @@ public final class Engine implements AutoCloseable {
   public void dropTable(TableName name, boolean ifExists, boolean ifEmpty) {
     refuseIfReadOnly("drop table " + inDefault(name).text());
     try (DiskSpace.Loan room = resources.space().lendIfFull()) {
-      registry.dropTable(name, ifExists, ifEmpty);
+      if (ifEmpty) {
+        waiting.flush(inDefault(name)::equals);
+      }
+      waiting.drop(inDefault(name)::equals, () -> registry.dropTable(name, ifExists, ifEmpty));
     }
   }
 
@@ -488,7 +516,8 @@ public final class Engine implements AutoCloseable {
    */
   public void detachTable(TableName name, boolean ifExists, boolean permanently) {
     refuseIfReadOnly("detach table " + inDefault(name).text());
-    registry.detachTable(name, ifExists, permanently);
+    waiting.change(
+        inDefault(name)::equals, () -> registry.detachTable(name, ifExists, permanently));
   }
 
   /** Brings a detached table of any engine back. */
@@ -505,19 +534,41 @@ public final class Engine implements AutoCloseable {
 
   /** Gives a table another name, in this database or another. */
   public void renameTable(TableName from, TableName to) {
-    move(List.of(new Catalog.Move(inDefault(from), inDefault(to))));
+    renameTables(List.of(new Rename.Pair(from, to, false)));
+  }
+
+  /** Renames tables in the given order, all at once or none. */
+  public void renameTables(List<Rename.Pair> pairs) {
+    refuseIfReadOnly("rename tables");
+    List<Rename.Pair> full =
+        pairs.stream()
+            .map(
+                pair ->
+                    new Rename.Pair(inDefault(pair.from()), inDefault(pair.to()), pair.ifExists()))
+            .toList();
+    if (!full.isEmpty()) {
+      rename(
+          name ->
+              full.stream().anyMatch(pair -> pair.from().equals(name) || pair.to().equals(name)),
+          () -> registry.rename(full));
+    }
   }
 
   /** Gives each of two tables the other's name, at once. */
   public void exchangeTables(TableName first, TableName second) {
     TableName a = inDefault(first);
     TableName b = inDefault(second);
-    move(List.of(new Catalog.Move(a, b), new Catalog.Move(b, a)));
+    refuseIfReadOnly("rename tables");
+    rename(List.of(a, b)::contains, () -> registry.exchange(a, b));
   }
 
-  private void move(List<Catalog.Move> moves) {
-    refuseIfReadOnly("rename tables");
-    registry.move(moves);
+  private void rename(Predicate<TableName> names, Runnable statement) {
+    waiting.change(
+        names,
+        () -> {
+          waiting.sendTo(names);
+          statement.run();
+        });
   }
 
   // Statements on a table
@@ -600,7 +651,7 @@ public final class Engine implements AutoCloseable {
    *     then. NOT_IMPLEMENTED for commands that are not supported
    */
   public void alterTable(Alter alter) {
-    write("alter table", alter.table(), table -> table.alter(alter));
+    write("alter table", alter.table(), table -> waiting.alter(table, alter));
   }
 
   /** Changes a table as the text of an ALTER TABLE says. */
@@ -643,6 +694,7 @@ public final class Engine implements AutoCloseable {
     refuseIfReadOnly(what);
     Cancellation.current().check();
     ManagedStorage table = registry.storage(name);
+    waiting.flush(table.name()::equals);
     // What a replica has written to the log cannot be taken back.
     boolean replicated = Replication.of(TableRegistry.holder(table).create());
     try (Cancellation.Binding finishing = replicated ? Cancellation.finishing() : () -> {}) {

@@ -14,6 +14,7 @@ import java.util.Optional;
  */
 abstract class FeedingInsert implements StorageInsert {
   private Optional<ViewFeed> views = Optional.empty();
+  private Optional<RunningInserts.Entry> counted = Optional.empty();
   private boolean prepared;
 
   /** What becomes of a block that is inserted again. */
@@ -75,6 +76,11 @@ abstract class FeedingInsert implements StorageInsert {
     observe(feed);
   }
 
+  /** Takes over what counts this insert as running. */
+  final void counted(RunningInserts.Entry entry) {
+    counted = Optional.of(entry);
+  }
+
   final Optional<ViewFeed> views() {
     return views;
   }
@@ -101,6 +107,8 @@ abstract class FeedingInsert implements StorageInsert {
     try {
       closeOwn(); // first, because a block may still be on its way to the views
     } finally {
+      counted.ifPresent(RunningInserts.Entry::close);
+      counted = Optional.empty();
       if (views.isPresent()) {
         views.get().close();
       }

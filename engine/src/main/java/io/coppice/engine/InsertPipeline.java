@@ -11,6 +11,7 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.PartBuilder;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
@@ -52,14 +53,15 @@ final class InsertPipeline {
     this.time = table.resources().config().time();
   }
 
-  TableInsert begin(InsertSettings settings) {
+  /** Begins an insert of rows with the columns of a definition, which later ALTERs change. */
+  TableInsert begin(TableState.Present present, InsertSettings settings) {
     admit(settings);
     waitForParts(settings);
     table.begin();
     underWay.incrementAndGet();
     boolean begun = false;
     try {
-      TableState.Present present = table.present();
+
       TableInsert insert =
           open(
               present,
@@ -116,14 +118,15 @@ final class InsertPipeline {
     table.resources().space().admit(table);
     TableProtection.requireFreeSpace(table, table.create().settings());
     if (!settings.withoutViews()) {
-      refuseViews(table.name(), tables);
+      refuseViews(table.name(), table.uuid(), tables);
     }
   }
 
   /** Throws if materialized views that cannot run here are to get the rows of a table. */
-  static void refuseViews(TableName table, TableRegistry tables) {
+  static void refuseViews(TableName table, UUID uuid, TableRegistry tables) {
     List<String> views = tables.viewsFedBy(table);
-    if (!views.isEmpty()) {
+    if (!views.isEmpty()
+        && tables.findAnywhere(table).filter(named -> named.uuid().equals(uuid)).isPresent()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
           "insert into %s: its rows must also go into %s, a materialized view, which cannot run here; %s, or leave the view without them by materialized_views_ignore_errors = 1",

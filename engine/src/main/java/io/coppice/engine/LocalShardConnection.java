@@ -1,5 +1,6 @@
 package io.coppice.engine;
 
+import io.coppice.backup.run.Request;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
@@ -9,6 +10,7 @@ import io.coppice.distributed.link.ShardConnection;
 import io.coppice.distributed.send.SendErrors;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.statement.Column;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.Insert;
 import io.coppice.parts.expression.Surroundings;
@@ -47,7 +49,7 @@ final class LocalShardConnection implements ShardConnection {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA, "expected an INSERT into a table, found %s", request.query());
     }
-    ManagedStorage table = tables.storage(statement.table().get().in(database));
+    InsertRoute table = tables.route(statement.table().get().in(database));
     List<ColumnDefinition> columns = columns(table, statement);
     Map<String, Literal> settings = new HashMap<>();
     request.settings().forEach((name, text) -> settings.put(name, new Literal.StringLiteral(text)));
@@ -58,21 +60,20 @@ final class LocalShardConnection implements ShardConnection {
   }
 
   /** A sender leaves the ids out only if the rows are not to be deduplicated. */
-  private StorageInsert begin(ManagedStorage table, InsertOptions options) {
+  private StorageInsert begin(InsertRoute table, InsertOptions options) {
     InsertSettings settings = ShardSettings.of(options.settings());
     if (options.settings().containsKey(BlockIds.SETTING)) {
-      return distribution.receive(table.name(), settings, options);
+      return table.receive(settings, options);
     }
     BufferAllocator allocator = distribution.services().allocator();
-    return (table instanceof DistributedTable next
-            ? next.insert(options, Surroundings.system().atThisMoment(), allocator)
-            : table.insert(settings).withOptions(options))
+    return table
+        .begin(settings, options, Surroundings.system().atThisMoment(), allocator)
         .withoutDeduplication();
   }
 
-  private static List<ColumnDefinition> columns(Storage table, Insert statement) {
+  private static List<ColumnDefinition> columns(InsertRoute table, Insert statement) {
     if (statement.columns().isEmpty()) {
-      return table.columns().stream()
+      return table.definition().columns().stream()
           .filter(column -> column.defaultKind() == DefaultKind.DEFAULT)
           .toList();
     }
@@ -80,7 +81,7 @@ final class LocalShardConnection implements ShardConnection {
     for (Insert.InsertColumn listed : statement.columns()) {
       String name = listed instanceof Insert.InsertColumn.Named named ? named.name() : "*";
       columns.add(
-          table.columns().stream()
+          table.definition().columns().stream()
               .filter(column -> column.name().equals(name))
               .findFirst()
               .orElseThrow(
@@ -88,7 +89,7 @@ final class LocalShardConnection implements ShardConnection {
                       EngineException.of(
                           ErrorCode.NO_SUCH_COLUMN_IN_TABLE,
                           "table %s has no column %s",
-                          table.name().text(),
+                          table.table().name().text(),
                           name)));
     }
     return columns;

@@ -13,6 +13,7 @@ import io.coppice.language.statement.UpdateRows;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /**
  * What the engine calls on a table of any kind: statements, and the steps of its life cycle. A new
@@ -24,9 +25,25 @@ interface ManagedStorage extends Storage, WorkSource {
 
   // Statements. The engine has checked that it may write. No lock is held.
 
-  /** Begins an insert that feeds no view yet; {@link ViewFeed} adds them. */
-  default FeedingInsert insertAlone(InsertSettings settings, InsertOptions options) {
+  /** The name and the definition of now. */
+  default TableVersion version() {
+    return new TableVersion(this);
+  }
+
+  /** Begins an insert of a version's columns that feeds no view yet; {@link ViewFeed} adds them. */
+  default FeedingInsert insertAlone(
+      TableVersion version, InsertSettings settings, InsertOptions options) {
     throw unsupported("INSERT");
+  }
+
+  /** Makes the name of a part differ from that of any part with other rows, of any table. */
+  default UnaryOperator<String> partOrigins() throws IOException {
+    return UnaryOperator.identity();
+  }
+
+  /** Whether an insert may be repeated on another server, and count as the same. */
+  default boolean sharesInserts() {
+    return false;
   }
 
   void alter(Alter alter) throws IOException;
@@ -66,6 +83,9 @@ interface ManagedStorage extends Storage, WorkSource {
 
   // Life cycle
 
+  /** The entry that the table was opened with, or has taken last. */
+  TableEntry entry();
+
   /** Takes the entry that the catalog now has, for example after a rename. Under the lock. */
   void become(TableEntry entry);
 
@@ -100,4 +120,9 @@ interface ManagedStorage extends Storage, WorkSource {
 
   /** Ends background work after {@link #retire}; the files stay. No lock is held. */
   default void shutdown() {}
+
+  /** Runs a step when no insert, merge or statement changes the files of a retired table. */
+  default void whenUnwritten(Runnable then) {
+    then.run();
+  }
 }

@@ -74,9 +74,10 @@ final class MemoryStorage extends PartlessStorage implements MemoryTable {
   }
 
   @Override
-  public FeedingInsert insertAlone(InsertSettings settings, InsertOptions options) {
+  public FeedingInsert insertAlone(
+      TableVersion version, InsertSettings settings, InsertOptions options) {
     requireWritable();
-    return new MemoryInsert(definition(), settings);
+    return new MemoryInsert(version.definition(), settings);
   }
 
   private synchronized void append(
@@ -103,11 +104,11 @@ final class MemoryStorage extends PartlessStorage implements MemoryTable {
   }
 
   @Override
-  synchronized void adopt(CreateTable altered) throws IOException {
+  synchronized void adopt(CreateTable altered, ViewDefinitions.Renames renames) throws IOException {
     if (!batches.isEmpty() && !layout(columnsOf(altered)).equals(layout(definition()))) {
       throw unsupported("changing its columns while it has rows");
     }
-    super.adopt(altered);
+    super.adopt(altered, renames);
   }
 
   @Override

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
@@ -45,6 +46,25 @@ final class MergeStorage extends PartlessStorage implements MergeTable {
       arguments.set(0, new Literal.StringLiteral(name.name()));
     }
     return new Definition(written.name(), arguments);
+  }
+
+  /** The definition in a renamed database, if it is that of a Merge table over that database. */
+  static Optional<CreateTable> inRenamed(CreateTable create, String from, String to) {
+    return create
+        .engine()
+        .filter(engine -> engine.name().equals("Merge") && engine.arguments().size() == 2)
+        .filter(engine -> engine.arguments().get(0).equals(new Literal.StringLiteral(from)))
+        .map(
+            engine ->
+                create.with(
+                    new Definition(
+                        engine.name(),
+                        List.of(new Literal.StringLiteral(to), engine.arguments().get(1)))));
+  }
+
+  /** Matches the names of its members. */
+  Predicate<TableName> pattern() {
+    return pattern(entry().create(), name());
   }
 
   private static Predicate<TableName> pattern(CreateTable create, TableName self) {
@@ -92,7 +112,7 @@ final class MergeStorage extends PartlessStorage implements MergeTable {
 
   @Override
   public List<Storage> members() {
-    Predicate<TableName> matches = pattern(entry().create(), name());
+    Predicate<TableName> matches = pattern();
     for (Unserved other : context.tables().unserved()) {
       // Its rows would be missing from the result.
       TableName table = Parser.tableName(other.name().contains(".") ? other.name() : "_");

@@ -24,12 +24,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /** A MergeTree table that commits every change to its own directory. Thread-safe. */
 final class MergeTreeStorage extends AbstractMergeTreeStorage {
   private static final int PARTS_PER_UNSEEN_INSERT = 32;
 
   private final LocalInserts localInserts;
+  private final BlockOrigins origins;
   private final InsertGroups groups = new InsertGroups(this::beginGroup);
   private final AtomicInteger unseenInserts = new AtomicInteger();
 
@@ -38,6 +40,7 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
     this.localInserts =
         new LocalInserts(table, context.tables().jointCommits(), this::lookAfterInsert);
     table.beforeMerges(localInserts::saveForgotten);
+    this.origins = new BlockOrigins(table);
     table.onRetire(localInserts::close);
     if (!table.readOnly()) {
       // The power failed between the record and its part, or the part was dropped.
@@ -62,6 +65,11 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
   @Override
   public long deduplicationWindow() {
     return localInserts.deduplicationWindow();
+  }
+
+  @Override
+  public UnaryOperator<String> partOrigins() throws IOException {
+    return origins.naming();
   }
 
   @Override
@@ -291,7 +299,11 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
         commands.stream().map(ofOne -> Mutation.of(table.nextBlock(), now, ofOne)).toList();
     Map<String, String> files = new LinkedHashMap<>(others);
     stored.forEach(mutation -> files.put(mutation.file(), mutation.content()));
-    table.store(after, files, altered -> table.become(altered, stored));
+    storeDefinition(
+        after,
+        files,
+        commands.stream().flatMap(List::stream).toList(),
+        altered -> table.become(altered, stored));
     return stored;
   }
 

@@ -13,9 +13,10 @@ final class NullStorage extends PartlessStorage {
   }
 
   @Override
-  public FeedingInsert insertAlone(InsertSettings settings, InsertOptions options) {
+  public FeedingInsert insertAlone(
+      TableVersion version, InsertSettings settings, InsertOptions options) {
     requireWritable();
-    return new GatheredInsert(definition(), settings, context.resources().allocator()) {
+    return new GatheredInsert(version.definition(), settings, context.resources().allocator()) {
       @Override
       void take(VectorSchemaRoot block) {}
 
@@ -24,6 +25,11 @@ final class NullStorage extends PartlessStorage {
         return result();
       }
     };
+  }
+
+  @Override
+  public boolean sharesInserts() {
+    return true;
   }
 
   @Override

@@ -25,14 +25,14 @@ record OpenTableSource(TableState table) implements ScanSource {
 
   @Override
   public ScanPlan plan(Planner planner) throws IOException {
-    table.begin();
+    table.beginReading();
     List<AutoCloseable> lease = new ArrayList<>();
     AutoCloseable release =
         () -> {
           try {
             Closing.all(lease);
           } finally {
-            table.end();
+            table.endReading();
           }
         };
     boolean planned = false;

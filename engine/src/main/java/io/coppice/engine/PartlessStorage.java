@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.function.UnaryOperator;
 
 /** A table or view that has nothing on the disk but its definition. Thread-safe. */
 abstract class PartlessStorage implements ManagedStorage {
@@ -42,7 +41,8 @@ abstract class PartlessStorage implements ManagedStorage {
     return DistributedDefinition.asMergeTree(DistributedFactory.withoutMergeTreeClauses(create));
   }
 
-  TableEntry entry() {
+  @Override
+  public TableEntry entry() {
     return entry;
   }
 
@@ -78,7 +78,7 @@ abstract class PartlessStorage implements ManagedStorage {
 
   @Override
   public StorageInsert insert(InsertSettings settings) {
-    return ViewFeed.begin(this, settings, context);
+    return context.tables().route(this).begin(settings);
   }
 
   /** Throws if the table was dropped or detached. */
@@ -110,30 +110,29 @@ abstract class PartlessStorage implements ManagedStorage {
       }
     }
     context.tables().views().checkAlter(this, alter.commands());
-    store(
-        stored ->
-            Alteration.of(asMergeTree(stored), alter.commands(), Profile.MODERN, alter.settings())
-                .create()
-                .with(stored.engine().orElseThrow())
-                .with(stored.settings()));
-  }
+    ViewDefinitions.Renames renames = context.tables().views().renames(this, alter.commands());
 
-  /** Changes the definition, under the catalog lock. */
-  void store(UnaryOperator<CreateTable> change) {
     context
         .catalog()
         .change(
             "alter table " + name().text(),
             () -> {
               requireOpen();
-              adopt(change.apply(entry.create()));
+              CreateTable stored = entry.create();
+              adopt(
+                  Alteration.of(
+                          asMergeTree(stored), alter.commands(), Profile.MODERN, alter.settings())
+                      .create()
+                      .with(stored.engine().orElseThrow())
+                      .with(stored.settings()),
+                  renames);
             });
   }
 
   /** Stores a definition. Under the catalog lock. */
-  void adopt(CreateTable altered) throws IOException {
+  void adopt(CreateTable altered, ViewDefinitions.Renames renames) throws IOException {
     columnsOf(altered); // what could not be opened is not stored
-    become(context.catalog().get().alterTable(entry, altered, Map.of()));
+    become(context.tables().store(entry, altered, Map.of(), renames));
   }
 
   @Override

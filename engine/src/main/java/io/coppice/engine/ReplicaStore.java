@@ -123,7 +123,11 @@ final class ReplicaStore implements LocalTable {
       }
     }
     settings = parsed(after);
-    table.store(after, files, altered -> table.become(altered, history));
+    storage.storeDefinition(
+        after,
+        files,
+        history.since(history().version()),
+        altered -> table.become(altered, history));
   }
 
   /** Changes what is this replica's own: settings and the comment. */

@@ -13,7 +13,7 @@ import java.time.Duration;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** What BACKUP and RESTORE ask of a replica, across short losses of its session. Stateless. */
+/** What statements ask of a replica, across short losses of its session. Stateless. */
 final class ReplicaWaits {
   /** How long a RESTORE waits for a replica to fetch parts. It can be cancelled. */
   static final Duration FETCH_LIMIT = Duration.ofHours(24);
@@ -49,7 +49,11 @@ final class ReplicaWaits {
 
   /** Runs a step with the replica's session. The step must be idempotent. */
   static <T> T ask(ReplicatedTable replica, Function<Coordinator, T> step) {
-    return repeating(
-        replica, () -> replica.tenures().during(tenure -> step.apply(tenure.session())));
+    return during(replica, tenure -> step.apply(tenure.session()));
+  }
+
+  /** Runs a step in the replica's tenure. The step must be idempotent. */
+  static <T> T during(ReplicatedTable replica, Tenures.Work<T> step) {
+    return repeating(replica, () -> replica.tenures().during(step));
   }
 }

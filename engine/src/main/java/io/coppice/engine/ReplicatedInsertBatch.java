@@ -62,11 +62,12 @@ final class ReplicatedInsertBatch {
     }
   }
 
-  ReplicatedInsertBatch(AsyncInsertBatch.Key key, ReplicatedStorage replica) {
+  ReplicatedInsertBatch(
+      AsyncInsertBatch.Key key, ReplicatedStorage replica, TableState.Present begun) {
     this.key = key;
     this.table = replica.state();
     this.replica = replica;
-    this.shape = table.present().shape();
+    this.shape = begun.shape();
   }
 
   private PartBuilder builder(String temporary) {

@@ -14,6 +14,7 @@ import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.WrittenPart;
+import io.coppice.replicated.health.Membership;
 import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.insert.InsertCommit;
 import io.coppice.replicated.insert.LoadIds;
@@ -28,6 +29,7 @@ import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.ReplicaSettings;
 import io.coppice.replicated.replica.SchemaHistory;
+import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.table.MutationStatus;
 import io.coppice.replicated.table.ReplicatedTable;
 import io.coppice.replicated.znode.PartHeader;
@@ -41,6 +43,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /**
  * Statements on a replicated table: checked and prepared here as for any table, and committed
@@ -52,6 +55,10 @@ final class ReplicatedStorage extends AbstractMergeTreeStorage implements Replic
   private final Replica replica;
   private final ReplicatedTable protocol;
   private final ReplicatedPartitions partitions;
+  private volatile Optional<Origin> origin = Optional.empty();
+
+  /** What is added to the names of parts, as it was read in a tenure. */
+  private record Origin(Tenure tenure, String suffix) {}
 
   ReplicatedStorage(TableState table, StorageContext context, Replication replication) {
     super(table, context);
@@ -173,6 +180,30 @@ final class ReplicatedStorage extends AbstractMergeTreeStorage implements Replic
   @Override
   public long deduplicationWindow() {
     return store.settings().number(ReplicaSettings.DEDUP_WINDOW);
+  }
+
+  @Override
+  public UnaryOperator<String> partOrigins() {
+    Origin known =
+        ReplicaWaits.during(
+            protocol,
+            tenure ->
+                origin
+                    .filter(last -> last.tenure().equals(tenure))
+                    .orElseGet(
+                        () ->
+                            new Origin(
+                                tenure,
+                                Membership.origin(tenure.session(), tenure.paths())
+                                    .map(text -> "@" + text)
+                                    .orElse(""))));
+    origin = Optional.of(known);
+    return part -> part + known.suffix();
+  }
+
+  @Override
+  public boolean sharesInserts() {
+    return !ReplicaWaits.during(protocol, Tenure::others).isEmpty();
   }
 
   @Override

@@ -258,6 +258,29 @@ public final class Replication {
     Membership.leave(place.ensemble().session(), place.paths(), replicaName(table));
   }
 
+  /** As {@link #leave}, for a replica that a crash may have left active. */
+  void abandon(TableEntry table) {
+    Place place = place(table);
+    Membership.abandon(
+        place.ensemble().session(),
+        place.paths(),
+        replicaName(table),
+        table.uuid(),
+        services.host());
+  }
+
+  /** Whether a table of any engine has the znodes of a replica. */
+  boolean sameReplica(TableEntry table, TableEntry replica) {
+    try {
+      return of(table.create())
+          && table.create().view().isEmpty()
+          && place(table).id().equals(place(replica).id())
+          && replicaName(table).equals(replicaName(replica));
+    } catch (EngineException noPlace) {
+      return false;
+    }
+  }
+
   /**
    * SYSTEM DROP REPLICA FROM ZKPATH; false if there is no such replica.
    *

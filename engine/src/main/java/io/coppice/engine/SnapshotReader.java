@@ -59,12 +59,12 @@ final class SnapshotReader {
   }
 
   private Scan.Source.Held hold(long version, Predicate<PartName> visible) {
-    table.begin();
+    table.beginReading();
     Seen seen;
     try {
       seen = table.locked(() -> seen(version));
     } catch (RuntimeException e) {
-      table.end();
+      table.endReading();
       throw e;
     }
     PartSnapshot snapshot = seen.snapshot();
@@ -99,15 +99,15 @@ final class SnapshotReader {
 
   private void release(PartSnapshot snapshot) {
     snapshot.close();
-    table.end();
+    table.endReading();
   }
 
   private PartSnapshot snapshot(Supplier<PartSnapshot> taking) {
-    table.begin();
+    table.beginReading();
     try {
       return taking.get();
     } finally {
-      table.end();
+      table.endReading();
     }
   }
 
@@ -128,13 +128,13 @@ final class SnapshotReader {
   }
 
   List<Part> activeParts() {
-    table.begin();
+    table.beginReading();
     try {
       List<Part> active = parts.active();
       List<Part> patches = active.stream().filter(part -> part.name().patch()).toList();
       return active.stream().map(part -> asRead(part, patches)).toList();
     } finally {
-      table.end();
+      table.endReading();
     }
   }
 
@@ -150,11 +150,11 @@ final class SnapshotReader {
   }
 
   List<Part> allParts() {
-    table.begin();
+    table.beginReading();
     try {
       return parts.parts();
     } finally {
-      table.end();
+      table.endReading();
     }
   }
 

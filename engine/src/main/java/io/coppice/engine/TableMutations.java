@@ -349,6 +349,13 @@ final class TableMutations {
         throw EngineException.of(ErrorCode.UNFINISHED, "%s was killed", mutation.file());
       }
       Cancellation.current().checkWaiting();
+      if (!table.isOpen()) {
+        throw EngineException.of(
+            ErrorCode.UNFINISHED,
+            "table %s was dropped or detached before %s had finished",
+            table.name().text(),
+            mutation.file());
+      }
       if (merges.stopped()) {
         throw EngineException.of(
             ErrorCode.ABORTED,

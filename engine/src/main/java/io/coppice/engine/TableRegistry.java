@@ -1,8 +1,10 @@
 package io.coppice.engine;
 
 import io.coppice.base.disk.Disk;
+import io.coppice.base.duty.Scheduler;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.DatabaseEntry;
 import io.coppice.engine.catalog.Layout;
@@ -13,12 +15,13 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
+import io.coppice.language.statement.Rename;
 import io.coppice.language.statement.TableName;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +29,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -40,6 +44,9 @@ final class TableRegistry {
   private final StorageContext context;
   private final ViewDefinitions views;
   private final JointCommits jointCommits;
+  private final RunningInserts running;
+  private final DetachingTables detaching;
+  private final AbandonedReplicas abandoned;
   private final Set<MemoryStorage> temporary = ConcurrentHashMap.newKeySet();
 
   /** The first one that supports an engine is used. */
@@ -49,6 +56,13 @@ final class TableRegistry {
   private final Catalog catalog;
   private final Map<TableName, ManagedStorage> tables = new LinkedHashMap<>();
   private final Map<TableName, String> broken = new LinkedHashMap<>();
+  private final ViewFollowing following;
+
+  /** The tables and views that are being filled and have no name yet. */
+  private final List<ManagedStorage> staged = new ArrayList<>();
+
+  /** The staged views that get new rows, with their inner tables. */
+  private final List<ManagedStorage> populating = new ArrayList<>();
 
   /** What there was after the last change; null when the engine is closed. */
   private volatile View view;
@@ -58,13 +72,12 @@ final class TableRegistry {
    *
    * @param databases in the order of their names
    * @param tables that are served, by database and name
-   * @param fed the materialized views of each source
    */
   private record View(
       List<DatabaseEntry> databases,
       Map<TableName, ManagedStorage> tables,
       List<Unserved> unserved,
-      Map<TableName, List<ViewStorage>> fed) {
+      Routes routes) {
 
     boolean has(String database) {
       return databases.stream().anyMatch(entry -> entry.name().equals(database));
@@ -98,6 +111,15 @@ final class TableRegistry {
       jointCommits.recover();
     }
     lock = new CatalogLock(catalog, this::publish);
+    following = new ViewFollowing(catalog, disk);
+    Scheduler scheduler =
+        config
+            .replication()
+            .flatMap(ReplicationConfig::scheduler)
+            .orElseGet(() -> resources.distribution().services().scheduler());
+    running = new RunningInserts(scheduler.signal());
+    detaching = new DetachingTables(scheduler.signal());
+    abandoned = new AbandonedReplicas(lock, resources.replication());
     context = new StorageContext(resources, lock, this);
     catalog.databases().forEach(this::openTables);
     publish();
@@ -106,6 +128,11 @@ final class TableRegistry {
   /** Starts the background work of all tables, and waits until they are usable. */
   void start() {
     lock.change("start tables", () -> tables.values().forEach(ManagedStorage::start));
+    abandoned.remove();
+  }
+
+  RunningInserts running() {
+    return running;
   }
 
   CatalogLock lock() {
@@ -172,6 +199,7 @@ final class TableRegistry {
   }
 
   private ManagedStorage opened(TableEntry entry) throws IOException {
+    detaching.requireNone(table -> table.uuid().equals(entry.uuid()));
     return factory(entry.create()).open(entry, disk.within(Layout.store(entry.uuid())), context);
   }
 
@@ -184,7 +212,15 @@ final class TableRegistry {
   /** Closes a table whose files stay. */
   private void detach(ManagedStorage table, String why) {
     table.retire(why, () -> {});
-    lock.afterwards(table::shutdown);
+    detaching.add(table);
+    lock.afterwards(
+        () -> {
+          try {
+            table.shutdown();
+          } finally {
+            table.whenUnwritten(() -> detaching.remove(table));
+          }
+        });
   }
 
   // Lookups
@@ -229,18 +265,33 @@ final class TableRegistry {
     }
     List<Unserved> unserved = new ArrayList<>(catalog.unserved());
     broken.forEach((name, reason) -> unserved.add(broken(name, reason)));
-    Map<TableName, List<ViewStorage>> fed = new HashMap<>();
-    for (ManagedStorage table : served.values()) {
-      if (table instanceof ViewStorage one && one.source().isPresent()) {
-        fed.computeIfAbsent(one.source().get(), any -> new ArrayList<>()).add(one);
-      }
-    }
     view =
         new View(
             databases,
             Collections.unmodifiableMap(served),
             Collections.unmodifiableList(unserved),
-            fed);
+            new Routes(served.values(), populating));
+  }
+
+  /** The routes of now; none when the engine is closed. */
+  Routes routes() {
+    View now = view;
+    return now == null ? new Routes(List.of(), List.of()) : now.routes();
+  }
+
+  boolean isCurrent(Routes routes) {
+    return routes().equals(routes);
+  }
+
+  InsertRoute route(ManagedStorage table) {
+    Routes routes = routes();
+    return new InsertRoute(routes.of(table), routes, context);
+  }
+
+  InsertRoute route(TableName name) {
+    Routes routes = now().routes();
+    TableName full = inDefault(name);
+    return new InsertRoute(routes.find(full).orElseThrow(() -> missing(full)), routes, context);
   }
 
   private Unserved broken(TableName name, String reason) {
@@ -254,8 +305,7 @@ final class TableRegistry {
 
   /** The open materialized views whose source is a table, by name. */
   List<ViewStorage> materializedViewsOf(TableName table) {
-    View now = view;
-    return now == null ? List.of() : now.fed().getOrDefault(table, List.of());
+    return routes().viewsOf(table).stream().map(one -> (ViewStorage) one.storage()).toList();
   }
 
   /** The materialized views that are to get the new rows of a table, and do not here. */
@@ -276,23 +326,30 @@ final class TableRegistry {
 
   ManagedStorage storage(TableName name) {
     TableName full = inDefault(name);
-    return find(full)
-        .orElseThrow(
+    return find(full).orElseThrow(() -> missing(full));
+  }
+
+  /** Why no open table has a name. */
+  EngineException missing(TableName full) {
+    View now = now();
+    String database = full.database().orElseThrow();
+    if (!now.has(database)) {
+      return Catalog.unknownDatabase(database, now.names());
+    }
+    return now.unserved().stream()
+        .filter(there -> there.name().equals(full.text()))
+        .map(
+            there ->
+                EngineException.of(
+                    ErrorCode.NOT_IMPLEMENTED,
+                    "table %s is not available: %s",
+                    full.text(),
+                    there.reason()))
+        .findFirst()
+        .orElseGet(
             () ->
-                unserved().stream()
-                    .filter(there -> there.name().equals(full.text()))
-                    .map(
-                        there ->
-                            EngineException.of(
-                                ErrorCode.NOT_IMPLEMENTED,
-                                "table %s is not available: %s",
-                                full.text(),
-                                there.reason()))
-                    .findFirst()
-                    .orElseGet(
-                        () ->
-                            EngineException.of(
-                                ErrorCode.UNKNOWN_TABLE, "table %s does not exist", full.text())));
+                EngineException.of(
+                    ErrorCode.UNKNOWN_TABLE, "table %s does not exist", full.text()));
   }
 
   Optional<ManagedStorage> find(TableName name) {
@@ -338,6 +395,9 @@ final class TableRegistry {
           create.database(),
           engine);
     }
+    if (create.attach()) {
+      detaching.await(in(create.database()));
+    }
     lock.change(
         "create database " + create.database(),
         () -> {
@@ -349,12 +409,18 @@ final class TableRegistry {
                 ErrorCode.DATABASE_ALREADY_EXISTS, "database %s already exists", create.database());
           }
           if (create.attach()) {
+            detaching.requireNone(table -> in(create.database()).test(table.name()));
             catalog.attachDatabase(create);
             openTables(catalog.requireDatabase(create.database()));
           } else {
             catalog.createDatabase(create);
           }
         });
+  }
+
+  /** Matches the tables of a database. */
+  static Predicate<TableName> in(String database) {
+    return name -> name.database().equals(Optional.of(database));
   }
 
   void detachDatabase(String name, boolean ifExists) {
@@ -399,18 +465,29 @@ final class TableRegistry {
             throw EngineException.of(
                 ErrorCode.DATABASE_ALREADY_EXISTS, "database %s already exists", to);
           }
-          Map<TableName, ManagedStorage> moved = new LinkedHashMap<>();
-          for (TableEntry table : catalog.tables(from)) {
-            Optional.ofNullable(tables.get(table.name()))
-                .ifPresent(t -> moved.put(TableName.of(to, table.name().table()), t));
+          List<ViewFollowing.Change> followers = following.databaseRenamed(from, to);
+          List<TableEntry> moved = catalog.tables(from);
+          catalog.renameDatabase(from, to, ViewFollowing.rewrites(followers));
+          following.stored(followers);
+          for (TableEntry entry : moved) {
+            TableName name = TableName.of(to, entry.name().table());
+            Optional.ofNullable(broken.remove(entry.name()))
+                .ifPresent(why -> broken.put(name, why));
+            Optional.ofNullable(tables.remove(entry.name()))
+                .ifPresent(table -> tables.put(name, table));
           }
-          catalog.renameDatabase(from, to);
-          tables.keySet().removeIf(name -> name.database().equals(Optional.of(from)));
-          moved.forEach(
-              (name, table) -> {
-                tables.put(name, table);
-                table.become(catalog.table(name).orElseThrow());
-              });
+          adoptEntries();
+        });
+  }
+
+  /** Gives each open table the name and the definition that the catalog has for it. */
+  private void adoptEntries() {
+    tables.forEach(
+        (name, table) -> {
+          TableEntry entry = catalog.table(name).orElseThrow();
+          if (!entry.equals(table.entry())) {
+            table.become(entry);
+          }
         });
   }
 
@@ -419,33 +496,107 @@ final class TableRegistry {
   /** Creates a table; with IF NOT EXISTS it returns the one that exists. */
   ManagedStorage create(CreateTable create, Map<String, Literal> allowing) {
     TableName name = inDefault(create.name());
-    String what = "create table " + name.text();
+    Optional<List<TableEntry>> entries = registered(create, allowing);
+    if (entries.isEmpty()) {
+      return storage(name);
+    }
+    return lock.changed(
+        "create table " + name.text(),
+        () -> wanted(create, name) ? made(name, entries.get(), create.attach()) : storage(name));
+  }
+
+  /**
+   * The entry of a new table, or those of an inner table and its view, checked and registered in
+   * ZooKeeper; empty if the name is taken and IF NOT EXISTS allows that.
+   */
+  Optional<List<TableEntry>> registered(CreateTable create, Map<String, Literal> allowing) {
+    TableName name = inDefault(create.name());
     Optional<TableEntry> planned =
         lock.changed(
-            what,
+            "create table " + name.text(),
             () ->
                 wanted(create, name)
                     ? Optional.of(planned(create, name, allowing))
                     : Optional.empty());
-    if (planned.isEmpty()) {
-      return storage(name);
+    if (planned.isEmpty() || create.attach()) {
+      return planned.map(List::of);
     }
-    List<TableEntry> entries = new ArrayList<>();
-    if (!create.attach()) {
-      ViewStorage.innerTable(planned.get()).ifPresent(entries::add);
+    if (Replication.of(planned.get().create())) {
+      abandoned.remove(); // one may have its path
     }
-    entries.add(planned.get());
-    if (!create.attach()) {
-      entries.replaceAll(
-          entry ->
-              new TableEntry(
-                  entry.name(),
-                  entry.uuid(),
-                  factory(entry.create()).register(entry, context),
-                  false));
+    return Optional.of(
+        Stream.concat(ViewStorage.innerTable(planned.get()).stream(), planned.stream())
+            .map(
+                entry ->
+                    new TableEntry(
+                        entry.name(),
+                        entry.uuid(),
+                        factory(entry.create()).register(entry, context),
+                        false))
+            .toList());
+  }
+
+  /**
+   * Opens new tables without giving them their names. The next start deletes them.
+   *
+   * @param made gets the open tables, which the caller {@linkplain #discard discards} in any case
+   */
+  void stage(List<TableEntry> entries, List<ManagedStorage> made) {
+    lock.change(
+        "create table " + entries.get(entries.size() - 1).name().text(),
+        () -> {
+          for (TableEntry entry : entries) {
+            catalog.stageTable(entry);
+            ManagedStorage table;
+            try {
+              table = opened(entry);
+            } catch (IOException | RuntimeException e) {
+              catalog.unstageTable(entry);
+              catalog.finishDrop(entry);
+              throw e;
+            }
+            staged.add(table);
+            made.add(table);
+            lock.afterwards(table::awaitStart);
+          }
+        });
+  }
+
+  /** Lets a staged view get the new rows of its source. */
+  void feed(List<ManagedStorage> made) {
+    if (made.stream().anyMatch(ViewStorage.class::isInstance)) {
+      lock.change("populate a view", () -> populating.addAll(made));
     }
+  }
+
+  /** Gives staged tables their names; false if IF NOT EXISTS finds that another has been faster. */
+  boolean commit(CreateTable create, List<ManagedStorage> made) {
+    TableName name = inDefault(create.name());
     return lock.changed(
-        what, () -> wanted(create, name) ? made(name, entries, create.attach()) : storage(name));
+        "create table " + name.text(),
+        () -> {
+          if (!wanted(create, name)) {
+            return false;
+          }
+          serveInstead(made, store(name, made));
+          made.forEach(ManagedStorage::start);
+          return true;
+        });
+  }
+
+  /** Drops those of some tables that are still staged. */
+  void discard(List<ManagedStorage> made) {
+    lock.tidy(
+        "delete a table that was not created",
+        () -> {
+          for (ManagedStorage table : made) {
+            populating.remove(table);
+            if (staged.remove(table)) {
+              catalog.unstageTable(table.entry());
+              retire(table, table.entry(), "could not be created");
+            }
+          }
+        });
   }
 
   /** Creates a Memory table outside the catalog. */
@@ -517,21 +668,18 @@ final class TableRegistry {
   /** Opens and stores a table, or a view after its inner table, in place of what has the name. */
   private ManagedStorage made(TableName name, List<TableEntry> entries, boolean attach)
       throws IOException {
-    List<TableEntry> old = catalog.table(name).map(this::withInner).orElse(List.of());
     List<ManagedStorage> made = new ArrayList<>();
     List<UUID> fresh = new ArrayList<>();
+    List<TableEntry> old;
     try {
       for (TableEntry entry : entries) {
-        if (!entry.name().equals(name) && catalog.table(entry.name()).isPresent()) {
-          throw EngineException.of(
-              ErrorCode.TABLE_ALREADY_EXISTS, "table %s already exists", entry.name().text());
-        }
+        requireFree(name, entry);
         if (catalog.prepareTable(entry.uuid(), attach)) {
           fresh.add(entry.uuid());
         }
         made.add(opened(entry));
       }
-      catalog.change(old, entries);
+      old = store(name, made);
     } catch (Throwable e) {
       made.forEach(table -> detach(table, "could not be created"));
       for (UUID uuid : fresh) {
@@ -541,19 +689,95 @@ final class TableRegistry {
       }
       throw e;
     }
+    serveInstead(made, old);
+    return tables.get(name);
+  }
+
+  /** Refuses an inner table whose name is taken. */
+  private void requireFree(TableName view, TableEntry entry) {
+    if (!entry.name().equals(view) && catalog.table(entry.name()).isPresent()) {
+      throw EngineException.of(
+          ErrorCode.TABLE_ALREADY_EXISTS, "table %s already exists", entry.name().text());
+    }
+  }
+
+  /** Stores open tables in place of what has the name of the last, and returns that. */
+  private List<TableEntry> store(TableName name, List<ManagedStorage> made) throws IOException {
+    List<TableEntry> entries = made.stream().map(ManagedStorage::entry).toList();
+    entries.forEach(entry -> requireFree(name, entry));
+    List<TableEntry> old = catalog.table(name).map(this::withInner).orElse(List.of());
+    List<ViewFollowing.Change> followers = following.created(entries.get(entries.size() - 1));
+    catalog.change(old, entries, ViewFollowing.rewrites(followers));
+    following.stored(followers);
+    return old;
+  }
+
+  private void serveInstead(List<ManagedStorage> made, List<TableEntry> old) throws IOException {
+    staged.removeAll(made);
+    populating.removeAll(made);
     List<ManagedStorage> replaced = new ArrayList<>();
     for (TableEntry entry : old) {
       broken.remove(entry.name());
       replaced.add(tables.remove(entry.name()));
     }
-    for (int i = 0; i < entries.size(); i++) {
-      made.get(i).become(catalog.table(entries.get(i).name()).orElseThrow());
-      serve(entries.get(i).name(), made.get(i));
+    for (ManagedStorage table : made) {
+      table.become(catalog.table(table.name()).orElseThrow());
+      serve(table.name(), table);
     }
+    adoptEntries();
     for (int i = 0; i < old.size(); i++) {
       retire(replaced.get(i), old.get(i), "was replaced");
     }
-    return tables.get(name);
+  }
+
+  /**
+   * Stores the definition of a table, files of its directory, and the views that follow its renamed
+   * columns. Under the lock.
+   */
+  TableEntry store(
+      TableEntry entry,
+      CreateTable create,
+      Map<String, String> files,
+      ViewDefinitions.Renames renames)
+      throws IOException {
+    boolean named = staged.stream().noneMatch(table -> table.uuid().equals(entry.uuid()));
+    List<ViewFollowing.Change> followers =
+        named
+            ? following.columnsRenamed(entry.name(), renames.columns(), renames.results())
+            : List.of();
+    TableEntry altered =
+        catalog.alterTable(entry, create, files, ViewFollowing.rewrites(followers));
+    following.stored(followers);
+    for (ViewFollowing.Change follower : followers) {
+      TableName name = follower.before().name();
+      Optional.ofNullable(tables.get(name))
+          .ifPresent(one -> one.become(catalog.table(name).orElseThrow()));
+    }
+    return altered;
+  }
+
+  /** Stores the definition of a view after MODIFY QUERY. Under the lock. */
+  TableEntry storeQuery(TableEntry entry, CreateTable create) throws IOException {
+    FormerNames names = following.withQuery(entry);
+    boolean changed = !names.equals(following.of(entry));
+    TableEntry altered = catalog.alterTable(entry, create, changed ? names.file() : Map.of());
+    following.remember(entry, names);
+    return altered;
+  }
+
+  /** What a view remembers of renames. Under the lock. */
+  FormerNames formerNames(TableEntry view) {
+    try {
+      return following.of(view);
+    } catch (IOException e) {
+      throw new EngineException(
+          ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
+          "can't read the former names of view "
+              + view.name().text()
+              + ": "
+              + IoFailures.describe(e),
+          e);
+    }
   }
 
   /** A table, or a view and its inner table. */
@@ -609,12 +833,24 @@ final class TableRegistry {
 
   /** Deletes a table's files when nothing uses them any more. */
   private void retire(ManagedStorage table, TableEntry entry, String why) throws IOException {
+    following.forget(entry);
     if (table == null) {
       catalog.finishDrop(entry);
       lock.afterwards(() -> factory(entry.create()).unregister(entry, context));
       return;
     }
-    lock.afterwards(table.beginDrop());
+    Runnable ending = table.beginDrop();
+    lock.afterwards(
+        () -> {
+          try {
+            ending.run();
+          } catch (EngineException e) {
+            if (table instanceof ReplicatedStorage) {
+              abandoned.add(entry);
+            }
+            throw e;
+          }
+        });
     table.retire(
         why,
         () -> {
@@ -649,6 +885,7 @@ final class TableRegistry {
 
   ManagedStorage attachTable(TableName name, boolean ifNotExists) {
     TableName full = inDefault(name);
+    detaching.await(full::equals);
     return lock.changed(
         "attach table " + full.text(),
         () -> {
@@ -692,31 +929,79 @@ final class TableRegistry {
     return moves;
   }
 
-  void move(List<Catalog.Move> asked) {
+  /** Renames tables one after the other, in one change. */
+  void rename(List<Rename.Pair> pairs) {
     lock.change(
-        "rename table " + asked.get(0).from().text(),
+        "rename table " + pairs.get(0).from().text(),
         () -> {
-          List<Catalog.Move> moves = withInnerTables(asked);
-          List<TableName> sources = moves.stream().map(Catalog.Move::from).toList();
-          for (Catalog.Move move : moves) {
-            known(move.from(), false);
-            storage(move.from());
-            catalog.requireDatabase(move.to().database().orElseThrow());
-            catalog.requireNotUnserved(move.to());
-            if (catalog.table(move.to()).isPresent() && !sources.contains(move.to())) {
-              throw EngineException.of(
-                  ErrorCode.TABLE_ALREADY_EXISTS, "table %s already exists", move.to().text());
+          Map<TableName, TableName> origins = new LinkedHashMap<>(); // by the new names
+          Set<TableName> left = new HashSet<>();
+          Predicate<TableName> taken =
+              name ->
+                  origins.containsKey(name)
+                      || (!left.contains(name) && catalog.table(name).isPresent());
+          for (Rename.Pair pair : pairs) {
+            TableName from = pair.from();
+            catalog.requireDatabase(from.database().orElseThrow());
+            if (!origins.containsKey(from) && (left.contains(from) || !tables.containsKey(from))) {
+              if (pair.ifExists()) {
+                continue;
+              }
+              throw missing(from);
             }
+            catalog.requireDatabase(pair.to().database().orElseThrow());
+            if (taken.test(pair.to()) && !pair.to().equals(from)) {
+              throw EngineException.of(
+                  ErrorCode.TABLE_ALREADY_EXISTS, "table %s already exists", pair.to().text());
+            }
+            origins.put(pair.to(), Optional.ofNullable(origins.remove(from)).orElse(from));
+            left.add(from);
           }
-          catalog.moveTables(moves);
-          List<ManagedStorage> moved = new ArrayList<>();
-          moves.forEach(move -> moved.add(tables.remove(move.from())));
-          for (int i = 0; i < moves.size(); i++) {
-            TableName to = moves.get(i).to();
-            tables.put(to, moved.get(i));
-            moved.get(i).become(catalog.table(to).orElseThrow());
-          }
+          move(
+              origins.entrySet().stream()
+                  .map(one -> new Catalog.Move(one.getValue(), one.getKey()))
+                  .toList());
         });
+  }
+
+  void exchange(TableName first, TableName second) {
+    lock.change(
+        "rename table " + first.text(),
+        () ->
+            move(
+                Stream.of(new Catalog.Move(first, second), new Catalog.Move(second, first))
+                    .distinct()
+                    .toList()));
+  }
+
+  private void move(List<Catalog.Move> asked) throws IOException {
+    if (asked.isEmpty()) {
+      return;
+    }
+    List<Catalog.Move> moves = withInnerTables(asked);
+    Map<TableName, TableName> names = new LinkedHashMap<>();
+    moves.forEach(move -> names.put(move.from(), move.to()));
+    for (Catalog.Move move : moves) {
+      known(move.from(), false);
+      storage(move.from());
+      catalog.requireDatabase(move.to().database().orElseThrow());
+      catalog.requireNotUnserved(move.to());
+      if (catalog.table(move.to()).isPresent() && !names.containsKey(move.to())) {
+        throw EngineException.of(
+            ErrorCode.TABLE_ALREADY_EXISTS, "table %s already exists", move.to().text());
+      }
+    }
+    List<ViewFollowing.Change> followers = following.moved(names);
+    catalog.moveTables(moves, ViewFollowing.rewrites(followers));
+    following.stored(followers);
+    Map<TableName, ManagedStorage> moved = new LinkedHashMap<>();
+    names.forEach((from, to) -> moved.put(to, tables.remove(from)));
+    tables.putAll(moved);
+    moves.stream()
+        .filter(move -> move.from().equals(move.to()))
+        .flatMap(move -> moved.get(move.to()).table().stream())
+        .forEach(table -> table.storage().state().renamedBack());
+    adoptEntries();
   }
 
   /** Throws unless the name is that of a table, open or not, or {@code ifExists} is set. */
@@ -737,6 +1022,7 @@ final class TableRegistry {
               view = null;
               retired.addAll(tables.values());
               retired.addAll(temporary);
+              retired.addAll(staged);
               retired.forEach(table -> table.retire("belongs to a closed engine", () -> {}));
               tables.clear();
             });

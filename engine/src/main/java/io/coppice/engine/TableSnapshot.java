@@ -52,7 +52,7 @@ final class TableSnapshot implements Closeable {
     this.entryVersion = table.entryVersion();
     noteMutations(); // before and after, because a mutation is forgotten when all parts have it
     held = withData ? table.completeSnapshot() : table.partSet().snapshot();
-    table.begin();
+    table.beginReading();
     noteMutations();
     parts =
         held.parts().stream()
@@ -161,7 +161,7 @@ final class TableSnapshot implements Closeable {
         table.directory().deleteRecursively(directory);
       }
     } finally {
-      table.end();
+      table.endReading();
     }
   }
 }

@@ -50,6 +50,7 @@ final class TableState {
   private final Disk directory;
   private final EngineResources resources;
   private final CatalogLock catalog;
+  private final TableRegistry tables;
   private final boolean readOnly;
   private final Durability durability;
   private final TableSettings.Profile profile;
@@ -91,6 +92,13 @@ final class TableState {
 
   @GuardedBy("lock")
   private int users;
+
+  /** The users that change no file. */
+  @GuardedBy("lock")
+  private int readers;
+
+  @GuardedBy("lock")
+  private Runnable whenUnwritten;
 
   /** Why new work is refused; null while the table is open. */
   @GuardedBy("lock")
@@ -156,6 +164,7 @@ final class TableState {
     this.directory = directory;
     this.resources = context.resources();
     this.catalog = context.catalog();
+    this.tables = context.tables();
     this.readOnly = readOnly;
     this.durability = config.durability();
     this.profile = definition.settings().profile();
@@ -231,6 +240,16 @@ final class TableState {
     lock.lock();
     try {
       return entryVersion;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Counts renames that have led back to the table's name. */
+  void renamedBack() {
+    lock.lock();
+    try {
+      entryVersion++;
     } finally {
       lock.unlock();
     }
@@ -431,7 +450,11 @@ final class TableState {
   // Changing the definition
 
   /** Stores a new definition and files of the table's directory in one atomic step. */
-  void store(CreateTable create, Map<String, String> files, Consumer<TableEntry> then) {
+  void store(
+      CreateTable create,
+      Map<String, String> files,
+      ViewDefinitions.Renames renames,
+      Consumer<TableEntry> then) {
     catalog.change(
         "alter table " + name().text(),
         () -> {
@@ -441,7 +464,7 @@ final class TableState {
                 "table %s was dropped or detached while it was being altered",
                 name().text());
           }
-          then.accept(catalog.get().alterTable(entry(), create, files));
+          then.accept(tables.store(entry(), create, files, renames));
         });
   }
 
@@ -563,17 +586,59 @@ final class TableState {
     }
   }
 
+  /** As {@link #begin}, for a user who changes no file and calls {@link #endReading}. */
+  void beginReading() {
+    lock.lock();
+    try {
+      begin();
+      readers++;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  void endReading() {
+    end(1);
+  }
+
   void end() {
+    end(0);
+  }
+
+  /** See {@link ManagedStorage#whenUnwritten}. */
+  void whenUnwritten(Runnable then) {
+    lock.lock();
+    try {
+      if (users > readers) {
+        whenUnwritten = then;
+        return;
+      }
+    } finally {
+      lock.unlock();
+    }
+    then.run();
+  }
+
+  private void end(int reading) {
     Runnable last = null;
+    Runnable unwritten = null;
     lock.lock();
     try {
       users--;
+      readers -= reading;
+      if (users == readers) {
+        unwritten = whenUnwritten;
+        whenUnwritten = null;
+      }
       if (users == 0) {
         last = whenUnused;
         whenUnused = null;
       }
     } finally {
       lock.unlock();
+    }
+    if (unwritten != null) {
+      unwritten.run();
     }
     if (last != null) {
       last.run();

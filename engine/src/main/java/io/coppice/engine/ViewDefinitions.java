@@ -13,6 +13,7 @@ import io.coppice.language.statement.Query;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -24,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -55,9 +57,10 @@ final class ViewDefinitions {
   }
 
   /** Runs the query of a materialized view over new rows. */
-  void run(ViewStorage view, ViewQueries.NewRows rows, Storage target, ViewQueries.Receiver to)
+  void run(
+      Query.Body whole, ViewQueries.NewRows rows, TableDefinition target, ViewQueries.Receiver to)
       throws IOException {
-    Query.Body query = view.query();
+    Query.Body query = whole;
     while (query instanceof Query.Union union) {
       query =
           union.operands().get(0); // only ClickHouse creates such a view, and runs no more of it
@@ -272,6 +275,15 @@ final class ViewDefinitions {
   void checkAlter(Storage table, List<Alter.Command> commands) {
     ViewRules.check(table.name(), commands, tables.unserved());
     checkTypes(table, commands);
+    refuseRemoving(table, commands);
+    List<Alter.Command> renames =
+        commands.stream().filter(Alter.RenameColumn.class::isInstance).toList();
+    for (ViewStorage filling : renames.isEmpty() ? List.<ViewStorage>of() : viewsInto(table)) {
+      refuseRemoving(filling, renames); // its columns are renamed too
+    }
+  }
+
+  private void refuseRemoving(Storage table, List<Alter.Command> commands) {
     for (ViewStorage view : tables.materializedViewsOf(table.name())) {
       for (Alter.Command command : commands) {
         if (ViewRules.removed(command).filter(column -> reads(view, table, column)).isPresent()) {
@@ -283,6 +295,63 @@ final class ViewDefinitions {
               view.name().text());
         }
       }
+    }
+  }
+
+  /** The open materialized views that insert into a table, also through other views. */
+  private List<ViewStorage> viewsInto(Storage table) {
+    List<Storage> filled = new ArrayList<>(List.of(table));
+    for (int i = 0; i < filled.size(); i++) {
+      for (Storage storage : tables.storages()) {
+        if (storage instanceof ViewStorage view
+            && view.target().equals(Optional.of(filled.get(i).name()))
+            && !filled.contains(view)) {
+          filled.add(view);
+        }
+      }
+    }
+    return filled.stream().skip(1).map(ViewStorage.class::cast).toList();
+  }
+
+  /**
+   * The columns of a table that an ALTER renames.
+   *
+   * @param results the result columns of the views that fill it, where their queries can be planned
+   */
+  record Renames(List<Alter.RenameColumn> columns, Map<UUID, List<String>> results) {
+    static final Renames NONE = new Renames(List.of(), Map.of());
+  }
+
+  Renames renames(Storage table, List<Alter.Command> commands) {
+    List<Alter.RenameColumn> renames = new ArrayList<>();
+    Set<String> names = new HashSet<>();
+    table.columns().forEach(column -> names.add(column.name()));
+    for (Alter.Command command : commands) {
+      if (command instanceof Alter.RenameColumn rename && names.remove(rename.from())) {
+        names.add(rename.to());
+        renames.add(rename);
+      }
+    }
+    Map<UUID, List<String>> results = new HashMap<>();
+    for (ViewStorage view : renames.isEmpty() ? List.<ViewStorage>of() : viewsInto(table)) {
+      result(view).ifPresent(columns -> results.put(view.uuid(), columns));
+    }
+    return new Renames(renames, results);
+  }
+
+  private Optional<List<String>> result(ViewStorage view) {
+    try {
+      return view.source()
+          .flatMap(tables::findAnywhere)
+          .map(
+              source ->
+                  columns(
+                      view.query(),
+                      Optional.of(noRows(source.name(), source.columns())),
+                      List.of()))
+          .map(columns -> columns.stream().map(ColumnDefinition::name).toList());
+    } catch (EngineException doesNotRunHere) {
+      return Optional.empty();
     }
   }
 

@@ -5,9 +5,9 @@ import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.insert.InsertOptions;
+import io.coppice.engine.runtime.BatchCopy;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.TableName;
-import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.write.GatheredBlock;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -17,9 +17,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
  * Runs the materialized views of a table over each block of one insert, and inserts their results.
@@ -29,6 +32,9 @@ import java.util.stream.Stream;
  * each target gets a token made of the block's id, the parts that hold it, and the path of views; a
  * retry then gives each table just what it lacks. Otherwise nothing deduplicates, and the plain
  * tables commit together through {@link JointCommits}.
+ *
+ * <p>A view that reads a table which the rows have passed must find them there. Its blocks are held
+ * in memory, and it runs when those tables have committed.
  *
  * <p>Confined to one thread at a time; its insert closes it.
  */
@@ -42,32 +48,52 @@ final class ViewFeed implements GatheredBlock.Observer {
               + "|prefer_localhost_replica|use_compact_format_in_distributed_parts_names");
 
   private final FeedingInsert source;
-  private final List<ColumnDefinition> held;
+  private final InsertRoute table;
   private final List<Branch> branches;
   private final InsertSettings settings;
-  private final StorageContext context;
   private final Cancellation cancellation = Cancellation.current();
   private final List<Delivery> deliveries = new ArrayList<>();
 
+  /** Copies of the blocks, if a view runs after the commit. */
+  private final List<Block> held = new ArrayList<>();
+
   /** The tables and views that the rows have passed, the source last. */
-  private final List<TableName> path;
+  private final List<TableVersion> path;
 
   private InsertOptions options;
+  private UnaryOperator<String> origins = UnaryOperator.identity();
 
   /** A view, and what it names as its source: the table, or a view that leads to it. */
   private static final class Branch {
-    final ViewStorage view;
-    final Storage named;
+    final InsertRoute view;
+    final TableVersion named;
+
+    /** What stands for the view in tokens. */
+    String label;
+
+    /** Whether it runs after the commit. */
+    boolean late;
 
     /** The insert that takes the results of all blocks, if they need no tokens. */
     Optional<FeedingInsert> shared = Optional.empty();
 
     boolean failed;
 
-    Branch(ViewStorage view, Storage named) {
+    Branch(InsertRoute view, TableVersion named) {
       this.view = view;
       this.named = named;
     }
+
+    ViewStorage.Links links() {
+      return view.version().view().orElseThrow();
+    }
+  }
+
+  /** Rows of the source, and what identifies them; that is empty if they never come again. */
+  private record Block(VectorSchemaRoot rows, long number, Id id) {}
+
+  private interface Id {
+    String get() throws IOException;
   }
 
   /** An insert into the target of a view, begun for a block of this feed's source. */
@@ -75,89 +101,124 @@ final class ViewFeed implements GatheredBlock.Observer {
 
   private ViewFeed(
       FeedingInsert source,
-      Storage table,
+      InsertRoute table,
       List<Branch> branches,
-      List<TableName> path,
+      List<TableVersion> path,
       InsertSettings settings,
-      InsertOptions options,
-      StorageContext context) {
+      InsertOptions options) {
     this.source = source;
-    this.held = table.columns();
+    this.table = table;
     this.branches = branches;
     this.path = path;
     this.settings = settings;
     this.options = options;
-    this.context = context;
   }
 
   /** Begins an insert into a table or a materialized view, and into the views that it feeds. */
-  static FeedingInsert begin(
-      ManagedStorage table, InsertSettings settings, StorageContext context) {
-    return begin(table, List.of(), settings, InsertOptions.of(Map.of()), context);
+  static FeedingInsert begin(InsertRoute table, InsertSettings settings) {
+    return begin(table, List.of(), settings, InsertOptions.of(Map.of()));
   }
 
   private static FeedingInsert begin(
-      ManagedStorage named,
-      List<TableName> before,
+      InsertRoute named,
+      List<TableVersion> before,
       InsertSettings settings,
-      InsertOptions options,
-      StorageContext context) {
-    List<TableName> path = new ArrayList<>(before);
+      InsertOptions options) {
+    List<TableVersion> path = new ArrayList<>(before);
     List<Branch> branches = new ArrayList<>();
-    ManagedStorage table = named;
-    enter(table, path, branches, settings, context);
-    while (table instanceof ViewStorage view && view.target().isPresent()) {
-      table = context.tables().storage(view.target().get());
-      enter(table, path, branches, settings, context);
+    InsertRoute table = named;
+    enter(table, path, branches, settings);
+    while (table.version().target().isPresent()) {
+      table = table.target();
+      enter(table, path, branches, settings);
     }
-    FeedingInsert insert = table.insertAlone(settings, options);
+    plan(table, branches, path);
+    ManagedStorage storage = table.version().storage();
+    RunningInserts.Entry counted = table.context().tables().running().enter(storage);
+    FeedingInsert insert;
+    try {
+      insert = storage.insertAlone(table.version(), settings, options);
+    } catch (RuntimeException | Error e) {
+      counted.close();
+      throw e;
+    }
+    insert.counted(counted);
     if (!branches.isEmpty()) {
-      insert.feed(new ViewFeed(insert, table, branches, path, settings, options, context));
+      insert.feed(new ViewFeed(insert, table, branches, path, settings, options));
     }
     return insert;
   }
 
-  /** Makes an insert that has no batch yet feed the views of its table. */
-  static void attach(
-      FeedingInsert insert, Storage table, InsertSettings settings, StorageContext context) {
-    List<Branch> branches = branches(table, context);
-    if (!branches.isEmpty() && context.tables().views().runnable()) {
-      insert.feed(
-          new ViewFeed(
-              insert,
-              table,
-              branches,
-              List.of(table.name()),
-              settings,
-              InsertOptions.of(Map.of()),
-              context));
-    }
+  /** Makes an insert into a Distributed table that has no batch yet feed the table's views. */
+  static void attach(FeedingInsert insert, InsertRoute table, InsertSettings settings) {
+    List<Branch> branches = branches(table);
+    List<TableVersion> path = List.of(table.version());
+    plan(table, branches, path);
+    insert.feed(new ViewFeed(insert, table, branches, path, settings, InsertOptions.of(Map.of())));
   }
 
   private static void enter(
-      Storage table,
-      List<TableName> path,
-      List<Branch> branches,
-      InsertSettings settings,
-      StorageContext context) {
-    boolean again = path.contains(table.name());
-    path.add(table.name());
+      InsertRoute route, List<TableVersion> path, List<Branch> branches, InsertSettings settings) {
+    TableVersion table = route.version();
+    boolean again = path.stream().anyMatch(one -> one.storage().equals(table.storage()));
+    path.add(table);
     if (again) {
       throw EngineException.of(
           ErrorCode.INFINITE_LOOP,
           "materialized views form a cycle: %s",
-          path.stream().map(TableName::text).collect(Collectors.joining(" -> ")));
+          path.stream().map(one -> one.name().text()).collect(Collectors.joining(" -> ")));
     }
-    if (!settings.withoutViews()) {
-      InsertPipeline.refuseViews(table.name(), context.tables());
+    if (!settings.withoutViews() && table.present().isEmpty()) { // MergeTree tables check it
+      InsertPipeline.refuseViews(table.name(), table.storage().uuid(), route.context().tables());
     }
-    branches.addAll(branches(table, context));
+    branches.addAll(branches(route));
   }
 
-  private static List<Branch> branches(Storage table, StorageContext context) {
-    return context.tables().materializedViewsOf(table.name()).stream()
-        .map(view -> new Branch(view, table))
-        .toList();
+  private static List<Branch> branches(InsertRoute table) {
+    List<TableVersion> views = table.routes().viewsOf(table.version());
+    return views.isEmpty() || !table.context().tables().views().runnable()
+        ? List.of()
+        : views.stream().map(view -> new Branch(table.to(view), table.version())).toList();
+  }
+
+  /** Decides when each view runs, and what it is called in tokens. */
+  private static void plan(InsertRoute table, List<Branch> branches, List<TableVersion> path) {
+    for (Branch branch : branches) {
+      List<TableName> others =
+          branch.links().reads().stream()
+              .filter(name -> !name.equals(branch.named.name()))
+              .toList();
+      branch.late = table.routes().reads(others, name -> storesRows(path, name));
+      branch.label = label(table.version(), branch);
+    }
+  }
+
+  private static boolean storesRows(List<TableVersion> path, TableName name) {
+    return path.stream()
+        .anyMatch(
+            one ->
+                one.name().equals(name)
+                    && one.view().isEmpty()
+                    && !(one.storage() instanceof NullStorage));
+  }
+
+  /**
+   * A renamed view keeps its label, so that a retry has the same token. If the retry can come to
+   * another server, the name counts instead: there the view may never have had another.
+   */
+  private static String label(TableVersion source, Branch branch) {
+    String name = branch.view.version().name().text();
+    String label = branch.links().label();
+    boolean shared =
+        !label.equals(name)
+            && branch
+                .links()
+                .target()
+                .flatMap(branch.view.routes()::find)
+                .filter(target -> target.storage().sharesInserts())
+                .isPresent()
+            && source.storage().sharesInserts();
+    return shared ? name : label;
   }
 
   /** Takes what a statement asks of Distributed tables. */
@@ -168,27 +229,49 @@ final class ViewFeed implements GatheredBlock.Observer {
   }
 
   @Override
-  public void observe(GatheredBlock block) throws IOException {
+  public void observe(GatheredBlock gathered) throws IOException {
+    Id id =
+        () -> {
+          Optional<String> given = source.token();
+          return given.isPresent()
+              ? "token-" + given.get()
+              : "hash-" + gathered.hash().get().numberHex();
+        };
     try (Cancellation.Binding bound = cancellation.bind()) {
-      for (Branch branch : branches) {
+      run(new Block(gathered.rows(), gathered.number(), id), false);
+    }
+    if (branches.stream().anyMatch(branch -> branch.late)) {
+      String known = source.repeat() == FeedingInsert.Repeat.TAKEN ? "" : id.get();
+      held.add(
+          new Block(
+              BatchCopy.of(gathered.rows(), table.context().resources().allocator()),
+              gathered.number(),
+              () -> known));
+    }
+  }
+
+  private void run(Block block, boolean late) throws IOException {
+    for (Branch branch : branches) {
+      if (branch.late == late) {
         attempt(branch, () -> run(branch, block));
       }
     }
   }
 
-  private void run(Branch branch, GatheredBlock block) throws IOException {
+  private void run(Branch branch, Block block) throws IOException {
     int before = deliveries.size();
-    context
+    table
+        .context()
         .tables()
         .views()
         .run(
-            branch.view,
+            branch.links().query(),
             new ViewQueries.NewRows(
                 branch.named.name(),
-                branch.named instanceof ViewTable ? branch.named.columns() : held,
-                held,
+                branch.named.definition().columns(),
+                table.definition().columns(),
                 List.of(block.rows())),
-            context.tables().storage(branch.view.target().orElseThrow()),
+            branch.view.target().definition(),
             batch -> {
               if (branch.shared.isEmpty() && deliveries.size() == before) {
                 deliver(branch, block);
@@ -200,8 +283,8 @@ final class ViewFeed implements GatheredBlock.Observer {
     }
   }
 
-  private void deliver(Branch branch, GatheredBlock block) throws IOException {
-    FeedingInsert insert = begin(branch.view, path, settings, options, context);
+  private void deliver(Branch branch, Block block) throws IOException {
+    FeedingInsert insert = begin(branch.view, path, settings, options);
     deliveries.add(new Delivery(this, branch, block.number(), insert));
     insert.ofColumns(List.of()); // its rows are never known by their hash
     if (source.repeat() == FeedingInsert.Repeat.DROPPED) {
@@ -216,84 +299,135 @@ final class ViewFeed implements GatheredBlock.Observer {
   }
 
   /** Names count and not UUIDs, so that a retry on another replica has the same token. */
-  private String token(Branch branch, GatheredBlock block) throws IOException {
-    Optional<String> given = source.token();
-    return (given.isPresent() ? "token-" + given.get() : "hash-" + block.hash().get().numberHex())
-        + ":block-"
-        + block.number()
-        + ":view-"
-        + branch.view.name().text();
+  private static String token(Branch branch, Block block) throws IOException {
+    return block.id().get() + ":block-" + block.number() + ":view-" + branch.label;
   }
 
-  /** Runs a step of a view. Its error ends the insert, unless the settings say to go on. */
+  /**
+   * Runs a step of a view. Its error ends the insert, unless the settings say to go on, or the view
+   * and its rows are gone.
+   */
   private void attempt(Branch branch, IoAction step) throws IOException {
     if (branch.failed) {
       return;
     }
-    String view = "materialized view " + branch.view.name().text();
+    String view = "materialized view " + branch.view.version().name().text();
     try {
       step.run();
     } catch (EngineException e) {
-      if (!settings.withoutViews() || cancellation.ended()) {
+      boolean gone = ((ViewStorage) branch.view.table()).goneWithInner();
+      if (!(settings.withoutViews() || gone) || cancellation.ended()) {
         throw e.within(view);
       }
       branch.failed = true;
-      LOG.log(System.Logger.Level.WARNING, "{0} misses rows: {1}", view, e.getMessage());
+      if (!gone) {
+        LOG.log(System.Logger.Level.WARNING, "{0} misses rows: {1}", view, e.getMessage());
+      }
     }
   }
 
   /** Prepares the inserts into the targets, after the last block. */
   void prepare() throws IOException {
+    if (source.repeat() == FeedingInsert.Repeat.DROPPED) {
+      origins = table.version().storage().partOrigins();
+    }
+    prepareDeliveries();
+  }
+
+  private void prepareDeliveries() throws IOException {
     for (Delivery delivery : deliveries) {
       attempt(delivery.branch(), delivery.insert()::prepare);
     }
   }
 
-  /** Adds the deliveries of the tree, each before those that it feeds. */
-  private void collect(List<Delivery> all) {
+  /** The deliveries of the tree, each before those that it feeds. */
+  private List<Delivery> tree() {
+    List<Delivery> all = new ArrayList<>();
     for (Delivery delivery : deliveries) {
       if (!delivery.branch().failed) {
         all.add(delivery);
-        delivery.insert().views().ifPresent(next -> next.collect(all));
+        delivery.insert().views().ifPresent(next -> all.addAll(next.tree()));
       }
     }
+    return all;
+  }
+
+  /** Commits the whole tree, and then the views that had to wait for that. */
+  InsertResult commit() throws IOException {
+    Set<FeedingInsert> committed = new HashSet<>(List.of(source));
+    InsertResult result = commit(Optional.of(source), committed).orElseThrow();
+    while (runLate(committed)) {
+      commit(Optional.empty(), committed);
+    }
+    return result;
+  }
+
+  /** Runs the views whose sources have committed by now; false if there is none. */
+  private boolean runLate(Set<FeedingInsert> committed) throws IOException {
+    List<ViewFeed> due =
+        Stream.concat(
+                Stream.of(this), tree().stream().flatMap(one -> one.insert().views().stream()))
+            .filter(feed -> !feed.held.isEmpty() && committed.contains(feed.source))
+            .toList();
+    for (ViewFeed feed : due) {
+      while (!feed.held.isEmpty()) {
+        feed.run(feed.held.get(0), true);
+        feed.held.remove(0).rows().close();
+      }
+      feed.prepareDeliveries();
+    }
+    return !due.isEmpty();
   }
 
   /**
-   * Commits the whole tree. What depends on other servers or deduplicates comes first, so that its
-   * failure leaves nothing in the tables that a retry would fill twice.
+   * Commits what is prepared. What depends on other servers or deduplicates comes first, so that
+   * its failure leaves nothing in the tables that a retry would fill twice.
+   *
+   * @param root the source, unless it has committed
    */
-  InsertResult commit() throws IOException {
-    List<Delivery> all = new ArrayList<>();
-    collect(all);
-    Optional<InsertResult> early =
-        source.local() ? Optional.empty() : Optional.of(source.commitOwn());
-    Set<FeedingInsert> committed = new HashSet<>(List.of(source));
+  private Optional<InsertResult> commit(Optional<FeedingInsert> root, Set<FeedingInsert> committed)
+      throws IOException {
+    Optional<FeedingInsert> localRoot = root.filter(FeedingInsert::local);
+    Optional<InsertResult> result = Optional.empty();
+    if (root.isPresent() && localRoot.isEmpty()) {
+      result = Optional.of(root.get().commitOwn());
+    }
     List<Delivery> local = new ArrayList<>();
-    for (Delivery delivery : all) {
+    for (Delivery delivery : tree()) {
       FeedingInsert from = delivery.feed().source;
+      if (committed.contains(delivery.insert())) {
+        continue;
+      }
       if (delivery.insert().local()) {
         local.add(delivery);
       } else if (from.repeat() != FeedingInsert.Repeat.DROPPED) {
         commit(delivery, committed);
       } else if (committed.contains(from)) {
-        delivery.insert().identify(from.holders(delivery.block()));
+        delivery.insert().identify(delivery.feed().holders(delivery.block()));
         commit(delivery, committed);
       }
     }
     List<PlainCommit> staged =
-        Stream.concat(Stream.of(source), local.stream().map(Delivery::insert))
-            .filter(FeedingInsert::local)
+        Stream.concat(localRoot.stream(), local.stream().map(Delivery::insert))
             .flatMap(insert -> insert.staged().stream())
             .toList();
-    try (JointCommits.Intent intent = context.tables().jointCommits().begin(staged)) {
-      InsertResult result = early.isPresent() ? early.get() : source.commitOwn();
+    try (JointCommits.Intent intent = table.context().tables().jointCommits().begin(staged)) {
+      if (localRoot.isPresent()) {
+        result = Optional.of(localRoot.get().commitOwn());
+      }
       for (Delivery delivery : local) {
         commit(delivery, committed);
       }
       intent.fulfilled();
       return result;
     }
+  }
+
+  /** The parts that have a block of the source, by partition. */
+  private Map<String, String> holders(long block) {
+    Map<String, String> parts = new TreeMap<>(source.holders(block));
+    parts.replaceAll((partition, part) -> origins.apply(part));
+    return parts;
   }
 
   private void commit(Delivery delivery, Set<FeedingInsert> committed) throws IOException {
@@ -309,6 +443,8 @@ final class ViewFeed implements GatheredBlock.Observer {
   void close() throws IOException {
     List<FeedingInsert> inserts = deliveries.stream().map(Delivery::insert).toList();
     deliveries.clear();
+    held.forEach(block -> block.rows().close());
+    held.clear();
     Closing.all(inserts);
   }
 }

@@ -14,7 +14,9 @@ import io.coppice.language.statement.TableName;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 
 /**
  * A view or a materialized view. The inner table of a materialized view is a table of its own,
@@ -23,21 +25,62 @@ import java.util.UUID;
 final class ViewStorage extends PartlessStorage implements ViewTable {
   private static final String INNER = ".inner_id.";
 
-  private volatile Optional<TableName> source;
+  private volatile Links links;
+  private volatile boolean dropped;
 
+  /**
+   * What a view is connected to.
+   *
+   * @param reads all tables that its query names
+   * @param label identifies its blocks across renames
+   */
+  record Links(
+      Query.Body query,
+      Optional<TableName> source,
+      Optional<TableName> target,
+      Set<TableName> reads,
+      String label) {}
+
+  /** Under the catalog lock. */
   ViewStorage(TableEntry entry, StorageContext context) {
     super(entry, context);
-    source = sourceOf(entry);
+    links = links(entry, context);
+  }
+
+  private static Links links(TableEntry entry, StorageContext context) {
+    CreateTable.Source.View view = entry.create().view().orElseThrow();
+    String database = entry.name().database().orElseThrow();
+    return new Links(
+        view.body(),
+        sourceOf(entry),
+        targetOf(entry),
+        QueryTables.of(view.body()).all().stream()
+            .map(name -> name.in(database))
+            .collect(Collectors.toSet()),
+        context.tables().formerNames(entry).labelOf(entry.name()));
   }
 
   /** The table whose new rows a definition is to get. */
   static Optional<TableName> sourceOf(TableEntry entry) {
-    return entry
-        .create()
+    return sourceOf(entry.name(), entry.create());
+  }
+
+  static Optional<TableName> sourceOf(TableName name, CreateTable create) {
+    return create
         .view()
         .filter(CreateTable.Source.View::materialized)
         .flatMap(view -> QueryTables.of(view.body()).first())
-        .map(table -> table.in(entry.name().database().orElseThrow()));
+        .map(table -> table.in(name.database().orElseThrow()));
+  }
+
+  /** The table that holds the rows of a definition's materialized view. */
+  static Optional<TableName> targetOf(TableEntry entry) {
+    return entry
+        .create()
+        .view()
+        .flatMap(CreateTable.Source.View::to)
+        .map(to -> to.in(entry.name().database().orElseThrow()))
+        .or(() -> innerName(entry));
   }
 
   static TableName innerName(TableName view, UUID uuid) {
@@ -78,15 +121,28 @@ final class ViewStorage extends PartlessStorage implements ViewTable {
 
   @Override
   public Optional<TableName> source() {
-    return source;
+    return links.source();
   }
 
   @Override
   public Optional<TableName> target() {
-    return view()
-        .to()
-        .map(to -> to.in(name().database().orElseThrow()))
-        .or(() -> innerName(entry()));
+    return links.target();
+  }
+
+  @Override
+  public TableVersion version() {
+    return new TableVersion(this, name(), definition(), Optional.empty(), Optional.of(links));
+  }
+
+  /** Whether the view was dropped together with the table for its rows. */
+  boolean goneWithInner() {
+    return dropped && view().hasInnerTable();
+  }
+
+  @Override
+  public Runnable beginDrop() {
+    dropped = true;
+    return super.beginDrop();
   }
 
   /** The inner table, if it has one and that is open. */
@@ -128,14 +184,23 @@ final class ViewStorage extends PartlessStorage implements ViewTable {
       }
     }
     CreateTable after = altered;
-    store(
-        stored -> {
-          if (!stored.equals(before)) {
-            throw EngineException.of(
-                ErrorCode.ABORTED, "view %s was changed meanwhile; try again", name().text());
-          }
-          return after;
-        });
+    context
+        .catalog()
+        .change(
+            "alter table " + name().text(),
+            () -> {
+              requireOpen();
+              if (!entry().create().equals(before)) {
+                throw EngineException.of(
+                    ErrorCode.ABORTED, "view %s was changed meanwhile; try again", name().text());
+              }
+              if (alter.commands().stream().anyMatch(Alter.ModifyQuery.class::isInstance)) {
+                columnsOf(after); // what could not be opened is not stored
+                become(context.tables().storeQuery(entry(), after));
+              } else {
+                adopt(after, ViewDefinitions.Renames.NONE);
+              }
+            });
   }
 
   /** As in ClickHouse, the table after TO keeps its rows. */
@@ -164,6 +229,6 @@ final class ViewStorage extends PartlessStorage implements ViewTable {
   @Override
   public void become(TableEntry other) {
     super.become(other);
-    source = sourceOf(other);
+    links = links(other, context);
   }
 }

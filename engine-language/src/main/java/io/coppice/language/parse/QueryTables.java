@@ -2,14 +2,19 @@ package io.coppice.language.parse;
 
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.TableName;
+import io.coppice.language.text.Identifiers;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.antlr.v4.runtime.CharStreams;
 import org.antlr.v4.runtime.CommonTokenStream;
 import org.antlr.v4.runtime.ParserRuleContext;
@@ -116,17 +121,89 @@ public final class QueryTables {
     return rewritten(name -> name.in(database), name -> exists.test(name.in(database)));
   }
 
+  /**
+   * As {@link #renamed}, and columns that are qualified by a table stay valid: such a table keeps
+   * its former name as its alias.
+   */
+  public Query.Body following(UnaryOperator<TableName> to) {
+    Set<TableName> tables = all();
+    Set<String> qualifiers = new HashSet<>();
+    rewritten(
+        node -> {
+          List<String> parts = parts(node);
+          if (parts.size() > 1) {
+            qualifiers.add(parts.get(0));
+          }
+          return Optional.empty();
+        });
+    return rewritten(
+        node -> {
+          List<String> parts = parts(node);
+          if (parts.size() > 2 && tables.contains(TableName.of(parts.get(0), parts.get(1)))) {
+            TableName table =
+                qualifiers.contains(parts.get(1))
+                    ? TableName.of(parts.get(1))
+                    : to.apply(TableName.of(parts.get(0), parts.get(1)));
+            return Optional.of(
+                parts.stream()
+                    .skip(2)
+                    .map(Identifiers::backQuoteIfNeeded)
+                    .collect(Collectors.joining(".", table.text() + ".", "")));
+          }
+          if (node instanceof ClickHouseParser.SourceContext source && source.tableName() != null) {
+            TableName name = QueryBuilder.tableName(source.tableName());
+            return Optional.of(name)
+                .filter(tables::contains)
+                .map(to)
+                .filter(other -> !other.equals(name))
+                .map(other -> aliased(source, name, other, qualifiers));
+          }
+          return table(node, tables::contains)
+              .filter(tables::contains)
+              .map(to)
+              .map(TableName::text);
+        });
+  }
+
+  private static List<String> parts(ParserRuleContext node) {
+    List<String> parts = new ArrayList<>();
+    if (node instanceof ClickHouseParser.CompoundNameContext name) {
+      parts.add(TreeBuilder.named(name.getStart()));
+      name.identifier().forEach(part -> parts.add(TreeBuilder.name(part)));
+    }
+    return parts;
+  }
+
+  private static String aliased(
+      ClickHouseParser.SourceContext source, TableName from, TableName to, Set<String> qualifiers) {
+    Optional<String> alias =
+        source.getChildCount() > 1
+            ? Optional.of(TreeBuilder.named(source.getStop()))
+            : Optional.of(from.table()).filter(qualifiers::contains);
+    return to.text()
+        + alias
+            .filter(name -> !name.equals(to.table()))
+            .map(name -> " AS " + Identifiers.backQuoteIfNeeded(name))
+            .orElse("");
+  }
+
   private Query.Body rewritten(UnaryOperator<TableName> to, Predicate<TableName> afterIn) {
+    return rewritten(
+        node ->
+            table(node, afterIn)
+                .filter(name -> named(name, node).isEmpty())
+                .map(name -> to.apply(name).text()));
+  }
+
+  /** The query with other texts for some nodes. */
+  private Query.Body rewritten(Function<ParserRuleContext, Optional<String>> replacement) {
     int[] points = text.codePoints().toArray(); // tokens count code points
     StringBuilder out = new StringBuilder();
     int copied = 0;
     Deque<ParserRuleContext> open = new ArrayDeque<>(List.of(root));
     while (!open.isEmpty()) {
       ParserRuleContext node = open.pop();
-      Optional<String> other =
-          table(node, afterIn)
-              .filter(name -> named(name, node).isEmpty())
-              .map(name -> to.apply(name).text());
+      Optional<String> other = replacement.apply(node);
       if (other.isPresent()) {
         out.append(new String(points, copied, node.getStart().getStartIndex() - copied));
         out.append(other.get());

@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 
 /** Says to the coordinator that a replica is active, and that it is not. Stateless. */
 public final class Activation {
@@ -43,7 +44,11 @@ public final class Activation {
    * The same for all runs over one directory, so that a restart need not wait for an old session.
    */
   private static String identity(Replica replica) {
-    byte[] who = (replica.identity() + replica.services().host()).getBytes(StandardCharsets.UTF_8);
+    return identity(replica.identity(), replica.services().host());
+  }
+
+  static String identity(UUID table, String host) {
+    byte[] who = (table + host).getBytes(StandardCharsets.UTF_8);
     return "pid: 0, random: " + Long.toUnsignedString(SipHash.hash128(who).low());
   }
 
@@ -74,7 +79,7 @@ public final class Activation {
     Iterator<Optional<Znode>> there =
         session.read(layout.stream().map(op -> Read.data(op.path())).toList()).iterator();
     Znodes.each(session, layout.stream().filter(op -> there.next().isEmpty()).toList());
-    List<Op> ops = leaving(replica, session);
+    List<Op> ops = leaving(session, replica.paths(), replica.name(), identity(replica));
     if (!ops.isEmpty()) {
       replica.hit(Probe.STALE_ACTIVE_NODE);
     }
@@ -100,27 +105,34 @@ public final class Activation {
 
   /** Deletes the nodes that say that a replica is active, if they are its own. */
   public static void end(Replica replica, Coordinator session) {
-    Optional<Znode> host = session.get(replica.own().host());
-    List<Op> ops = leaving(replica, session);
+    end(session, replica.paths(), replica.name(), identity(replica));
+  }
+
+  static void end(Coordinator session, TablePaths paths, String replica, String identity) {
+    String hostPath = paths.replica(replica).host();
+    Optional<Znode> host = session.get(hostPath);
+    List<Op> ops = leaving(session, paths, replica, identity);
     if (!ops.isEmpty()) {
       // Arriving late, it must not take the nodes of the next tenure.
-      host.ifPresent(node -> ops.add(Op.check(replica.own().host(), node.version())));
+      host.ifPresent(node -> ops.add(Op.check(hostPath, node.version())));
       Znodes.answered(session.multi(ops));
     }
   }
 
-  private static List<Op> leaving(Replica replica, Coordinator session) {
+  private static List<Op> leaving(
+      Coordinator session, TablePaths paths, String replica, String identity) {
     List<Op> ops = new ArrayList<>();
-    if (Znodes.text(session.get(replica.own().active())).equals(identity(replica))) {
-      String election = replica.paths().leaderElection();
+    String active = paths.replica(replica).active();
+    if (Znodes.text(session.get(active)).equals(identity)) {
+      String election = paths.leaderElection();
       Znodes.data(session, election)
           .forEach(
               (name, node) -> {
-                if (node.text().equals(replica.name())) {
+                if (node.text().equals(replica)) {
                   ops.add(Op.delete(election + "/" + name));
                 }
               });
-      ops.add(Op.delete(replica.own().active()));
+      ops.add(Op.delete(active));
     }
     return ops;
   }

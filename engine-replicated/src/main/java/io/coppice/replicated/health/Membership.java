@@ -61,6 +61,8 @@ public final class Membership {
           "max_processed_insert_time",
           "mutation_pointer");
 
+  private static final String SHARED_ID = "table_shared_id";
+
   private Membership() {}
 
   /**
@@ -99,7 +101,7 @@ public final class Membership {
     if (!classic) {
       OF_NEWER_TABLES.forEach(node -> ops.add(Op.create(paths.of(node), "")));
       ops.add(Op.create(paths.of("pinned_part_uuids"), "{\"part_uuids\":\"[]\"}"));
-      ops.add(Op.create(paths.of("table_shared_id"), identity.toString()));
+      ops.add(Op.create(paths.of(SHARED_ID), identity.toString()));
     }
     return ops;
   }
@@ -206,7 +208,7 @@ public final class Membership {
                 Op.checkAbsent(paths.of("dropped")),
                 Op.create(paths.metadata(), schema.metadata()),
                 Op.create(paths.columns(), schema.columns())));
-    ops.addAll(layout(paths, classic, identity));
+    ops.addAll(layout(paths, classic, ofVersion8(identity)));
     if (!classic) {
       ops.add(
           Op.create(paths.leaderElection() + "/" + Leader.EVERYBODY, "all (multiple leaders Ok)"));
@@ -249,6 +251,40 @@ public final class Membership {
       dropTable(session, paths);
     }
     return refusedAt != 0;
+  }
+
+  /**
+   * Deletes a replica whose table is gone from its host, unless another table has made it again.
+   *
+   * @param identity the UUID of that table
+   */
+  public static void abandon(
+      Coordinator session, TablePaths paths, String name, UUID identity, String host) {
+    session.sync();
+    if (session
+        .get(paths.replica(name).of("creator_info"))
+        .filter(creator -> !creator.text().startsWith(identity.toString()))
+        .isEmpty()) {
+      Activation.end(session, paths, name, Activation.identity(identity, host));
+      leave(session, paths, name);
+    }
+  }
+
+  /**
+   * A text that tells a table from earlier ones at its path, and is equal on all its replicas. It
+   * is empty unless the table's {@code table_shared_id} is a UUID of version 8, which ClickHouse
+   * and release 60fa973e do not write: what they have deduplicated by stays valid.
+   */
+  public static Optional<String> origin(Coordinator session, TablePaths paths) {
+    return session
+        .get(paths.of(SHARED_ID))
+        .filter(node -> node.text().matches(".{8}-.{4}-8.*"))
+        .map(node -> node.text() + "-" + node.createdMillis());
+  }
+
+  private static UUID ofVersion8(UUID uuid) {
+    return new UUID(
+        (uuid.getMostSignificantBits() & ~0xF000L) | 0x8000L, uuid.getLeastSignificantBits());
   }
 
   private static void dropTable(Coordinator session, TablePaths paths) {

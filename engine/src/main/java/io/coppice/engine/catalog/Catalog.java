@@ -21,14 +21,18 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The databases and tables of a data directory, in memory and on the disk. Every change is durable
@@ -40,7 +44,7 @@ import java.util.function.Supplier;
  * store/abc/UUID-OF-DB/T.sql ATTACH TABLE _ UUID '…' (…)
  * store/def/UUID-OF-T/       parts, detached/, format_version.txt
  * data/DB/T              ->  store/def/UUID-OF-T
- * metadata_dropped/          files of tables whose data is being deleted
+ * metadata_dropped/          files of tables whose data is being deleted, or is not complete yet
  * </pre>
  *
  * <p>Written as ClickHouse 26.7 writes it, so that each engine opens what the other left. chDB has
@@ -68,6 +72,8 @@ public final class Catalog {
   private final Map<String, Map<String, TableEntry>> tables = new TreeMap<>();
   private final Map<String, Unserved> unservedDatabases = new TreeMap<>();
   private final Map<TableName, Unserved> unservedTables = new LinkedHashMap<>();
+  private final Set<UUID> staged = new HashSet<>();
+  private final List<TableEntry> droppedReplicas = new ArrayList<>();
   private final DetachedDatabases detached = new DetachedDatabases();
 
   private Catalog(
@@ -537,6 +543,11 @@ public final class Catalog {
 
   /** Gives a database another name. */
   public void renameDatabase(String from, String to) throws IOException {
+    renameDatabase(from, to, List.of());
+  }
+
+  /** Gives a database another name, together with rewrites. */
+  public void renameDatabase(String from, String to, List<Rewrite> rewrites) throws IOException {
     requireNotUnserved(to);
     detached.refuseName(to);
     DatabaseEntry database = requireDatabase(from);
@@ -544,7 +555,9 @@ public final class Catalog {
     apply(
         List.of(
             Journal.Change.write(Layout.databaseFile(to), text(renamed)),
-            Journal.Change.delete(Layout.databaseFile(from))));
+            Journal.Change.delete(Layout.databaseFile(from))),
+        rewrites,
+        Map.of());
     tidy(() -> links.remove(Layout.databaseLink(from)));
     tidy(() -> links.make(Layout.databaseLink(to), Layout.store(database.uuid())));
     Map<String, TableEntry> moved = tables.remove(from);
@@ -578,6 +591,38 @@ public final class Catalog {
    * @throws EngineException TABLE_ALREADY_EXISTS if it is there and may not, or is another table's
    */
   public boolean prepareTable(UUID uuid, boolean attached) throws IOException {
+    boolean there = requireUsable(uuid, attached);
+    if (!there) {
+      makeStore(uuid);
+    }
+    return !there;
+  }
+
+  /**
+   * Makes the directory for a table that is filled before {@link #change} creates it. Until then
+   * its file is among those of dropped tables, so that the next start deletes it.
+   *
+   * @throws EngineException as {@link #prepareTable}
+   */
+  public void stageTable(TableEntry table) throws IOException {
+    requireUsable(table.uuid(), false);
+    try {
+      AtomicFile.write(disk, droppedFile(table), text(table).getBytes(StandardCharsets.UTF_8));
+      makeStore(table.uuid());
+    } catch (IOException e) {
+      finishDrop(table);
+      throw e;
+    }
+    staged.add(table.uuid());
+  }
+
+  /** Gives up a staged table; {@link #finishDrop} then deletes its data. */
+  public void unstageTable(TableEntry table) {
+    staged.remove(table.uuid());
+  }
+
+  /** Returns whether the directory of a UUID is there. */
+  private boolean requireUsable(UUID uuid, boolean attached) throws IOException {
     boolean there = disk.exists(Layout.store(uuid));
     boolean used =
         detached.holds(uuid)
@@ -603,10 +648,7 @@ public final class Catalog {
           Layout.DROPPED + "/" + dropped.name()); // the next start would delete the new data
       disk.syncDirectory(Layout.DROPPED);
     }
-    if (!there) {
-      makeStore(uuid);
-    }
-    return !there;
+    return there;
   }
 
   /**
@@ -623,6 +665,56 @@ public final class Catalog {
    * with {@link #finishDrop}.
    */
   public void change(List<TableEntry> dropped, List<TableEntry> created) throws IOException {
+    change(dropped, created, List.of());
+  }
+
+  /**
+   * A definition that changes together with other tables, and files of its directory by name.
+   *
+   * @param table as it is before the change
+   */
+  public record Rewrite(TableEntry table, CreateTable create, Map<String, String> files) {
+    private TableEntry under(TableName name) {
+      return new TableEntry(
+          name, table.uuid(), named(create, name, table.uuid()), table.detached());
+    }
+  }
+
+  /**
+   * Applies changes together with rewrites.
+   *
+   * @param moved the names that the changes give to tables
+   */
+  private void apply(
+      List<Journal.Change> changes, List<Rewrite> rewrites, Map<TableName, TableName> moved)
+      throws IOException {
+    List<Journal.Change> all = new ArrayList<>(changes);
+    for (Rewrite rewrite : rewrites) {
+      TableEntry before = rewrite.table();
+      TableEntry after = rewrite.under(moved.getOrDefault(before.name(), before.name()));
+      rewrite
+          .files()
+          .forEach(
+              (name, content) ->
+                  all.add(Journal.Change.write(Layout.store(before.uuid()) + "/" + name, content)));
+      if (!text(after).equals(text(before)) && !staged.contains(before.uuid())) {
+        all.add(Journal.Change.write(file(after.name()), text(after)));
+      }
+    }
+    if (!all.isEmpty()) {
+      apply(all);
+    }
+    for (Rewrite rewrite : rewrites) {
+      TableName name = rewrite.table().name();
+      if (table(name).filter(there -> there.uuid().equals(rewrite.table().uuid())).isPresent()) {
+        tables.get(name.database().orElseThrow()).put(name.table(), rewrite.under(name));
+      }
+    }
+  }
+
+  /** As {@link #change(List, List)}, together with rewrites. Staged tables get their names. */
+  public void change(List<TableEntry> dropped, List<TableEntry> created, List<Rewrite> rewrites)
+      throws IOException {
     List<TableEntry> made = created.stream().map(one -> under(one, one.name())).toList();
     List<TableEntry> gone =
         dropped.stream()
@@ -638,8 +730,14 @@ public final class Catalog {
         changes.add(Journal.Change.delete(flag(old)));
       }
     }
-    made.forEach(one -> changes.add(Journal.Change.write(file(one.name()), text(one))));
-    apply(changes);
+    for (TableEntry one : made) {
+      changes.add(Journal.Change.write(file(one.name()), text(one)));
+      if (staged.contains(one.uuid())) {
+        changes.add(Journal.Change.delete(droppedFile(one)));
+      }
+    }
+    apply(changes, rewrites, Map.of());
+    made.forEach(this::unstageTable);
     for (TableEntry old : gone) {
       forget(old);
     }
@@ -655,24 +753,16 @@ public final class Catalog {
    */
   public TableEntry alterTable(TableEntry table, CreateTable create, Map<String, String> files)
       throws IOException {
-    TableEntry altered =
-        new TableEntry(
-            table.name(),
-            table.uuid(),
-            named(create, table.name(), table.uuid()),
-            table.detached());
-    List<Journal.Change> changes = new ArrayList<>();
-    files.forEach(
-        (name, content) ->
-            changes.add(Journal.Change.write(Layout.store(table.uuid()) + "/" + name, content)));
-    if (!text(altered).equals(text(table))) {
-      changes.add(Journal.Change.write(file(table.name()), text(altered)));
-    }
-    if (!changes.isEmpty()) {
-      apply(changes);
-    }
-    tables.get(table.name().database().orElseThrow()).put(table.name().table(), altered);
-    return altered;
+    return alterTable(table, create, files, List.of());
+  }
+
+  /** As the other {@code alterTable}, together with rewrites. The table may be a staged one. */
+  public TableEntry alterTable(
+      TableEntry table, CreateTable create, Map<String, String> files, List<Rewrite> rewrites)
+      throws IOException {
+    Rewrite own = new Rewrite(table, create, files);
+    apply(List.of(), Stream.concat(Stream.of(own), rewrites.stream()).toList(), Map.of());
+    return own.under(table.name());
   }
 
   /**
@@ -724,15 +814,58 @@ public final class Catalog {
 
   private void finishDrops() throws IOException {
     for (Disk.Entry entry : list(Layout.DROPPED)) {
+      String path = Layout.DROPPED + "/" + entry.name();
+      if (entry.name().endsWith(Layout.SQL + AtomicFile.TEMPORARY_SUFFIX)) {
+        deleteIfThere(path);
+      }
       if (entry.directory() || !entry.name().endsWith(Layout.SQL)) {
         continue;
       }
-      String path = Layout.DROPPED + "/" + entry.name();
       String stem = stem(entry.name());
       int dot = stem.lastIndexOf('.');
       UUID uuid = uuid(dot < 0 ? stem : stem.substring(dot + 1), path);
       disk.deleteRecursively(Layout.store(uuid));
-      deleteIfThere(path);
+      Optional<TableEntry> replica = droppedReplica(path, stem, uuid);
+      if (replica.isPresent()) {
+        droppedReplicas.add(replica.get());
+      } else {
+        deleteIfThere(path);
+      }
+    }
+  }
+
+  private Optional<TableEntry> droppedReplica(String path, String stem, UUID uuid)
+      throws IOException {
+    String[] names = stem.split("\\.", -1);
+    try {
+      return Optional.of(Parser.createTable(read(path)))
+          .filter(create -> names.length == 3 && create.engineName().startsWith("Replicated"))
+          .map(
+              create ->
+                  new TableEntry(
+                      TableName.of(FileNames.unescape(names[0]), FileNames.unescape(names[1])),
+                      uuid,
+                      create,
+                      false))
+          .filter(entry -> droppedFile(entry).equals(path));
+    } catch (EngineException notATable) {
+      return Optional.empty();
+    }
+  }
+
+  /**
+   * The replicated tables whose data was deleted when the catalog was loaded. Their znodes may be
+   * left, so their files stay until {@link #forgetDropped}.
+   */
+  public List<TableEntry> droppedReplicas() {
+    return List.copyOf(droppedReplicas);
+  }
+
+  /** Deletes the file of a dropped replica, unless it has data or is staged again. */
+  public void forgetDropped(TableEntry replica) throws IOException {
+    if (!disk.exists(Layout.store(replica.uuid()))) {
+      deleteIfThere(droppedFile(replica));
+      disk.syncDirectory(Layout.DROPPED);
     }
   }
 
@@ -774,21 +907,27 @@ public final class Catalog {
    * that each is there and that no name is left to two.
    */
   public void moveTables(List<Move> moves) throws IOException {
-    List<TableEntry> moved = new ArrayList<>();
+    moveTables(moves, List.of());
+  }
+
+  /** As {@link #moveTables(List)}, together with rewrites. */
+  public void moveTables(List<Move> moves, List<Rewrite> rewrites) throws IOException {
     List<Journal.Change> changes = new ArrayList<>();
     List<TableName> targets = moves.stream().map(Move::to).toList();
     for (Move move : moves) {
-      moved.add(under(table(move.from()).orElseThrow(), move.to()));
-    }
-    for (TableEntry table : moved) {
-      changes.add(Journal.Change.write(file(table.name()), text(table)));
+      changes.add(Journal.Change.write(file(move.to()), text(table(move.from()).orElseThrow())));
     }
     for (Move move : moves) {
       if (!targets.contains(move.from())) {
         changes.add(Journal.Change.delete(file(move.from())));
       }
     }
-    apply(changes);
+    apply(
+        changes,
+        rewrites,
+        moves.stream().collect(Collectors.toMap(Move::from, Move::to, (first, same) -> first)));
+    List<TableEntry> moved =
+        moves.stream().map(move -> under(table(move.from()).orElseThrow(), move.to())).toList();
     for (Move move : moves) {
       forget(table(move.from()).orElseThrow());
     }

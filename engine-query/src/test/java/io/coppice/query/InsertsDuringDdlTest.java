@@ -1,0 +1,275 @@
+package io.coppice.query;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.time.TimeSource;
+import io.coppice.coordination.sim.SimKeeper;
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.engine.EngineConfig;
+import io.coppice.engine.FirstRows;
+import io.coppice.engine.InsertResult;
+import io.coppice.engine.InsertRoute;
+import io.coppice.engine.TableInsert;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.text.DataFormat;
+import io.coppice.replicated.exchange.InProcessTransport;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.arrow.vector.BigIntVector;
+import org.apache.arrow.vector.VectorSchemaRoot;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Statements that come between the beginning of an insert and its end. */
+@Timeout(120)
+class InsertsDuringDdlTest {
+  private static final String QUEUED =
+      "SET async_insert = 1, wait_for_async_insert = 0, async_insert_use_adaptive_busy_timeout = 0, async_insert_busy_timeout_max_ms = 600000";
+
+  @TempDir Path directory;
+  private final SimKeeper keeper = new SimKeeper(TimeSource.system());
+  private final InProcessTransport transport = new InProcessTransport();
+  private TestReplica a;
+
+  @BeforeEach
+  void start() throws IOException {
+    a = open("a");
+    a.run(
+        "CREATE TABLE t (k Int64) ENGINE = MergeTree ORDER BY tuple()",
+        "CREATE TABLE log (k Int64) ENGINE = MergeTree ORDER BY tuple()",
+        "CREATE MATERIALIZED VIEW feed TO log AS SELECT k FROM t");
+  }
+
+  private TestReplica open(String name) {
+    return new TestReplica(
+        name,
+        EngineConfig.at(directory.resolve(name))
+            .withBackgroundThreads(1)
+            .withClusters(Cluster.of("c", Cluster.Shard.of(Cluster.Replica.thisEngine()))),
+        keeper.connect(),
+        transport);
+  }
+
+  @AfterEach
+  void stop() {
+    a.close();
+  }
+
+  private interface Step {
+    void run() throws IOException;
+  }
+
+  /** The row 7, before whose first byte a step runs. */
+  private static InputStream seven(Step meanwhile) {
+    return new InputStream() {
+      private int reads;
+
+      @Override
+      public int read() throws IOException {
+        if (reads == 0) {
+          meanwhile.run();
+        }
+        return reads++ == 0 ? '7' : -1;
+      }
+
+      @Override
+      public int read(byte[] to, int offset, int length) throws IOException {
+        int next = read();
+        if (next >= 0) {
+          to[offset] = (byte) next;
+        }
+        return next < 0 ? -1 : 1;
+      }
+    };
+  }
+
+  private void insertSeven(String settings, String... meanwhile) throws IOException {
+    Session session = new Session(a.engine);
+    session.execute(settings).close();
+    session.execute("INSERT INTO t FORMAT TSV", seven(() -> a.run(meanwhile))).close();
+  }
+
+  /** The view got the rows with the old columns, and the new definition: ABORTED. */
+  @ParameterizedTest
+  @ValueSource(strings = {"SET async_insert = 0", QUEUED})
+  void columnsAreAddedAndRenamedWhileTheRowsArrive(String settings) throws IOException {
+    insertSeven(
+        settings,
+        "ALTER TABLE t ADD COLUMN c UInt8 DEFAULT 1 FIRST",
+        "ALTER TABLE log ADD COLUMN c UInt8 DEFAULT 2 FIRST",
+        "ALTER TABLE log RENAME COLUMN k TO j");
+    assertThat(a.tsv("SELECT * FROM t")).isEqualTo("1\t7");
+    assertThat(a.tsv("SELECT c, j FROM log")).isEqualTo("2\t7");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"SET async_insert = 0", QUEUED})
+  void rowsGoWhereTheirInsertBegan(String settings) throws IOException {
+    insertSeven(
+        settings, "CREATE TABLE u AS t", "EXCHANGE TABLES t AND u", "RENAME TABLE log TO renamed");
+    assertThat(a.tsv("SELECT (SELECT sum(k) FROM u), (SELECT sum(k) FROM renamed)"))
+        .isEqualTo("7\t7");
+  }
+
+  @Test
+  void anInsertThatDoesNotWaitIsRefusedIfItCannotBeWritten() throws IOException {
+    assertThatThrownBy(() -> insertSeven(QUEUED, "DETACH TABLE t", "ATTACH TABLE t"))
+        .hasMessageContaining("was detached");
+    a.run(QUEUED, "DETACH TABLE log");
+    a.refuses(ErrorCode.UNKNOWN_TABLE, "INSERT INTO t VALUES (1)");
+    assertThat(a.tsv("SELECT count() FROM t")).isEqualTo("0");
+  }
+
+  /** The new instance of the table did not see the part, and gave its name to another. */
+  @Test
+  void aTableIsNotAttachedWhileAnInsertStillWritesToIt() throws IOException {
+    try (BigIntVector k = new BigIntVector("k", a.engine.allocator());
+        TableInsert insert = a.engine.table("t").insert()) {
+      k.setSafe(0, 7);
+      k.setValueCount(1);
+      insert.add(VectorSchemaRoot.of(k));
+      a.run("DETACH TABLE t", "SET max_execution_time = 0.05");
+      a.refuses(ErrorCode.TIMEOUT_EXCEEDED, "ATTACH TABLE t");
+      insert.finish();
+    }
+    a.run("SET max_execution_time = 0", "ATTACH TABLE t", "INSERT INTO t VALUES (1)");
+    assertThat(a.tsv("SELECT (SELECT sum(k) FROM t), (SELECT sum(k) FROM log)")).isEqualTo("8\t8");
+  }
+
+  private void createWithSeven(String statement, Step meanwhile) throws IOException {
+    Session session = new Session(a.engine);
+    session.input(
+        "seven",
+        InputTable.once("seven", DataFormat.TSV, Optional.of("k Int64"), seven(meanwhile)));
+    session.execute(statement).close();
+  }
+
+  @Test
+  void aTableThatIsReplacedFromItselfTakesNoRowsMeanwhile() throws IOException {
+    a.run("INSERT INTO t VALUES (1)");
+    createWithSeven(
+        "REPLACE TABLE t (k Int64) ENGINE = MergeTree ORDER BY k AS SELECT k FROM t UNION ALL SELECT k FROM seven",
+        () -> {
+          a.refuses(ErrorCode.TABLE_IS_READ_ONLY, "INSERT INTO t VALUES (100)");
+          assertThat(a.tsv("SELECT sum(k) FROM t")).isEqualTo("1");
+        });
+    a.run("INSERT INTO t VALUES (10)");
+    assertThat(a.tsv("SELECT (SELECT sum(k) FROM t), (SELECT sum(k) FROM log)"))
+        .isEqualTo("18\t11");
+  }
+
+  @Test
+  void theFasterOfTwoStatementsKeepsTheName() throws IOException {
+    String create = "CREATE TABLE %s n (k Int64) ENGINE = MergeTree ORDER BY k AS SELECT %s";
+    Step faster = () -> a.run(create.formatted("", "1"));
+    createWithSeven(create.formatted("IF NOT EXISTS", "k FROM seven"), faster);
+    assertThat(a.tsv("SELECT k FROM n")).isEqualTo("1");
+    a.run("DROP TABLE n");
+    assertThatThrownBy(() -> createWithSeven(create.formatted("", "k FROM seven"), faster))
+        .hasMessageContaining("already exists");
+    assertThat(a.tsv("SELECT k FROM n")).isEqualTo("1");
+  }
+
+  @Test
+  void aViewGetsTheRowsThatComeWhileItIsPopulated() throws IOException {
+    CreateTable view =
+        Parser.createTable(
+            "CREATE MATERIALIZED VIEW v ENGINE = MergeTree ORDER BY k AS SELECT k FROM t");
+    a.engine.createStorage(
+        view,
+        Map.of(),
+        new FirstRows() {
+          @Override
+          public Set<TableName> sources() {
+            return Set.of(TableName.of("default", "t"));
+          }
+
+          @Override
+          public InsertResult insert(InsertRoute table) throws IOException {
+            a.run("INSERT INTO t VALUES (5)");
+            assertThat(a.tsv("EXISTS v")).isEqualTo("0");
+            return new InsertResult(0, List.of(), 0, 0, 0);
+          }
+        });
+    assertThat(a.tsv("SELECT k FROM v")).isEqualTo("5");
+  }
+
+  @Test
+  void aColumnThatAnotherReplicaRenamesIsFollowedByWaitingInsertsAndViews() throws IOException {
+    String create =
+        "CREATE TABLE r (k Int64) ENGINE = ReplicatedMergeTree('/r', '{replica}') ORDER BY tuple()";
+    try (TestReplica b = open("b")) {
+      b.run(create);
+      a.run(
+          create,
+          "CREATE MATERIALIZED VIEW more TO r AS SELECT k FROM t",
+          QUEUED,
+          "INSERT INTO r VALUES (1)",
+          "INSERT INTO t VALUES (2)");
+      b.run("ALTER TABLE r RENAME COLUMN k TO j SETTINGS alter_sync = 2");
+      a.run("INSERT INTO t VALUES (4)", "SYSTEM FLUSH ASYNC INSERT QUEUE");
+      b.awaits("SELECT sum(j), count() FROM r", "7\t3");
+    }
+  }
+
+  @Test
+  void aReplicatedSourceThatIsMadeAgainFeedsItsView() throws IOException {
+    String create = "CREATE TABLE t (k Int64) ENGINE = ReplicatedMergeTree('/t', 'a') ORDER BY k";
+    for (int i = 1; i <= 2; i++) {
+      a.run("DROP TABLE t", create, "INSERT INTO t VALUES (1)", "INSERT INTO t VALUES (1)");
+      assertThat(a.tsv("SELECT count() FROM log")).isEqualTo("" + i);
+    }
+  }
+
+  @Test
+  void spoolsAreSentBeforeTheirColumnsAndTablesChange() throws IOException {
+    a.run(
+        "CREATE TABLE d AS log ENGINE = Distributed(c, default, log)",
+        "SET prefer_localhost_replica = 0",
+        "SYSTEM STOP DISTRIBUTED SENDS d",
+        "INSERT INTO d VALUES (1)",
+        "ALTER TABLE log RENAME COLUMN k TO j",
+        "ALTER TABLE d RENAME COLUMN k TO j",
+        "INSERT INTO d VALUES (2)",
+        "RENAME TABLE log TO away",
+        "INSERT INTO d VALUES (4)");
+    assertThat(a.tsv("SELECT sum(j) FROM away")).isEqualTo("3");
+    a.refuses(ErrorCode.UNKNOWN_TABLE, "ALTER TABLE d RENAME COLUMN j TO k");
+    a.refuses(
+        ErrorCode.UNKNOWN_TABLE,
+        "CREATE OR REPLACE TABLE d AS away ENGINE = Distributed(c, default, away)");
+    a.run(
+        "RENAME TABLE away TO log",
+        "CREATE OR REPLACE TABLE d AS log ENGINE = Distributed(c, default, log, j)");
+    assertThat(a.tsv("SELECT sum(j) FROM log")).isEqualTo("7");
+  }
+
+  @Test
+  void aViewRemembersFormerNamesAcrossARestart() throws IOException {
+    a.run("RENAME TABLE t TO `o\\tld`, log TO `old log`");
+    a.close();
+    a = open("a");
+    a.run(
+        "INSERT INTO `o\\tld` VALUES (1)",
+        "CREATE TABLE t AS `o\\tld`",
+        "CREATE TABLE log AS t",
+        "INSERT INTO `o\\tld` VALUES (2)",
+        "INSERT INTO t VALUES (4)");
+    assertThat(a.tsv("SELECT (SELECT sum(k) FROM `old log`), (SELECT sum(k) FROM log)"))
+        .isEqualTo("1\t4");
+  }
+}

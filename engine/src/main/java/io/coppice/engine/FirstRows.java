@@ -1,0 +1,17 @@
+package io.coppice.engine;
+
+import io.coppice.language.statement.TableName;
+import java.io.IOException;
+import java.util.Set;
+
+/** The rows that a new table gets before it has its name. Internal. */
+public interface FirstRows {
+  /** The tables that the rows are read from. */
+  Set<TableName> sources();
+
+  /** Prepares the reading, before a materialized view begins to get the new rows of its source. */
+  default void open() throws IOException {}
+
+  /** Inserts the rows into the new table, or into the inner table of a view. They feed no view. */
+  InsertResult insert(InsertRoute table) throws IOException;
+}

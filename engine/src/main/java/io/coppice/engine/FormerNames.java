@@ -1,0 +1,82 @@
+package io.coppice.engine;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.statement.TableName;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * What a materialized view remembers of renames.
+ *
+ * <pre>
+ * former_names.txt, in the view's directory
+ *
+ * format version: 1
+ * LABEL                          an empty line if there is none
+ * NAME \t FORMER-NAME …          for each table that the view has followed to another name
+ * </pre>
+ *
+ * @param label identifies the view's blocks instead of its name: its first name, made unique
+ * @param tables the former names, the oldest first, by the present ones
+ */
+record FormerNames(Optional<String> label, Map<TableName, List<TableName>> tables) {
+  static final FormerNames NONE = new FormerNames(Optional.empty(), Map.of());
+
+  private static final String FILE = "former_names.txt";
+  private static final String HEAD = "format version: 1";
+  private static final int LIMIT_BYTES = 1 << 20;
+
+  /** Reads the file in the directory of a view, if there is one. */
+  static FormerNames read(Disk directory) throws IOException {
+    if (!directory.exists(FILE)) {
+      return NONE;
+    }
+    List<String> lines =
+        new String(directory.readAll(FILE, LIMIT_BYTES), StandardCharsets.UTF_8).lines().toList();
+    if (lines.size() < 2 || !lines.get(0).equals(HEAD)) {
+      throw damaged(directory);
+    }
+    Map<TableName, List<TableName>> tables = new LinkedHashMap<>();
+    for (String line : lines.subList(2, lines.size())) {
+      String[] names = line.split("\t", -1);
+      if (names.length < 2) {
+        throw damaged(directory);
+      }
+      tables.put(
+          Parser.tableName(names[0]), Stream.of(names).skip(1).map(Parser::tableName).toList());
+    }
+    return new FormerNames(Optional.of(lines.get(1)).filter(text -> !text.isEmpty()), tables);
+  }
+
+  private static EngineException damaged(Disk directory) {
+    return EngineException.of(
+        ErrorCode.CORRUPTED_DATA,
+        "%s is not a list of names in format version 1; if it is deleted, the view keeps the tables that it names now",
+        directory.describe(FILE));
+  }
+
+  /** The file's content by its name. */
+  Map<String, String> file() {
+    StringBuilder text = new StringBuilder(HEAD + "\n" + label.orElse("") + "\n");
+    tables.forEach(
+        (name, former) ->
+            text.append(
+                former.stream()
+                    .map(TableName::text)
+                    .collect(Collectors.joining("\t", name.text() + "\t", "\n"))));
+    return Map.of(FILE, text.toString());
+  }
+
+  String labelOf(TableName view) {
+    return label.orElseGet(view::text);
+  }
+}

@@ -1,0 +1,104 @@
+package io.coppice.engine;
+
+import io.coppice.distributed.insert.InsertOptions;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.table.TableDefinition;
+import java.util.function.Predicate;
+import org.apache.arrow.memory.BufferAllocator;
+
+/**
+ * A table with its definition, its materialized views and their targets, all as they were at one
+ * moment. Rows that are inserted through it go there, whatever is renamed or altered meanwhile.
+ * Internal. Immutable.
+ */
+public final class InsertRoute {
+  private final TableVersion version;
+  private final Routes routes;
+  private final StorageContext context;
+
+  InsertRoute(TableVersion version, Routes routes, StorageContext context) {
+    this.version = version;
+    this.routes = routes;
+    this.context = context;
+  }
+
+  /** The table, which may have another name and other columns by now. */
+  public Storage table() {
+    return version.storage();
+  }
+
+  /** The columns that the rows must have. */
+  public TableDefinition definition() {
+    return version.definition();
+  }
+
+  /**
+   * Begins the insert of a statement. The caller closes it.
+   *
+   * @param surroundings for the defaults of a Distributed table
+   * @param allocator for the rows of a Distributed table
+   */
+  public StorageInsert begin(
+      InsertSettings settings,
+      InsertOptions options,
+      Surroundings surroundings,
+      BufferAllocator allocator) {
+    return version.storage() instanceof DistributedStorage distributed
+        ? distributed.insert(this, options, surroundings, allocator)
+        : begin(settings).withOptions(options);
+  }
+
+  /**
+   * Begins an insert whose blocks are the files of another server's spool, with the ids that the
+   * setting {@code coppice_block_ids} gives them. The caller closes it.
+   */
+  public StorageInsert receive(InsertSettings settings, InsertOptions options) {
+    return BlockwiseInsert.begin(this, settings, options, context.resources());
+  }
+
+  FeedingInsert begin(InsertSettings settings) {
+    return ViewFeed.begin(this, settings);
+  }
+
+  /** Begins an insert into a MergeTree table. */
+  TableInsert beginParts(InsertSettings settings) {
+    return (TableInsert) begin(settings);
+  }
+
+  TableVersion version() {
+    return version;
+  }
+
+  Routes routes() {
+    return routes;
+  }
+
+  StorageContext context() {
+    return context;
+  }
+
+  boolean feedsViews() {
+    return !routes.viewsOf(version).isEmpty();
+  }
+
+  boolean touches(Predicate<TableName> tables) {
+    return routes.touches(version, tables);
+  }
+
+  /** Whether the catalog is unchanged since this route was taken, and no view lacks its target. */
+  boolean usable() {
+    return context.tables().isCurrent(routes) && routes.complete(version);
+  }
+
+  /** The route of a table that this one leads to. */
+  InsertRoute to(TableVersion next) {
+    return new InsertRoute(next, routes, context);
+  }
+
+  /** The route of the target of this materialized view. */
+  InsertRoute target() {
+    TableName name = version.target().orElseThrow();
+    return to(routes.find(name).orElseThrow(() -> context.tables().missing(name)));
+  }
+}

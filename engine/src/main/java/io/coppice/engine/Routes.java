@@ -1,0 +1,132 @@
+package io.coppice.engine;
+
+import io.coppice.language.statement.TableName;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * The tables and views of one moment, and the ways that rows take through them. An insert keeps the
+ * routes that it began with, so no statement shows it half a change. Immutable.
+ */
+final class Routes {
+  private final Map<TableName, TableVersion> byName = new HashMap<>();
+  private final IdentityHashMap<ManagedStorage, TableVersion> byStorage = new IdentityHashMap<>();
+  private final Map<TableName, List<TableVersion>> bySource = new HashMap<>();
+
+  /**
+   * @param staged views that are being populated, each with its inner table. They get the new rows
+   *     of their sources, but do not have their names yet
+   */
+  Routes(Collection<ManagedStorage> served, Collection<ManagedStorage> staged) {
+    for (ManagedStorage storage : served) {
+      TableVersion version = storage.version();
+      byName.put(version.name(), version);
+      byStorage.put(storage, version);
+      addToSource(version);
+    }
+    for (ManagedStorage storage : staged) {
+      TableVersion version = storage.version();
+      if (version.view().isEmpty()) {
+        byName.put(version.name(), version);
+      }
+      addToSource(version);
+    }
+  }
+
+  private void addToSource(TableVersion version) {
+    version
+        .view()
+        .flatMap(ViewStorage.Links::source)
+        .ifPresent(
+            source -> bySource.computeIfAbsent(source, any -> new ArrayList<>()).add(version));
+  }
+
+  Optional<TableVersion> find(TableName name) {
+    return Optional.ofNullable(byName.get(name));
+  }
+
+  /** The version of a table. One that is temporary, staged or retired is taken as it is now. */
+  TableVersion of(ManagedStorage storage) {
+    TableVersion known = byStorage.get(storage);
+    return known == null ? storage.version() : known;
+  }
+
+  /** The materialized views whose source has a name. */
+  List<TableVersion> viewsOf(TableName source) {
+    return bySource.getOrDefault(source, List.of());
+  }
+
+  /** The materialized views that a table feeds; none unless it is served. */
+  List<TableVersion> viewsOf(TableVersion table) {
+    return byStorage.containsKey(table.storage()) ? viewsOf(table.name()) : List.of();
+  }
+
+  /** The table and the views and tables that its new rows reach. */
+  private List<TableVersion> reached(TableVersion table) {
+    List<TableVersion> all = new ArrayList<>(List.of(table));
+    Set<ManagedStorage> seen = new HashSet<>(List.of(table.storage()));
+    for (int i = 0; i < all.size(); i++) {
+      TableVersion one = all.get(i);
+      Stream.concat(viewsOf(one).stream(), one.target().flatMap(this::find).stream())
+          .filter(next -> seen.add(next.storage()))
+          .forEach(all::add);
+    }
+    return all;
+  }
+
+  /** Whether every view that an insert into a table reaches has its target. */
+  boolean complete(TableVersion table) {
+    return viewsOf(table).isEmpty()
+        || reached(table).stream()
+            .flatMap(one -> one.target().stream())
+            .allMatch(byName::containsKey);
+  }
+
+  /** Whether an insert into a table writes, passes or reads one of some tables. */
+  boolean touches(TableVersion table, Predicate<TableName> tables) {
+    List<TableVersion> all = reached(table);
+    return all.stream().map(TableVersion::name).anyMatch(tables)
+        || reads(all.stream().flatMap(one -> named(one).stream()).toList(), tables);
+  }
+
+  /** Whether reading some names reads one of some tables, also through views and other tables. */
+  boolean reads(Collection<TableName> names, Predicate<TableName> tables) {
+    Deque<TableName> open = new ArrayDeque<>(names);
+    Set<TableName> seen = new HashSet<>();
+    while (!open.isEmpty()) {
+      TableName name = open.remove();
+      if (tables.test(name)) {
+        return true;
+      }
+      if (seen.add(name)) {
+        find(name)
+            .ifPresent(one -> open.addAll(one.target().map(List::of).orElseGet(() -> named(one))));
+      }
+    }
+    return false;
+  }
+
+  /** The tables that a definition names. */
+  private List<TableName> named(TableVersion table) {
+    if (table.storage() instanceof DistributedTable distributed) {
+      return List.of(TableRegistry.inDefault(distributed.remoteTable()));
+    }
+    if (table.storage() instanceof MergeStorage merge) {
+      return byName.keySet().stream().filter(merge.pattern()).toList();
+    }
+    return Stream.concat(
+            table.view().stream().flatMap(view -> view.reads().stream()), table.target().stream())
+        .toList();
+  }
+}

@@ -1,0 +1,86 @@
+package io.coppice.engine;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.duty.Signal;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Counts the inserts that are begun and not closed, for statements that wait. Thread-safe. */
+final class RunningInserts {
+  /** How long a statement waits for inserts. Their thread may be its own. */
+  private static final Duration PATIENCE = Duration.ofSeconds(10);
+
+  private final Signal ended;
+
+  @GuardedBy("this")
+  private final Map<ManagedStorage, Integer> counts = new HashMap<>();
+
+  /** The tables that take no inserts, once for each statement that says so. */
+  @GuardedBy("this")
+  private final List<ManagedStorage> closed = new ArrayList<>();
+
+  RunningInserts(Signal ended) {
+    this.ended = ended;
+  }
+
+  /** An insert that is counted until this is closed, once. */
+  interface Entry extends AutoCloseable {
+    @Override
+    void close();
+  }
+
+  synchronized Entry enter(ManagedStorage table) {
+    if (closed.contains(table)) {
+      throw EngineException.of(
+          ErrorCode.TABLE_IS_READ_ONLY,
+          "table %s is being replaced by a query that reads it, and would lose these rows; insert them again when that has ended",
+          table.name().text());
+    }
+    counts.merge(table, 1, Integer::sum);
+    return () -> leave(table);
+  }
+
+  private void leave(ManagedStorage table) {
+    boolean awaited;
+    synchronized (this) {
+      awaited =
+          counts.compute(table, (any, count) -> count == 1 ? null : count - 1) == null
+              && closed.contains(table);
+    }
+    if (awaited) {
+      ended.raise();
+    }
+  }
+
+  /** Runs work while a table has no inserts: running ones are waited for, new ones refused. */
+  <T> T without(ManagedStorage table, CatalogLock.Step<T> work) throws IOException {
+    synchronized (this) {
+      closed.add(table);
+    }
+    try {
+      if (!Cancellation.current().await(ended, PATIENCE, () -> idle(table))) {
+        throw EngineException.of(
+            ErrorCode.TIMEOUT_EXCEEDED,
+            "table %s still has a running insert after %d s, whose rows would be lost; try again when it has ended",
+            table.name().text(),
+            PATIENCE.toSeconds());
+      }
+      return work.run();
+    } finally {
+      synchronized (this) {
+        closed.remove(table);
+      }
+    }
+  }
+
+  private synchronized boolean idle(ManagedStorage table) {
+    return !counts.containsKey(table);
+  }
+}

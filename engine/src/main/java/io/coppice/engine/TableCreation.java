@@ -1,0 +1,157 @@
+package io.coppice.engine;
+
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
+import io.coppice.engine.catalog.TableEntry;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.PartitionId;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.table.MergingKind;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * The CREATE statements of tables and views. One that comes with rows is staged: it is filled under
+ * no name, and then takes its name in one change of the catalog. Thread-safe.
+ */
+record TableCreation(TableRegistry registry, WaitingRows waiting) {
+
+  /** Creates a table or view; with IF NOT EXISTS it returns the one that exists. */
+  ManagedStorage create(CreateTable create, Map<String, Literal> allowing) {
+    if (create.source().orElse(null) instanceof CreateTable.Source.Like like && like.withRows()) {
+      clone(create, like.table(), allowing);
+      return registry.storage(create.name());
+    }
+    CreateTable complete = complete(create);
+    return waiting.changed(
+        concerned(complete),
+        () -> {
+          sendSpool(complete);
+          return registry.create(complete, allowing);
+        });
+  }
+
+  private CreateTable complete(CreateTable create) {
+    return create.view().isPresent() ? registry.views().complete(create) : create;
+  }
+
+  /** The name that a statement gives, and the source of its materialized view. */
+  private static Predicate<TableName> concerned(CreateTable create) {
+    TableName name = TableRegistry.inDefault(create.name());
+    Optional<TableName> source = ViewStorage.sourceOf(name, create);
+    return table -> table.equals(name) || source.equals(Optional.of(table));
+  }
+
+  private Optional<ManagedStorage> replaced(CreateTable create) {
+    return registry
+        .findAnywhere(create.name())
+        .filter(any -> create.orReplace() && !create.ifNotExists())
+        .map(TableRegistry::holder);
+  }
+
+  /** The files of a replaced Distributed table would be deleted. */
+  private void sendSpool(CreateTable create) {
+    if (replaced(create).orElse(null) instanceof DistributedStorage old) {
+      old.requireSent("replace");
+    }
+  }
+
+  /** Creates a table or view with rows; empty if it exists and IF NOT EXISTS allows that. */
+  Optional<InsertResult> create(CreateTable create, Map<String, Literal> allowing, FirstRows rows)
+      throws IOException {
+    CreateTable complete = complete(create);
+    waiting.flush(name -> registry.routes().reads(rows.sources(), name::equals));
+    Optional<ManagedStorage> read =
+        replaced(complete)
+            .filter(old -> registry.routes().reads(rows.sources(), old.name()::equals));
+    if (read.isEmpty()) {
+      return staged(complete, allowing, rows);
+    }
+    // A row that came after the query has read the table would be in neither of the two.
+    ManagedStorage old = read.get();
+    waiting.sendTo(old.name()::equals);
+    return waiting.during(
+        old.name()::equals,
+        () -> registry.running().without(old, () -> staged(complete, allowing, rows)));
+  }
+
+  @SuppressWarnings("try") // discarding only has to happen
+  private Optional<InsertResult> staged(
+      CreateTable create, Map<String, Literal> allowing, FirstRows rows) throws IOException {
+    Optional<List<TableEntry>> entries = registry.registered(create, allowing);
+    if (entries.isEmpty()) {
+      return Optional.empty();
+    }
+    List<ManagedStorage> made = new ArrayList<>();
+    try (Closeable discarding = () -> discard(made)) {
+      registry.stage(entries.get(), made);
+      rows.open();
+      registry.feed(made);
+      InsertResult result = rows.insert(registry.route(made.get(0)));
+      boolean named =
+          waiting.changed(
+              concerned(create),
+              () -> {
+                sendSpool(create);
+                Cancellation.current().check();
+                return registry.commit(create, made);
+              });
+      return Optional.of(result).filter(any -> named);
+    }
+  }
+
+  @SuppressWarnings("try") // the binding only has to be there
+  private void discard(List<ManagedStorage> made) {
+    try (Cancellation.Binding shielded = Cancellation.shield()) {
+      registry.discard(made);
+    }
+  }
+
+  /** CLONE AS: the new table gets hard links of the parts of another. */
+  private void clone(CreateTable create, TableName from, Map<String, Literal> allowing) {
+    if (create.attach()) {
+      throw new EngineException(ErrorCode.NOT_IMPLEMENTED, "ATTACH takes no CLONE AS; use CREATE");
+    }
+    if (registry.find(create.name()).isPresent() && (create.ifNotExists() || !create.orReplace())) {
+      registry.create(create, allowing); // refuses, unless it says IF NOT EXISTS
+      return;
+    }
+    if (registry.storage(from).table().isEmpty()
+        || create.engine().filter(own -> MergingKind.ofEngine(own.name()).isEmpty()).isPresent()) {
+      throw EngineException.of(
+          ErrorCode.SUPPORT_IS_DISABLED,
+          "CLONE AS %s: both tables must be of the MergeTree family",
+          from.text());
+    }
+    FirstRows parts =
+        new FirstRows() {
+          @Override
+          public Set<TableName> sources() {
+            return Set.of(TableRegistry.inDefault(from));
+          }
+
+          @Override
+          public InsertResult insert(InsertRoute route) throws IOException {
+            ManagedStorage table = route.version().storage();
+            Alter.Command attach = new Alter.ReplacePartition(new PartitionId.All(), from, false);
+            table.alter(new Alter(table.name(), List.of(attach), Map.of()));
+            return new InsertResult(table.rowCount(), List.of(), 0, 0, 0);
+          }
+        };
+    try {
+      create(create, allowing, parts);
+    } catch (IOException e) {
+      throw IoFailures.ofWrite("clone table " + from.text(), e);
+    }
+  }
+}

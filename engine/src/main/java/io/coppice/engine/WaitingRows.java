@@ -1,0 +1,128 @@
+package io.coppice.engine;
+
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.EngineException;
+import io.coppice.engine.alter.ViewRules;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.TableName;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * Writes the rows that wait in appenders, asynchronous inserts and spools, before a statement
+ * changes a table that they need. No lock is held. Thread-safe.
+ */
+record WaitingRows(EngineResources resources, TableRegistry tables) {
+  private static final System.Logger LOG = System.getLogger(WaitingRows.class.getName());
+
+  /** Writes the rows of appenders and asynchronous inserts that touch some tables. */
+  void flush(Predicate<TableName> concerned) {
+    flushRoutes(route -> route.touches(concerned));
+  }
+
+  private void flushRoutes(Predicate<InsertRoute> routes) {
+    for (Appender appender : resources.appenders()) {
+      if (routes.test(tables.route(appender.table()))) {
+        appender.flushForStatement();
+      }
+    }
+    resources.asyncInserts().flushRoutes(routes);
+  }
+
+  /**
+   * As {@link #flush}, then runs a statement. Meanwhile no such insert is acknowledged unwritten.
+   */
+  <T> T during(Predicate<TableName> concerned, CatalogLock.Step<T> statement) throws IOException {
+    return paused(route -> route.touches(concerned), statement);
+  }
+
+  private <T> T paused(Predicate<InsertRoute> routes, CatalogLock.Step<T> statement)
+      throws IOException {
+    resources.asyncInserts().pause(routes);
+    try {
+      flushRoutes(routes);
+      return statement.run();
+    } finally {
+      resources.asyncInserts().resume(routes);
+    }
+  }
+
+  /** As {@link #during}, for a statement that reports the errors of the disk itself. */
+  <T> T changed(Predicate<TableName> concerned, Supplier<T> statement) {
+    return changedRoutes(route -> route.touches(concerned), statement);
+  }
+
+  private <T> T changedRoutes(Predicate<InsertRoute> routes, Supplier<T> statement) {
+    try {
+      return paused(routes, statement::get);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  void change(Predicate<TableName> concerned, Runnable statement) {
+    changed(concerned, asStep(statement));
+  }
+
+  /** As {@link #change}. Rows that would only be dropped are not written, so their inserts fail. */
+  void drop(Predicate<TableName> dropped, Runnable statement) {
+    changedRoutes(
+        route ->
+            route.touches(dropped) && (route.feedsViews() || !dropped.test(route.version().name())),
+        asStep(statement));
+  }
+
+  private static Supplier<Optional<Void>> asStep(Runnable statement) {
+    return () -> {
+      statement.run();
+      return Optional.empty();
+    };
+  }
+
+  /** Runs an ALTER of a table whose own waiting rows have been flushed. */
+  void alter(ManagedStorage table, Alter alter) throws IOException {
+    Predicate<TableName> own = table.name()::equals;
+    for (Alter.Command command : alter.commands()) {
+      if (command instanceof Alter.ReplacePartition replace) {
+        flush(TableRegistry.inDefault(replace.from())::equals);
+      }
+    }
+    if (alter.commands().stream().anyMatch(command -> ViewRules.removed(command).isPresent())) {
+      sendTo(own);
+    }
+    // Parts follow the ALTERs that they have missed, so only other changes need a pause.
+    if (TableRegistry.holder(table).table().isPresent()
+        && alter.commands().stream().noneMatch(Alter.ModifySetting.class::isInstance)) {
+      table.alter(alter);
+      return;
+    }
+    during(
+        own,
+        () -> {
+          table.alter(alter);
+          return Optional.empty();
+        });
+  }
+
+  /** Sends the spools for shards' tables with some names. What cannot be sent keeps waiting. */
+  void sendTo(Predicate<TableName> concerned) {
+    for (ManagedStorage table : tables.open()) {
+      if (table instanceof DistributedStorage distributed
+          && concerned.test(TableRegistry.inDefault(distributed.remoteTable()))) {
+        try {
+          distributed.sendWaiting();
+        } catch (EngineException e) {
+          Cancellation.current().check();
+          LOG.log(
+              System.Logger.Level.WARNING,
+              "{0} is changed while files wait for it: {1}",
+              distributed.remoteTable().text(),
+              e.getMessage());
+        }
+      }
+    }
+  }
+}
