@@ -7,6 +7,8 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.sim.SimKeeper;
 import io.coppice.distributed.cluster.Cluster;
+import io.coppice.engine.Appender;
+import io.coppice.engine.AppenderSettings;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.FirstRows;
 import io.coppice.engine.InsertResult;
@@ -20,6 +22,7 @@ import io.coppice.replicated.exchange.InProcessTransport;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -224,6 +227,54 @@ class InsertsDuringDdlTest {
       a.run("INSERT INTO t VALUES (4)", "SYSTEM FLUSH ASYNC INSERT QUEUE");
       b.awaits("SELECT sum(j), count() FROM r", "7\t3");
     }
+  }
+
+  @Test
+  void aTableWithOtherReplicasIsNotReplacedByItsOwnRows() throws IOException {
+    String engine = " ENGINE = ReplicatedMergeTree('/%s', '{replica}') ORDER BY k";
+    String replace = "REPLACE TABLE r" + engine.formatted("new") + " AS SELECT * FROM r";
+    try (TestReplica b = open("b")) {
+      a.run("CREATE TABLE r (k Int64)" + engine.formatted("r"), "INSERT INTO r VALUES (1)");
+      b.run("CREATE TABLE r (k Int64)" + engine.formatted("r"));
+      a.refuses(ErrorCode.NOT_IMPLEMENTED, replace);
+      b.run("DROP TABLE r");
+      a.run(replace);
+      b.run("CREATE TABLE r (k Int64)" + engine.formatted("new"));
+      b.awaits("SELECT k FROM r", "1");
+    }
+  }
+
+  /** Joining stores the shard's definition, which must not become that of the replaced table. */
+  @Test
+  void aStagedReplicaJoinsATableThatWasAltered() throws IOException {
+    String create = " ENGINE = ReplicatedMergeTree('/r', '{replica}') ORDER BY k";
+    try (TestReplica b = open("b")) {
+      b.run(
+          "CREATE TABLE r (k Int64)" + create,
+          "INSERT INTO r VALUES (1)",
+          "ALTER TABLE r ADD COLUMN c Int64");
+      String replace = "REPLACE TABLE log (k Int64, c Int64)" + create + " AS SELECT ";
+      a.run("INSERT INTO t VALUES (5)");
+      a.refuses(
+          ErrorCode.FUNCTION_THROW_IF_VALUE_IS_NON_ZERO, replace + "k, throwIf(k = 5) FROM t");
+      a.close();
+      a = open("a");
+      assertThat(a.tsv("SELECT * FROM log")).isEqualTo("5");
+      a.run(replace + "2, 2 SETTINGS insert_quorum = 2");
+      a.awaits("SELECT sum(k), sum(c) FROM log", "3\t2");
+      b.awaits("SELECT sum(k), sum(c) FROM r", "3\t2");
+    }
+  }
+
+  @Test
+  void anAppenderIsFlushedBeforeItsColumnIsRenamedAndThenStops() throws IOException {
+    Appender appender =
+        a.engine.table("log").appender(AppenderSettings.DEFAULT.withDelay(Duration.ofHours(1)));
+    appender.append(1L);
+    a.run("ALTER TABLE log RENAME COLUMN k TO j");
+    appender.append(2L);
+    assertThatThrownBy(appender::close).hasMessageContaining("the first 1 of 2 rows");
+    assertThat(a.tsv("SELECT j FROM log")).isEqualTo("1");
   }
 
   @Test

@@ -8,6 +8,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
@@ -47,6 +48,8 @@ final class AsyncInsertBatch {
   private final long dueNanos;
   private final List<Entry> entries = new ArrayList<>();
   private final CompletableFuture<Void> written = new CompletableFuture<>();
+  private final CompletableFuture<Void> stored = new CompletableFuture<>();
+  private final AtomicBoolean claimed = new AtomicBoolean();
   private final List<Runnable> outcomes = new ArrayList<>();
   private long sizeBytes;
 
@@ -68,6 +71,16 @@ final class AsyncInsertBatch {
   /** When it is to be written at the latest. */
   long dueNanos() {
     return dueNanos;
+  }
+
+  /** Whether the caller is the first to ask, and so is to write it. */
+  boolean claim() {
+    return claimed.compareAndSet(false, true);
+  }
+
+  /** Done when the rows are written or refused, before the inserts are told. */
+  CompletableFuture<Void> stored() {
+    return stored;
   }
 
   /** Done when each insert knows what became of it. */
@@ -109,6 +122,7 @@ final class AsyncInsertBatch {
       }
     } finally {
       entries.forEach(Entry::close);
+      stored.complete(null);
       outcomes.forEach(Runnable::run); // when nothing more is held
       EngineException lost =
           EngineException.of(

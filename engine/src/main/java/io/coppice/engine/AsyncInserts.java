@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.locks.Condition;
@@ -64,6 +65,9 @@ public final class AsyncInserts {
   /** The routes that statements are changing. */
   @GuardedBy("lock")
   private final List<Predicate<InsertRoute>> paused = new ArrayList<>();
+
+  /** The threads that write a batch, and then run the actions that depend on its inserts. */
+  private final Set<Thread> writers = ConcurrentHashMap.newKeySet();
 
   /** Watches the time; null until the first insert. */
   @GuardedBy("lock")
@@ -311,23 +315,31 @@ public final class AsyncInserts {
   }
 
   private void begin(AsyncInsertBatch together) {
-    Runnable job =
-        () -> {
-          try {
-            together.write();
-          } finally {
-            lock.lock();
-            try {
-              writing.remove(together);
-            } finally {
-              lock.unlock();
-            }
-          }
-        };
     try {
-      executor.execute(job);
+      executor.execute(() -> write(together));
     } catch (RejectedExecutionException e) {
-      job.run();
+      write(together);
+    }
+  }
+
+  /** Writes a batch, unless another thread does. */
+  private void write(AsyncInsertBatch together) {
+    if (!together.claim()) {
+      return;
+    }
+    boolean outermost = writers.add(Thread.currentThread());
+    try {
+      together.write();
+    } finally {
+      if (outermost) {
+        writers.remove(Thread.currentThread());
+      }
+      lock.lock();
+      try {
+        writing.remove(together);
+      } finally {
+        lock.unlock();
+      }
     }
   }
 
@@ -371,8 +383,14 @@ public final class AsyncInserts {
     } finally {
       lock.unlock();
     }
-    taken.forEach(this::begin);
-    meant.forEach(one -> one.written().join());
+    if (writers.contains(Thread.currentThread())) {
+      // An action that depends on an insert runs a statement. No other worker may be free.
+      meant.forEach(this::write);
+      meant.forEach(one -> one.stored().join());
+    } else {
+      taken.forEach(this::begin);
+      meant.forEach(one -> one.written().join());
+    }
   }
 
   /**

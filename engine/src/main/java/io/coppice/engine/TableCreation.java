@@ -63,6 +63,12 @@ record TableCreation(TableRegistry registry, WaitingRows waiting) {
   private void sendSpool(CreateTable create) {
     if (replaced(create).orElse(null) instanceof DistributedStorage old) {
       old.requireSent("replace");
+      if (old.queues().stream().anyMatch(queue -> queue.broken().files() > 0)) {
+        throw EngineException.of(
+            ErrorCode.DISTRIBUTED_BROKEN_BATCH_FILES,
+            "can't replace %s while its spool has broken files; deliver them, or delete them with TRUNCATE",
+            old.name().text());
+      }
     }
   }
 
@@ -79,6 +85,12 @@ record TableCreation(TableRegistry registry, WaitingRows waiting) {
     }
     // A row that came after the query has read the table would be in neither of the two.
     ManagedStorage old = read.get();
+    if (old instanceof ReplicatedStorage && Replication.of(complete) && old.sharesInserts()) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "can't replace table %s with its own rows: it has other replicas, and each would add all rows again. Create a new table on all of them, fill it once with INSERT SELECT, then EXCHANGE TABLES",
+          old.name().text());
+    }
     waiting.sendTo(old.name()::equals);
     return waiting.during(
         old.name()::equals,

@@ -7,6 +7,7 @@ import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.SimTime;
+import io.coppice.language.statement.TableName;
 import io.coppice.parts.scan.BatchStream;
 import java.io.IOException;
 import java.time.Duration;
@@ -243,6 +244,23 @@ class AsyncInsertsTest {
         .hasMessageContaining("the engine is closed");
     engine = Engine.open(EngineConfig.on(disk).withTime(time).withBackgroundThreads(0));
     assertThat(rows(engine.table("t"))).containsExactly(7L);
+  }
+
+  /** The statement writes the waiting inserts, and must not wait for the one that runs it. */
+  @Test
+  void anActionThatDependsOnAnInsertMayChangeItsTable() throws Exception {
+    CompletableFuture<InsertResult> first = insert(AFTER_A_SECOND, 1);
+    CompletableFuture<InsertResult> renamed =
+        first.thenCompose(
+            any -> {
+              CompletableFuture<InsertResult> second = insert(AFTER_A_SECOND, 2);
+              engine.renameTable(TableName.of("t"), TableName.of("u"));
+              return second;
+            });
+    time.advance(Duration.ofSeconds(1));
+
+    assertThat(done(renamed).rows()).isEqualTo(1);
+    assertThat(rows(engine.table("u"))).containsExactlyInAnyOrder(1L, 2L);
   }
 
   @Test

@@ -232,7 +232,19 @@ public final class DdlStatements {
         : step instanceof TruncateTable || step instanceof OptimizeTable;
   }
 
-  /** Whether a step can write rows outside the catalog's journal, so it has no atomic receipt. */
+  /**
+   * Whether a step is a CREATE whose rows reach nobody before the catalog's journal names the
+   * table.
+   */
+  static boolean keepsRowsStaged(Statement step) {
+    return step instanceof CreateTable create
+        && create
+            .engine()
+            .filter(engine -> engine.name().matches("Replicated.*|Distributed"))
+            .isEmpty();
+  }
+
+  /** Whether a step can write rows outside the catalog's journal. */
   public static boolean writesRows(Statement step, Map<String, Literal> settings) {
     if (step instanceof DeleteRows delete) {
       Literal mode =

@@ -228,7 +228,9 @@ final class DdlTask {
       if (receipts.has(receipt)) {
         return HostStatus.OK;
       }
-      if (DdlStatements.writesRows(step, task.entry().settings())) {
+      if (receipts.has(receipt + ".begun")
+          || (DdlStatements.writesRows(step, task.entry().settings())
+              && !DdlStatements.keepsRowsStaged(step))) {
         return atMostOnce(task, step, receipt);
       }
       Optional<EngineException> failure =

@@ -42,6 +42,10 @@ class ExactlyOnceTest {
         "ALTER TABLE t ON CLUSTER grid ADD COLUMN w UInt8, UPDATE v = v + 1 WHERE 1",
         "2"),
     TRUNCATE("MergeTree", "TRUNCATE TABLE t ON CLUSTER grid", ""),
+    REPLACE(
+        "MergeTree",
+        "CREATE OR REPLACE TABLE t ON CLUSTER grid ENGINE = MergeTree ORDER BY k AS SELECT k, v + 1 AS v FROM t",
+        "2"),
     REPLICATED_UPDATE(DdlWorld.REPLICATED, UPDATE.statement, "2"),
     REPLICATED_ADD_COLUMN(DdlWorld.REPLICATED, ADD_COLUMN.statement, "2"),
     REPLICATED_TRUNCATE(DdlWorld.REPLICATED, TRUNCATE.statement, "");
