@@ -310,6 +310,25 @@ class InsertsDuringDdlTest {
   }
 
   @Test
+  void aNewDistributedTableSendsItsFirstRows() throws IOException {
+    a.run(
+        "SET prefer_localhost_replica = 0",
+        "CREATE TABLE d ENGINE = Distributed(c, default, t) AS SELECT toInt64(3) AS k");
+    a.awaits("SELECT k FROM log", "3");
+  }
+
+  @Test
+  void waitingInsertsOutlastTheRestartOfTheirReplica() throws IOException {
+    a.run(
+        "CREATE TABLE r (k Int64) ENGINE = ReplicatedMergeTree('/r', 'a') ORDER BY k",
+        QUEUED,
+        "INSERT INTO r VALUES (1)",
+        "SYSTEM RESTART REPLICA r",
+        "SYSTEM FLUSH ASYNC INSERT QUEUE");
+    assertThat(a.tsv("SELECT k FROM r")).isEqualTo("1");
+  }
+
+  @Test
   void aViewRemembersFormerNamesAcrossARestart() throws IOException {
     a.run("RENAME TABLE t TO `o\\tld`, log TO `old log`");
     a.close();

@@ -250,8 +250,11 @@ final class LedgerWorld implements AutoCloseable {
 
   private void countSwap() {
     swapping.writeLock().lock();
-    swaps.incrementAndGet();
-    swapping.writeLock().unlock();
+    try {
+      swaps.incrementAndGet();
+    } finally {
+      swapping.writeLock().unlock();
+    }
   }
 
   private List<String> columns(String family) {
@@ -336,8 +339,8 @@ final class LedgerWorld implements AutoCloseable {
   private void changeView() throws IOException {
     String query = "SELECT id, v AS %s FROM db.live".formatted(value);
     switch (random.nextInt(5)) {
-      case 0 -> ddl("RENAME TABLE db.%s TO db.%s".formatted(feed, feed = newName()));
-      case 1 -> ddl("RENAME TABLE db.%s TO db.%s".formatted(kept, kept = newName()));
+      case 0 -> feed = renamed(feed);
+      case 1 -> kept = renamed(kept);
       case 2 -> ddl("ALTER TABLE db.%s MODIFY QUERY %s".formatted(feed, query));
       case 3 ->
           ddl("CREATE OR REPLACE MATERIALIZED VIEW db.%s TO db.log AS %s".formatted(feed, query));
@@ -350,6 +353,12 @@ final class LedgerWorld implements AutoCloseable {
     }
   }
 
+  private String renamed(String view) throws IOException {
+    String name = newName();
+    ddl("RENAME TABLE db.%s TO db.%s".formatted(view, name));
+    return name;
+  }
+
   private void alter(String table) throws IOException {
     String column = newName();
     switch (random.nextInt(5)) {
@@ -357,7 +366,10 @@ final class LedgerWorld implements AutoCloseable {
         ddl("ALTER TABLE db.live RENAME COLUMN %s TO %s".formatted(note, column));
         note = column;
       }
-      case 1 -> ddl("ALTER TABLE db.log RENAME COLUMN %s TO %s".formatted(value, value = column));
+      case 1 -> {
+        ddl("ALTER TABLE db.log RENAME COLUMN %s TO %s".formatted(value, column));
+        value = column;
+      }
       case 2 -> {
         ddl("ALTER TABLE %s ADD COLUMN %s UInt8 FIRST".formatted(table, column));
         between.insert(true);

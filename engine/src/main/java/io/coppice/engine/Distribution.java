@@ -31,7 +31,6 @@ public final class Distribution {
   private static final int FOREGROUND_THREADS = 64;
   private static final Pattern MACRO = Pattern.compile("\\{([^{}]+)}");
 
-  private final EngineResources resources;
   private final Supplier<TableRegistry> tables;
   private final Clusters clusters;
   private final Map<String, String> macros = new HashMap<>();
@@ -47,7 +46,7 @@ public final class Distribution {
   Distribution(EngineResources resources, Supplier<TableRegistry> tables) {
     EngineConfig engine = resources.config();
     DistributionConfig config = engine.distribution();
-    this.resources = resources;
+
     this.tables = tables;
     clusters = config.clusters();
     engine.replication().ifPresent(replication -> macros.putAll(replication.macros()));
