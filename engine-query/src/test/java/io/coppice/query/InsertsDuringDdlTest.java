@@ -309,6 +309,22 @@ class InsertsDuringDdlTest {
     assertThat(a.tsv("SELECT sum(j) FROM log")).isEqualTo("7");
   }
 
+  /** A file that had reached only some tables came again after the swap, and counted twice. */
+  @Test
+  void spoolsAreSentBeforeATableBehindAViewIsSwapped() throws IOException {
+    a.run(
+        "CREATE TABLE d AS t ENGINE = Distributed(c, default, t)",
+        "CREATE TABLE other AS log",
+        "SET prefer_localhost_replica = 0",
+        "SYSTEM STOP DISTRIBUTED SENDS d",
+        "INSERT INTO d VALUES (1)",
+        "EXCHANGE TABLES log AND other",
+        "INSERT INTO d VALUES (2)",
+        "REPLACE TABLE log CLONE AS log");
+    assertThat(a.tsv("SELECT (SELECT sum(k) FROM other), (SELECT sum(k) FROM log)"))
+        .isEqualTo("1\t2");
+  }
+
   @Test
   void aNewDistributedTableSendsItsFirstRows() throws IOException {
     a.run(

@@ -107,22 +107,32 @@ record WaitingRows(EngineResources resources, TableRegistry tables) {
         });
   }
 
-  /** Sends the spools for shards' tables with some names. What cannot be sent keeps waiting. */
+  /**
+   * Sends the spools whose rows lead to some tables, also through views. A file that has reached
+   * only some tables is sent again, and a table that has taken the name of another would not know
+   * it. What cannot be sent keeps waiting.
+   */
   void sendTo(Predicate<TableName> concerned) {
     for (ManagedStorage table : tables.open()) {
       if (table instanceof DistributedStorage distributed
-          && concerned.test(TableRegistry.inDefault(distributed.remoteTable()))) {
+          && leadsTo(TableRegistry.inDefault(distributed.remoteTable()), concerned)) {
         try {
           distributed.sendWaiting();
         } catch (EngineException e) {
           Cancellation.current().check();
           LOG.log(
               System.Logger.Level.WARNING,
-              "{0} is changed while files wait for it: {1}",
-              distributed.remoteTable().text(),
+              "a table is changed while files of {0} wait for it: {1}",
+              distributed.name().text(),
               e.getMessage());
         }
       }
     }
+  }
+
+  private boolean leadsTo(TableName table, Predicate<TableName> concerned) {
+    Routes routes = tables.routes();
+    return concerned.test(table)
+        || routes.find(table).filter(one -> routes.touches(one, concerned)).isPresent();
   }
 }
