@@ -9,6 +9,7 @@ import io.coppice.engine.TableCheck;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartState;
+import io.coppice.replicated.health.Watermark;
 import io.coppice.replicated.plan.Leader;
 import io.coppice.replicated.queue.QueueInfo;
 import io.coppice.replicated.replica.SchemaHistory;
@@ -157,7 +158,12 @@ final class Checkers {
   private static Optional<String> leftFiles(Copy copy) {
     Set<String> expected =
         new HashSet<>(
-            List.of("detached", "format_version.txt", "detached_history.txt", SchemaHistory.FILE));
+            List.of(
+                "detached",
+                "format_version.txt",
+                "detached_history.txt",
+                SchemaHistory.FILE,
+                Watermark.FILE));
     copy.active().forEach(part -> expected.add(part.text()));
     try {
       return copy.table().directory().list("").stream()

@@ -9,6 +9,7 @@ import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.MultiResult;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.sim.SimKeeper;
+import io.coppice.coordination.tree.ZnodeTree;
 import io.coppice.engine.EngineConfig;
 import io.coppice.replicated.exchange.SimPartTransport;
 import io.coppice.replicated.probe.Probe;
@@ -154,6 +155,15 @@ public final class SimWorld implements AutoCloseable {
         .filter(path -> !path.equals("/"))
         .sorted(Comparator.reverseOrder())
         .forEach(path -> keeper.apply(Op.delete(path)));
+    keeper.setAvailable(true);
+  }
+
+  /** Lets the coordinator lose all sessions, and start again from a {@link SimKeeper#copy}. */
+  public void restoreZnodes(ZnodeTree copy) {
+    trace(() -> "the coordinator is restored from a copy");
+    keeper.setAvailable(false);
+    run(Weather.LONGEST_LINGER.multipliedBy(2));
+    keeper.restore(copy);
     keeper.setAvailable(true);
   }
 

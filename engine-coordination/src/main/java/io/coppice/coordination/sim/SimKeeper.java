@@ -1,5 +1,6 @@
 package io.coppice.coordination.sim;
 
+import io.coppice.base.check.Check;
 import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.MultiResult;
 import io.coppice.coordination.Op;
@@ -29,7 +30,7 @@ public final class SimKeeper {
   /** Guards the tree, and all that changes in sessions and ensembles. */
   private final ReentrantLock lock = new ReentrantLock();
 
-  private final ZnodeTree tree = new ZnodeTree();
+  private ZnodeTree tree = new ZnodeTree();
   private final List<SimSession> sessions = new ArrayList<>();
   private final List<Runnable> whenUnlocked = new ArrayList<>();
   private final List<Observer> observers = new CopyOnWriteArrayList<>();
@@ -72,6 +73,23 @@ public final class SimKeeper {
           available = now;
           if (!now) {
             List.copyOf(sessions).forEach(SimSession::giveUp);
+          }
+        });
+  }
+
+  /** A copy of the znodes as they are now. */
+  public ZnodeTree copy() {
+    return locked(() -> tree.copy());
+  }
+
+  /** Puts a copy back, without its ephemeral nodes. There must be no sessions. */
+  public void restore(ZnodeTree copy) {
+    change(
+        () -> {
+          Check.argument(sessions.isEmpty(), "sessions have not expired yet");
+          tree = copy.copy();
+          for (long session = OPERATOR + 1; session <= lastSessionId; session++) {
+            tree.apply(tree.endOf(session), session, time.wallMillis(), changed -> {});
           }
         });
   }

@@ -46,6 +46,7 @@ public final class Cleanup {
   private final Replica replica;
   private final TablePaths paths;
   private final Duty duty;
+  private final Runnable periodic;
 
   /**
    * When ids were made, by directory. Confined to the duty; a guess, read again before deleting.
@@ -55,6 +56,12 @@ public final class Cleanup {
   private record Born(long zxid, long millis) {}
 
   public Cleanup(Tenure tenure) {
+    this(tenure, () -> {});
+  }
+
+  /** A cleanup that runs an action in each period, also while it is stopped. */
+  public Cleanup(Tenure tenure, Runnable periodic) {
+    this.periodic = periodic;
     this.tenure = tenure;
     this.replica = tenure.replica();
     this.paths = tenure.paths();
@@ -77,6 +84,7 @@ public final class Cleanup {
 
   private void run() throws IOException {
     start();
+    periodic.run();
     if (replica.stopped().contains(Activity.CLEANUP)) {
       return;
     }

@@ -41,14 +41,28 @@ import java.util.stream.Stream;
  * Confined to one thread.
  */
 public final class Recovery {
+  static final String FORCE_FLAG = "flags/force_restore_data";
+
   private static final int CLONE_READS = 5;
 
   private final Tenure tenure;
   private final Replica replica;
   private final PartSet parts;
   private final PartRegistry registry;
+  private final Optional<Watermark> watermark;
 
+  /** A recovery that takes ZooKeeper's state for the newest. */
   public Recovery(Tenure tenure) {
+    this(tenure, Optional.empty());
+  }
+
+  /** A recovery that refuses a ZooKeeper which is older than the parts. */
+  public Recovery(Tenure tenure, Watermark watermark) {
+    this(tenure, Optional.of(watermark));
+  }
+
+  private Recovery(Tenure tenure, Optional<Watermark> watermark) {
+    this.watermark = watermark;
     this.tenure = tenure;
     this.replica = tenure.replica();
     this.parts = replica.parts();
@@ -59,16 +73,24 @@ public final class Recovery {
    * Does it.
    *
    * @param broken parts that were found damaged; emptied
-   * @throws EngineException TOO_MANY_UNEXPECTED_DATA_PARTS; ALL_REPLICAS_LOST
+   * @throws EngineException TOO_MANY_UNEXPECTED_DATA_PARTS; ALL_REPLICAS_LOST; as {@link
+   *     Watermark#check}
    */
   public void run(Set<PartName> broken) throws IOException {
     registry.load(tenure);
     boolean lost = tenure.require(Read.data(replica.own().lost())).text().equals("1");
     Optional<Peer> model = lost ? Optional.of(imitate()) : Optional.empty();
     tenure.log().load();
+    if (watermark.isPresent()) {
+      requireNoNewerParts(watermark.get());
+    }
     tenure.log().pull();
     List<PartName> unexpected = unexpected();
     requireFew(unexpected);
+    if (watermark.filter(mark -> mark.isWaived(tenure.session())).isPresent()) {
+      watermark.get().store();
+      tenure.multi(List.of(Op.delete(replica.own().of(FORCE_FLAG)))); // it counts once
+    }
     if (!lost) {
       askForForgotten(unexpected);
     }
@@ -103,6 +125,18 @@ public final class Recovery {
               Op.check(model.get().paths().lost(), model.get().lostVersion()),
               Op.set(replica.own().lost(), "0")));
       replica.hit(Probe.REPLICA_CLONED);
+    }
+  }
+
+  private void requireNoNewerParts(Watermark mark) throws IOException {
+    List<PartName> undropped = new ArrayList<>();
+    for (PartName part : unexpected()) {
+      if (!dropped(part)) {
+        undropped.add(part);
+      }
+    }
+    if (NewerParts.among(tenure, undropped, awaited()) && !mark.isWaived(tenure.session())) {
+      throw mark.raise();
     }
   }
 
@@ -148,7 +182,7 @@ public final class Recovery {
       }
     }
     long all = parts.active().stream().mapToLong(Recovery::rows).sum();
-    String flag = replica.own().of("flags/force_restore_data");
+    String flag = replica.own().of(FORCE_FLAG);
     if (strange > all * replica.settings().wrongPartsRatio()
         && tenure.multi(List.of(Op.delete(flag))) instanceof Refused) {
       throw replica.error(

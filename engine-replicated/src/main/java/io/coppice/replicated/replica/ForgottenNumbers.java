@@ -89,8 +89,7 @@ public final class ForgottenNumbers {
    * it can't be set, but counts the nodes that are made below it.
    */
   boolean admits(BlockLocks.Lock lock) {
-    refresh();
-    long last = known.numbers().getOrDefault(lock.partition(), -1L);
+    long last = last(lock.partition());
     for (long left = last - lock.number(); left > 0; left -= SKIPPED_AT_ONCE) {
       List<Op> ops = new ArrayList<>();
       for (long i = Math.min(left, SKIPPED_AT_ONCE); i > 0; i--) {
@@ -100,5 +99,11 @@ public final class ForgottenNumbers {
       tenure.multi(ops);
     }
     return lock.number() > last;
+  }
+
+  /** The last number of a partition that was forgotten; -1 for any other. */
+  public long last(String partition) {
+    refresh();
+    return known.numbers().getOrDefault(partition, -1L);
   }
 }

@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 
@@ -53,6 +54,9 @@ public final class Tenure {
   private final Runnable news;
   private final Counters counters;
   private final ForgottenNumbers forgotten = new ForgottenNumbers(this);
+  private final String partPrefix;
+  private final AtomicLong partChanges = new AtomicLong();
+  private volatile long partChangeMillis;
 
   @GuardedBy("this")
   private int users = 1;
@@ -73,6 +77,7 @@ public final class Tenure {
     this.replica = replica;
     this.session = session;
     this.fence = Op.check(replica.own().host(), hostVersion);
+    this.partPrefix = replica.own().parts() + "/";
     this.vacated = vacated;
     this.counters = new Counters(replica);
     this.news = replica.news()::raise;
@@ -207,7 +212,31 @@ public final class Tenure {
                     .map(ops -> Stream.concat(Stream.of(fence), ops.stream()).toList())
                     .toList()));
     results.replaceAll(this::unfenced);
+    for (int i = 0; i < results.size(); i++) {
+      if (results.get(i) instanceof Committed) {
+        transactions.get(i).forEach(this::countPartChange);
+      }
+    }
     return results;
+  }
+
+  private void countPartChange(Op op) {
+    if ((op.kind() == Op.Kind.CREATE || op.kind() == Op.Kind.DELETE)
+        && op.path().startsWith(partPrefix)
+        && op.path().indexOf('/', partPrefix.length()) < 0) {
+      partChangeMillis = replica.time().wallMillis();
+      partChanges.incrementAndGet();
+    }
+  }
+
+  /** How many znodes of the replica's parts it is known to have created or deleted. */
+  public long partChangeCount() {
+    return partChanges.get();
+  }
+
+  /** When it last created or deleted the znode of a part; 0 if never. */
+  public long partChangeMillis() {
+    return partChangeMillis;
   }
 
   private MultiResult unfenced(MultiResult result) {

@@ -11,6 +11,7 @@ import io.coppice.coordination.Znode;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.replicated.health.Membership;
+import io.coppice.replicated.health.Watermark;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.replica.PartRegistry;
 import io.coppice.replicated.replica.Replica;
@@ -31,7 +32,8 @@ import java.util.function.Predicate;
  * becoming active and may be repeated, so a restore continues after a crash or a lost session.
  *
  * <pre>
- *   REQUESTED  save hard links to all parts; join the table, and claim it if it never had a part
+ *   REQUESTED  delete the table's znodes if they are older than this replica has seen them;
+ *              save hard links to all parts; join the table, and claim it if it never had a part
  *   SAVED      delete the parts under their old names; with the claim, add the saved ones;
  *              reuse those that the table has, detach the others
  *   FETCHING   only if rows were detached that the table may have: wait for the queue
@@ -41,6 +43,7 @@ import java.util.function.Predicate;
  */
 public final class Restoration {
   private final Replica replica;
+  private final Watermark watermark;
   private final SavedParts saved;
   private final Turn requesting;
   private volatile RestorePhase phase;
@@ -51,6 +54,12 @@ public final class Restoration {
 
   /** Reads how far an earlier process has come. */
   public Restoration(Replica replica) {
+    this(replica, new Watermark(replica));
+  }
+
+  /** Reads how far an earlier process has come, and shares the replica's watermark. */
+  public Restoration(Replica replica, Watermark watermark) {
+    this.watermark = watermark;
     this.replica = replica;
     this.saved = new SavedParts(replica);
     this.requesting = new Turn(replica.services().scheduler(), "restore the replica");
@@ -80,7 +89,8 @@ public final class Restoration {
    * Records the request, unless a restore is under way.
    *
    * @return whether the request is new
-   * @throws EngineException BAD_ARGUMENTS if the replica has its znodes
+   * @throws EngineException BAD_ARGUMENTS if the replica has its current znodes; as {@link
+   *     OutdatedZnodes#requireDeletable}
    */
   public boolean request() {
     return requesting.take(
@@ -90,15 +100,19 @@ public final class Restoration {
           }
           Coordinator session = replica.ensemble().session();
           session.sync();
-          if (joined(session)) {
+          boolean outdated = watermark.isAhead(session);
+          if (!outdated && joined(session)) {
             if (phase == RestorePhase.FETCHING) {
               return false;
             }
             throw replica.error(ErrorCode.BAD_ARGUMENTS, "nothing to restore: its znodes exist");
           }
-          refusal = Optional.empty();
-          resumed = phase != RestorePhase.NONE;
           try {
+            if (outdated) {
+              OutdatedZnodes.requireDeletable(replica, session, watermark.changedMillis());
+            }
+            refusal = Optional.empty();
+            resumed = phase != RestorePhase.NONE;
             enter(RestorePhase.REQUESTED);
           } catch (IOException e) {
             throw replica.typed(e);
@@ -127,6 +141,14 @@ public final class Restoration {
       return;
     }
     session.sync();
+    // Before SAVED it has not been active with new znodes.
+    if (phase == RestorePhase.REQUESTED
+        && !Znodes.text(session.get(replica.own().host())).isEmpty()) {
+      replica.log(
+          Level.WARNING, "the table's outdated znodes are deleted; restore the other replicas too");
+      OutdatedZnodes.delete(replica, session);
+    }
+    OutdatedZnodes.finish(replica.paths(), session);
     try {
       if (phase == RestorePhase.REQUESTED) {
         if (!joined(session)) {
@@ -150,6 +172,10 @@ public final class Restoration {
         saved.delete();
         refusal = Optional.of(e);
         enter(RestorePhase.NONE);
+      } else if (!session.ended() && session.get(replica.paths().of("dropped/lock")).isPresent()) {
+        throw replica.error(
+            ErrorCode.PART_IS_TEMPORARILY_LOCKED,
+            "the restore waits for another replica, which is deleting the table's old znodes");
       }
       throw e;
     }

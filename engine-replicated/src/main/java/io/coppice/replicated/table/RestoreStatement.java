@@ -27,6 +27,9 @@ final class RestoreStatement {
   }
 
   void run() {
+    if (succession.now().isEmpty() && !restoration.pending()) {
+      succession.awaitAttempt(); // it may be about to find that its znodes are outdated
+    }
     if (restoration.request()) {
       succession.end("it is being restored");
     }

@@ -15,12 +15,14 @@ import io.coppice.replicated.execute.SchemaFollower;
 import io.coppice.replicated.health.Activation;
 import io.coppice.replicated.health.Cleanup;
 import io.coppice.replicated.health.Recovery;
+import io.coppice.replicated.health.Watermark;
 import io.coppice.replicated.plan.MergePlanner;
 import io.coppice.replicated.replica.BlockLocks;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Tenures;
 import io.coppice.replicated.restore.Restoration;
+import io.coppice.replicated.restore.RestorePhase;
 import io.coppice.replicated.znode.ReplicaAddress;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -41,6 +43,7 @@ final class Succession implements Tenures {
   private final Replica replica;
   private final Downloads downloads;
   private final PartChecks checks;
+  private final Watermark watermark;
   private final Restoration restoration;
   private final Duty activating;
   private final AtomicLong begun = new AtomicLong();
@@ -72,7 +75,8 @@ final class Succession implements Tenures {
     this.replica = replica;
     this.downloads = downloads;
     this.checks = new PartChecks(this);
-    this.restoration = new Restoration(replica);
+    this.watermark = new Watermark(replica);
+    this.restoration = new Restoration(replica, watermark);
     this.activating =
         new Duty(replica.services().scheduler(), replica.time(), Lane.COORDINATION, this::activate);
   }
@@ -171,6 +175,9 @@ final class Succession implements Tenures {
   private void begin(Coordinator session) throws IOException {
     long renewal = renewals.get();
     restoration.beforeActivation(session, this::requireOpen);
+    if (restoration.phase() != RestorePhase.SAVED) {
+      watermark.check(session);
+    }
     ReplicaAddress address = Activation.address(replica);
     AtomicBoolean served = new AtomicBoolean();
     Tenure tenure =
@@ -185,6 +192,7 @@ final class Succession implements Tenures {
     last = Optional.of(tenure);
     tenure.onChange(downloads::cancelUnwanted);
     try {
+      watermark.begin(tenure);
       stopServing.run();
       stopServing =
           replica
@@ -194,10 +202,13 @@ final class Succession implements Tenures {
       replica.shard().follow(tenure);
       lost.ifPresent(before -> BlockLocks.releaseOf(tenure, before.sessionId()));
       restoration.beforeRecovery(tenure);
-      new Recovery(tenure).run(checks.broken());
+      new Recovery(tenure, watermark).run(checks.broken());
       Wired next =
           new Wired(
-              tenure, new SchemaFollower(tenure), new MergePlanner(tenure), new Cleanup(tenure));
+              tenure,
+              new SchemaFollower(tenure),
+              new MergePlanner(tenure),
+              new Cleanup(tenure, watermark::store));
       next.schema().follow();
       tenure.forgotten().refresh();
       restoration.afterRecovery(tenure);
@@ -321,6 +332,7 @@ final class Succession implements Tenures {
         .await(LIMIT, () -> concluded == begun.get() && last.map(Tenure::vacant).orElse(true));
     stopServing.run();
     stopServing = () -> {};
+    watermark.store();
     try {
       last.map(Tenure::session).ifPresent(session -> Activation.end(replica, session));
     } catch (SessionLostException e) {

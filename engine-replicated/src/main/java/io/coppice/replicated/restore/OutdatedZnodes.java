@@ -1,0 +1,126 @@
+package io.coppice.replicated.restore;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.MultiResult;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.SequentialName;
+import io.coppice.coordination.Znode;
+import io.coppice.replicated.log.Action;
+import io.coppice.replicated.log.LogEntry;
+import io.coppice.replicated.replica.Peer;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.TablePaths;
+import io.coppice.replicated.replica.Znodes;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Deletes the znodes of a table that ZooKeeper has from a copy, so that a restore can fill it anew.
+ * One transaction deletes {@code metadata} and the {@code host} of every replica. From then on
+ * there is no table, no replica can commit, and any restoring replica may delete the rest.
+ * Stateless.
+ */
+final class OutdatedZnodes {
+  private OutdatedZnodes() {}
+
+  /**
+   * Returns unless the table has gone on from the copy, or a server is working with it.
+   *
+   * @param changedMillis when this replica last changed its parts
+   * @throws EngineException UNEXPECTED_ZOOKEEPER_ERROR
+   */
+  static void requireDeletable(Replica replica, Coordinator session, long changedMillis) {
+    List<Peer> others =
+        Peer.all(session, replica.paths()).stream()
+            .filter(peer -> !peer.name().equals(replica.name()))
+            .toList();
+    if (!others.isEmpty() && hasNewRows(replica, session, changedMillis)) {
+      throw replica.error(
+          ErrorCode.UNEXPECTED_ZOOKEEPER_ERROR,
+          "can't restore: the other replicas have taken rows since ZooKeeper was set back, so each side has rows that the other lacks. To go on with theirs, run SYSTEM DROP REPLICA '%s' there. To go on with this replica's, stop and drop the others here. Then restore each replica; the parts that the table lacks move to detached/",
+          replica.name());
+    }
+    for (Peer peer : others) {
+      if (peer.active() && peer.server()) {
+        throw replica.error(
+            ErrorCode.UNEXPECTED_ZOOKEEPER_ERROR,
+            "can't restore while the ClickHouse replica %s is active with the outdated znodes; detach the table there first",
+            peer.name());
+      }
+    }
+  }
+
+  private static boolean hasNewRows(Replica replica, Coordinator session, long changedMillis) {
+    long pointer = Znodes.number(session.get(replica.own().logPointer()));
+    String log = replica.paths().log();
+    List<String> unseen =
+        session.children(log).stream()
+            .filter(name -> SequentialName.number(name) >= pointer)
+            .toList();
+    return Znodes.data(session, log, unseen).values().stream()
+        .filter(node -> node.createdMillis() > changedMillis)
+        .map(node -> LogEntry.parse(node.text()).action())
+        .anyMatch(
+            action ->
+                action instanceof Action.GetPart
+                    || action instanceof Action.AttachPart
+                    || action instanceof Action.ReplaceRange);
+  }
+
+  /** Ends the table, unless another replica has. */
+  static void delete(Replica replica, Coordinator session) {
+    TablePaths paths = replica.paths();
+    for (int attempt = 0; attempt < Znodes.MOST_ATTEMPTS; attempt++) {
+      Optional<Znode> replicas = session.read(List.of(Read.children(paths.replicas()))).get(0);
+      if (replicas.isEmpty() || session.get(replica.own().host()).isEmpty()) {
+        return;
+      }
+      // The marker goes with the outdated table, so a request that arrives late spares the new one.
+      String marker = replica.own().of("coppice_outdated_" + session.sessionId());
+      Znodes.each(session, List.of(Op.create(Op.Kind.CREATE_EPHEMERAL, marker, "")));
+      List<Op> ops = new ArrayList<>();
+      ops.add(Op.delete(marker));
+      ops.add(Op.check(replica.own().host(), Op.ANY));
+      ops.add(Op.check(paths.replicas(), replicas.get().version()));
+      ops.add(Op.delete(paths.metadata()));
+      for (String name : replicas.get().children()) {
+        String host = paths.replica(name).host();
+        session.get(host).ifPresent(node -> ops.add(Op.delete(host)));
+      }
+      if (Znodes.answered(session.multi(ops)) instanceof MultiResult.Refused refused
+          && refused.reason() == MultiResult.Reason.NO_AUTH) {
+        throw Znodes.unexpected(ops, refused);
+      }
+    }
+    throw Znodes.overtaken("delete the outdated znodes of " + paths.root());
+  }
+
+  /** Takes a table that has been ended to where an interrupted DROP leaves it. */
+  static void finish(TablePaths paths, Coordinator session) {
+    for (int attempt = 0; attempt < Znodes.MOST_ATTEMPTS; attempt++) {
+      if (session.get(paths.metadata()).isPresent() || session.get(paths.replicas()).isEmpty()) {
+        return;
+      }
+      List<Op> ops = new ArrayList<>(Znodes.deletion(session, List.of(paths.replicas())));
+      ops.removeIf(op -> op.path().equals(paths.replicas()));
+      List<List<Op>> pieces = new ArrayList<>(Op.split(ops, session.requestLimitBytes() / 2));
+      pieces.add(List.of(Op.delete(paths.replicas()), Op.create(paths.of("dropped"), "")));
+      // A piece that arrives late must not touch the new table.
+      session
+          .pipeline(
+              pieces.stream()
+                  .map(
+                      piece ->
+                          Stream.concat(Stream.of(Op.checkAbsent(paths.metadata())), piece.stream())
+                              .toList())
+                  .toList())
+          .forEach(Znodes::answered);
+    }
+    throw Znodes.overtaken("delete the outdated znodes of " + paths.root());
+  }
+}
