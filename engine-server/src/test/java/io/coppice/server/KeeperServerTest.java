@@ -6,12 +6,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.fixtures.Sweep;
 import io.coppice.fixtures.peer.FreePorts;
+import io.coppice.keeper.Keeper;
+import io.coppice.keeper.KeeperSettings;
+import io.coppice.query.status.ServerStatus;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -111,5 +115,45 @@ class KeeperServerTest {
                 "1=a:1,2=[::1]:2"));
     assertThatThrownBy(() -> new CoppiceServer(config("keeper_server: {log_storage_path: x}")))
         .hasMessageContaining("has no setting log_storage_path");
+  }
+
+  private static void copy(Path from, Path to) throws IOException {
+    try (Stream<Path> files = Files.walk(from)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, to.resolve(from.relativize(file).toString()));
+      }
+    }
+  }
+
+  /** Regression: the rows that were inserted after the copy moved to detached/. */
+  @Test
+  void aKeeperThatIsRestoredFromACopyCostsNoRows() throws IOException {
+    KeeperSettings settings =
+        KeeperSettings.at(directory.resolve("keeper")).with("tcp_port", FreePorts.next());
+    Keeper keeper = Keeper.start(settings);
+    ServerConfig config =
+        config("{http_port: 0, interserver_http_port: 0, durability: fast}")
+            .with("zookeeper/hosts", keeper.clientSettings().hosts());
+    try (CoppiceServer server = new CoppiceServer(config)) {
+      Client client = new Client(server.addresses().get(0));
+      client.sql("CREATE TABLE t (x Int32) ENGINE = ReplicatedMergeTree('/t', 'r') ORDER BY x");
+      client.sql("INSERT INTO t VALUES (1)");
+      keeper.close();
+      copy(directory.resolve("keeper"), directory.resolve("copy"));
+      keeper = Keeper.start(settings);
+      Shard.eventually(() -> client.sql("INSERT INTO t VALUES (2)"));
+      keeper.close();
+      keeper = Keeper.start(settings.with("path", directory.resolve("copy")));
+      Shard.eventually(
+          () ->
+              assertThat(ServerStatus.of(server.engine()).toString())
+                  .contains("ZooKeeper is older", "SYSTEM RESTORE REPLICA default.t"));
+      assertThat(client.sql("SELECT count() FROM t")).isEqualTo("2\n");
+      client.sql("SYSTEM RESTORE REPLICA t");
+      client.sql("INSERT INTO t VALUES (3)");
+      assertThat(client.sql("SELECT count() FROM t")).isEqualTo("3\n");
+    } finally {
+      keeper.close();
+    }
   }
 }
