@@ -28,6 +28,7 @@ import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.plan.Relation;
 import io.coppice.query.system.InformationSchema;
+import io.coppice.query.system.Secrets;
 import io.coppice.query.system.SystemTables;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -129,7 +130,7 @@ final class Descriptions {
     }
     return table.name().database().isEmpty()
         ? new CreateTemporaryTable(table.create()).text()
-        : table.create().text();
+        : Secrets.maskDefinition(table.create().text());
   }
 
   private Rows columns(Show show) throws IOException {

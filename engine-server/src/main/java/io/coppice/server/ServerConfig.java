@@ -21,6 +21,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.api.lowlevel.Compose;
+import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 import org.snakeyaml.engine.v2.nodes.MappingNode;
 import org.snakeyaml.engine.v2.nodes.Node;
@@ -116,6 +117,17 @@ public record ServerConfig(SortedMap<String, String> values) {
       new Compose(LoadSettings.builder().setLabel(file.toString()).build())
           .composeString(text)
           .ifPresent(root -> flatten("", root, values));
+    } catch (MarkedYamlEngineException e) {
+      // The library's message quotes the line, which may hold a password.
+      throw EngineException.of(
+          ErrorCode.INVALID_CONFIG_PARAMETER,
+          "%s is no YAML: %s%s",
+          file,
+          e.getProblem(),
+          e.getProblemMark()
+              .map(
+                  mark -> " at line " + (mark.getLine() + 1) + ", column " + (mark.getColumn() + 1))
+              .orElse(""));
     } catch (YamlEngineException e) {
       throw new EngineException(
           ErrorCode.INVALID_CONFIG_PARAMETER, file + " is no YAML: " + e.getMessage(), e);
@@ -205,7 +217,9 @@ public record ServerConfig(SortedMap<String, String> values) {
         ErrorCode.INVALID_CONFIG_PARAMETER,
         "the configuration's %s is '%s', expected %s",
         key,
-        text(key).orElse(""),
+        text(key)
+            .map(value -> key.matches(".*(password|secret|identity)[^/]*") ? "[HIDDEN]" : value)
+            .orElse(""),
         expected);
   }
 

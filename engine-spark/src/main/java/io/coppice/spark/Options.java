@@ -9,7 +9,9 @@ import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.BackupLocation;
 import io.coppice.language.statement.TableName;
+import io.coppice.query.system.Secrets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -21,9 +23,18 @@ import java.util.stream.Stream;
 /** The options of a read, a write or a catalog, by names of any case. Immutable. */
 record Options(Map<String, String> values) {
   private static final List<String> READING =
-      List.of("path", "table", "backup", "shard", "final", "lease", "splitBytes");
+      List.of(
+          "path",
+          "table",
+          "backup",
+          "accessKey",
+          "secretKey",
+          "shard",
+          "final",
+          "lease",
+          "splitBytes");
   private static final List<String> WRITING =
-      List.of("create", "staging", "blockRows", "maxPartitionsPerBlock");
+      List.of("create", "staging", "blockRows", "maxPartitionsPerBlock", "partitionOverwriteMode");
 
   /** Those that only a load into a replicated table takes. */
   static final List<String> LOADING =
@@ -45,6 +56,8 @@ record Options(Map<String, String> values) {
   private static final Pattern OF_SPARK =
       Pattern.compile(
           "owner|provider|comment|collation|external|(is_managed_)?location|table_type|option\\..+");
+
+  private static final Pattern S3_CALL = Pattern.compile("(?is)\\s*S3\\s*\\(.*");
 
   static final Options NONE = new Options(Map.of());
 
@@ -121,7 +134,7 @@ record Options(Map<String, String> values) {
         ErrorCode.BAD_ARGUMENTS,
         "the option %s is '%s', expected %s",
         name,
-        text(name).orElse(""),
+        Secrets.mask(text(name).orElse("")),
         expected);
   }
 
@@ -138,17 +151,44 @@ record Options(Map<String, String> values) {
     refuse(LOADING, "a read; read a replica's data directory or a backup");
     Optional<String> backup = text("backup");
     if (backup.isEmpty()) {
-      refuse(List.of("shard"), "a data directory");
+      refuse(List.of("shard", "accessKey", "secretKey"), "a data directory");
       return flag("lease", true)
           ? ScanCatalog.ofDirectory(directory())
           : ScanCatalog.ofDirectoryWithoutLease(directory());
     }
     refuse(List.of("path"), "a backup");
-    BackupLocation location =
-        backup.get().startsWith("S3(")
-            ? ((Backup) Parser.statement("RESTORE ALL FROM " + backup.get())).location()
-            : BackupLocation.file(file("backup", "a backup").toString());
-    return ScanCatalog.ofBackup(location, (int) number("shard", 1, Integer.MAX_VALUE, 0));
+    return ScanCatalog.ofBackup(
+        location(backup.get()), (int) number("shard", 1, Integer.MAX_VALUE, 0));
+  }
+
+  /** Spark hides a setting in its logs only if its name has a word such as "secret". */
+  private BackupLocation location(String backup) {
+    if (!S3_CALL.matcher(backup).matches()) {
+      refuse(List.of("accessKey", "secretKey"), "a backup that is not in S3");
+      return BackupLocation.file(file("backup", "a backup").toString());
+    }
+    BackupLocation location;
+    try {
+      location = ((Backup) Parser.statement("RESTORE ALL FROM " + backup)).location();
+    } catch (EngineException e) {
+      throw wrong("backup", "S3('url')"); // the parser's message may quote a key
+    }
+    if (location.arguments().size() > 1) {
+      refuse(List.of("accessKey", "secretKey"), "a backup that names its keys itself");
+      System.getLogger(Options.class.getName())
+          .log(
+              System.Logger.Level.WARNING,
+              "Spark's event log and UI show the keys in the option backup; give "
+                  + location
+                  + " with the options accessKey and secretKey");
+    }
+    if (text("accessKey").isEmpty() && text("secretKey").isEmpty()) {
+      return location;
+    }
+    List<String> arguments = new ArrayList<>(location.arguments());
+    arguments.add(required("accessKey", "the key that secretKey belongs to"));
+    arguments.add(required("secretKey", "the secret of accessKey"));
+    return new BackupLocation(location.engine(), arguments);
   }
 
   /** A scan of the table as it is now. */

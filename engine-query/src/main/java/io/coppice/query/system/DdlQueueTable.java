@@ -40,7 +40,7 @@ final class DdlQueueTable {
                 .set("port", host.port())
                 .set("status", status(state, host))
                 .set("exception_code", finished.map(one -> one.status().code() & 0xFFFF))
-                .set("exception_text", finished.map(one -> one.status().message()))
+                .set("exception_text", finished.map(one -> Secrets.mask(one.status().message())))
                 .set(
                     "query_duration_ms",
                     finished.map(one -> Math.max(0, one.millis() - state.createdMillis())));

@@ -109,7 +109,7 @@ final class SchemaTables {
       row.set("storage_policy", "default");
     }
     String text = oneLine(create.text());
-    row.set("create_table_query", text);
+    row.set("create_table_query", Secrets.maskDefinition(text));
     row.set("engine_full", create.view().isPresent() ? "" : engineFull(create, text));
     row.set("comment", create.comment().orElse(""));
     row.set("has_own_data", onDisk);
@@ -118,7 +118,7 @@ final class SchemaTables {
         "dependencies_database", fed.stream().map(name -> name.database().orElseThrow()).toList());
     row.set("dependencies_table", fed.stream().map(TableName::table).toList());
     if (table instanceof ViewTable view) {
-      row.set("as_select", oneLine(view.query().text(0)));
+      row.set("as_select", Secrets.maskDefinition(oneLine(view.query().text(0))));
       engine.findTable(view.name()).ifPresent(inner -> row.set("total_rows", inner.rowCount()));
       view.target()
           .ifPresent(

@@ -1,6 +1,9 @@
 package io.coppice.query.system;
 
+import io.coppice.parts.function.FunctionCatalog;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -35,6 +38,14 @@ public final class Secrets {
 
   private static final Pattern IN_URL = Pattern.compile("(://[^/:@\\s']{0,256}:)[^@\\s']{1,1024}@");
 
+  private static final Pattern IN_QUERY_STRING =
+      Pattern.compile(
+          "(?i)([?&][\\w-]{0,32}(?:signature|token|password|credential)=)[^&\\s']{1,4096}");
+
+  /** A syntax error that quotes a string, whose statement may not be known. */
+  private static final Pattern UNEXPECTED_STRING =
+      Pattern.compile("(column \\d+: found )'['$].*'(?=, expected)");
+
   private Secrets() {}
 
   private static Set<String> words(String text) {
@@ -43,7 +54,7 @@ public final class Secrets {
 
   /** The text with {@code '[HIDDEN]'} in the place of each secret. */
   public static String mask(String text) {
-    return mask(text, new ArrayList<>());
+    return mask(UNEXPECTED_STRING.matcher(text).replaceFirst("$1" + HIDDEN), new ArrayList<>());
   }
 
   /** As {@link #mask(String)} for an error, which may quote a secret of its statement alone. */
@@ -90,7 +101,62 @@ public final class Secrets {
       }
       at = end;
     }
-    return IN_URL.matcher(out).replaceAll("$1[HIDDEN]@");
+    return IN_QUERY_STRING
+        .matcher(IN_URL.matcher(out).replaceAll("$1[HIDDEN]@"))
+        .replaceAll("$1[HIDDEN]");
+  }
+
+  /**
+   * A stored definition without the passwords of {@code remote} and {@code remoteSecure}, which are
+   * the only secrets that one can hold. All else stays, so that it can be run again.
+   */
+  public static String maskDefinition(String text) {
+    StringBuilder out = new StringBuilder();
+    Deque<Brackets> open = new ArrayDeque<>();
+    String word = "";
+    for (int at = 0, end; at < text.length(); at = end) {
+      char c = text.charAt(at);
+      end = tokenEnd(text, at);
+      String token = text.substring(at, end);
+      Brackets inner = open.peek();
+      out.append(c == '\'' && inner != null && inner.isAtPassword() ? HIDDEN : token);
+      if (inner != null) {
+        inner.pass(token, word);
+      }
+      if (c == '(' || c == '[') {
+        open.push(new Brackets(word.matches("(?i)remote(Secure)?")));
+      } else if (c == ')' || c == ']') {
+        open.poll();
+      }
+      word = token;
+    }
+    return out.toString();
+  }
+
+  /** The arguments between two brackets. A table takes one or two of them before the user. */
+  private static final class Brackets {
+    private final boolean remote;
+    private int argument;
+    private int password = 4;
+
+    Brackets(boolean remote) {
+      this.remote = remote;
+    }
+
+    boolean isAtPassword() {
+      return remote && argument == password;
+    }
+
+    void pass(String token, String before) {
+      if (token.equals(",")) {
+        argument++;
+      } else if (remote
+          && argument == 1
+          && (token.contains(".") && !token.startsWith("`")
+              || token.equals("(") && !FunctionCatalog.ordinary(before))) {
+        password = 3;
+      }
+    }
   }
 
   /** The apostrophe of "can't" in a message opens none. */

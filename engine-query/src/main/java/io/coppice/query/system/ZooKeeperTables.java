@@ -9,7 +9,9 @@ import io.coppice.coordination.Znode;
 import io.coppice.engine.Engine;
 import io.coppice.engine.Replication;
 import io.coppice.engine.ReplicationConfig;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.text.ByteText;
+import io.coppice.language.text.Quoted;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.ArrayDeque;
@@ -23,6 +25,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -30,6 +34,8 @@ import java.util.stream.Stream;
  * The tables about the coordinator: its znodes, the calls that went to it, and the macros of paths.
  */
 final class ZooKeeperTables {
+  private static final Pattern DDL_ENTRY = Pattern.compile("version: \\d+\\nquery: ([^\\n]*)");
+
   private ZooKeeperTables() {}
 
   static void addTo(Map<String, SystemTables.Source> sources) {
@@ -104,9 +110,28 @@ final class ZooKeeperTables {
     return children;
   }
 
+  /** The value of a znode, which may be a DDL entry with a statement in an escaped line. */
+  private static String withoutPasswords(String value) {
+    Matcher entry = DDL_ENTRY.matcher(value);
+    if (!entry.lookingAt()) {
+      return value;
+    }
+    String line = entry.group(1);
+    String quoted = "'" + line + "'";
+    String query = Quoted.end(quoted, 0) == quoted.length() ? Quoted.value(quoted) : line;
+    String masked = Secrets.maskDefinition(query);
+    if (masked.equals(query)) {
+      return value;
+    }
+    String escaped = new Literal.StringLiteral(masked).text();
+    return value.substring(0, entry.start(1))
+        + escaped.substring(1, escaped.length() - 1)
+        + value.substring(entry.end(1));
+  }
+
   private static SystemRow znode(Znode node) {
     return new SystemRow()
-        .set("value", ByteText.of(node.data()))
+        .set("value", withoutPasswords(ByteText.of(node.data())))
         .set("czxid", node.createdZxid())
         .set("mzxid", node.modifiedZxid())
         .time("ctime", node.createdMillis())
