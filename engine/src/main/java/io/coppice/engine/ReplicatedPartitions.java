@@ -180,30 +180,59 @@ final class ReplicatedPartitions {
             damage.get());
       }
     }
-    for (String detached : directories) {
-      PartName old = PartitionCommands.detachedPart(table, detached);
-      // 18.16 leaves the mutation in the name, which is right if there was no other since.
-      boolean kept =
-          store.settings().classic()
-              && old.mutation() == protocol.partitions().mutationVersion(old.partition());
-      PartName like =
-          new PartName(
-              old.partition(),
-              0,
-              0,
-              PartitionCommands.attachedLevel(table, old),
-              kept ? old.mutation() : 0);
-      String directory = replica.registry().temporary("tmp_attach", old);
-      try {
-        if (!new PartAdaptation(table).detached(detached, old, directory)) {
-          SecondNames.ofDirectory(table.directory(), "detached/" + detached, directory);
-        }
-        new InsertCommit(protocol.tenures(), ReplicatedInsert.DEFAULT)
-            .run(List.of(taken(directory, like, true)));
-        table.partSet().dropDetached(detached);
-      } finally {
-        table.directory().deleteRecursively(directory);
+    // All copies first, so that an error of the disk mostly comes before any commit.
+    List<String> copies = new ArrayList<>();
+    try {
+      List<NewPart> parts = new ArrayList<>();
+      for (String detached : directories) {
+        parts.add(copyOfDetached(detached, copies));
       }
+      for (int i = 0; i < parts.size(); i++) {
+        new InsertCommit(protocol.tenures(), ReplicatedInsert.DEFAULT).run(List.of(parts.get(i)));
+        dropAttached(directories.get(i));
+      }
+    } finally {
+      deleteUnused(copies);
+    }
+  }
+
+  private NewPart copyOfDetached(String detached, List<String> copies) throws IOException {
+    PartName old = PartitionCommands.detachedPart(table, detached);
+    // 18.16 leaves the mutation in the name, which is right if there was no other since.
+    boolean kept =
+        store.settings().classic()
+            && old.mutation() == protocol.partitions().mutationVersion(old.partition());
+    PartName like =
+        new PartName(
+            old.partition(),
+            0,
+            0,
+            PartitionCommands.attachedLevel(table, old),
+            kept ? old.mutation() : 0);
+    String directory = replica.registry().temporary("tmp_attach", old);
+    copies.add(directory);
+    if (!new PartAdaptation(table).detached(detached, old, directory)) {
+      SecondNames.ofDirectory(table.directory(), "detached/" + detached, directory);
+    }
+    return taken(directory, like, true);
+  }
+
+  /** A part that stayed in detached/ would be attached again by a retry. */
+  private void dropAttached(String detached) throws IOException {
+    if (!Cleanup.run("delete detached/" + detached, () -> table.partSet().dropDetached(detached))
+        && table.directory().exists("detached/" + detached)
+        && !Cleanup.run(
+            "delete detached/" + detached, () -> table.partSet().dropDetached(detached))) {
+      throw replica.error(
+          ErrorCode.UNFINISHED,
+          "detached/%s is attached, but the disk does not let it be deleted; drop it before you attach again",
+          detached);
+    }
+  }
+
+  private void deleteUnused(List<String> copies) {
+    for (String directory : copies) {
+      Cleanup.run("delete " + directory, () -> table.directory().deleteRecursively(directory));
     }
   }
 
@@ -288,9 +317,7 @@ final class ReplicatedPartitions {
 
     @Override
     public void close() throws IOException {
-      for (String directory : directories) {
-        table.directory().deleteRecursively(directory);
-      }
+      deleteUnused(directories);
     }
   }
 }

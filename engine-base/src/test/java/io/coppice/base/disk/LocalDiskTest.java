@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,6 +52,28 @@ class LocalDiskTest extends DiskContract {
       assertThatThrownBy(() -> disk().readAll(file, 100))
           .isInstanceOf(FileSystemException.class)
           .hasMessageContaining(file);
+    }
+  }
+
+  @Test
+  void anInterruptFailsNoOperationAndClosesNoFile() throws IOException {
+    Disk disk = disk();
+    disk.createDirectories("d");
+    Thread.currentThread().interrupt();
+    try (WritableFile file = disk.create("d/f")) {
+      file.write(ByteBuffer.wrap(new byte[] {1, 2}));
+      file.sync();
+      file.write(ByteBuffer.wrap(new byte[] {3}));
+      disk.syncDirectory("d");
+      try (ReadableFile read = disk.open("d/f");
+          OpenDirectory opened = disk.openDirectory("d")) {
+        assertThat(read.read(1, ByteBuffer.allocate(8))).isEqualTo(2);
+        assertThat(opened.readListed("f", 3)).containsExactly(1, 2, 3);
+      }
+      assertThat(disk.readAll("d/f", 8)).containsExactly(1, 2, 3);
+      assertThat(disk.readListed("d/f", 3)).containsExactly(1, 2, 3);
+    } finally {
+      assertThat(Thread.interrupted()).isTrue();
     }
   }
 }

@@ -2,6 +2,7 @@ package io.coppice.query.status;
 
 import io.coppice.backup.BackupState;
 import io.coppice.distributed.send.QueueStatus;
+import io.coppice.engine.DiskUsage;
 import io.coppice.engine.Table;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.TableName;
@@ -60,6 +61,16 @@ final class Findings {
           }
         });
     return all;
+  }
+
+  void ofDisk(DiskUsage usage) {
+    String problem = "T" + usage.text().substring(1) + ".";
+    String next = "Free space, for example with DROP PARTITION, TRUNCATE or DROP TABLE.";
+    if (usage.level() == DiskUsage.Level.FULL) {
+      add("disks", Fact.error(problem, "Inserts, merges and fetches fail. " + next));
+    } else if (usage.level() == DiskUsage.Level.NEARLY_FULL) {
+      add("disks", Fact.warning(problem, next));
+    }
   }
 
   void ofTable(TableFigures figures) {

@@ -34,6 +34,7 @@ public final class ServerStatus {
   /** The server's figures first, then its findings, spools and backups. */
   public static List<Fact> of(Engine engine) {
     Findings findings = new Findings(engine.config().profile());
+    findings.ofDisk(engine.diskUsage());
     List<TableFigures> tables = TableFigures.of(engine);
     TableFigures.forEach(tables, findings::ofTable);
     askZooKeeper(tables, findings);

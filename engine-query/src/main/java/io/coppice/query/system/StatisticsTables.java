@@ -1,5 +1,6 @@
 package io.coppice.query.system;
 
+import io.coppice.engine.DiskUsage;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineStatistics;
 import io.coppice.engine.Event;
@@ -25,6 +26,7 @@ final class StatisticsTables {
 
   static void addTo(Map<String, SystemTables.Source> sources) {
     sources.put("asynchronous_inserts", asked -> waiting(asked.engine()));
+    sources.put("disks", asked -> disks(asked.engine()));
     sources.put("errors", asked -> errors(asked.engine()));
     sources.put("events", asked -> events(asked.engine()));
     sources.put("merges", asked -> merges(asked.engine()));
@@ -48,6 +50,21 @@ final class StatisticsTables {
               .numbers("entries.bytes", waiting.sizes()));
     }
     return rows;
+  }
+
+  private static List<SystemRow> disks(Engine engine) {
+    DiskUsage usage = engine.diskUsage();
+    return List.of(
+        new SystemRow()
+            .set("name", "default")
+            .set("path", usage.path() + "/")
+            .set("free_space", usage.freeBytes())
+            .set("total_space", usage.totalBytes().orElse(0))
+            .set("unreserved_space", usage.freeBytes())
+            .set("type", "Local")
+            .set("object_storage_type", "None")
+            .set("metadata_type", "None")
+            .set("is_read_only", engine.config().readOnly()));
   }
 
   private static List<SystemRow> errors(Engine engine) {

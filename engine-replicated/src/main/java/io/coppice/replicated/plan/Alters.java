@@ -1,6 +1,8 @@
 package io.coppice.replicated.plan;
 
+import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.coordination.CommitMarks;
 import io.coppice.coordination.MultiResult.Committed;
 import io.coppice.coordination.Op;
@@ -41,6 +43,9 @@ import java.util.stream.Stream;
 
 /** ALTERs of a replicated table's definition, and mutations of its rows. Thread-safe. */
 public final class Alters {
+  /** A statement waits for that many tries of a part at which the disk fails. */
+  private static final int MAX_DISK_TRIES = 3;
+
   private final Tenures tenures;
   private final Replica replica;
   private final TablePaths paths;
@@ -172,7 +177,12 @@ public final class Alters {
     if (mutation == null) {
       throw replica.error(ErrorCode.UNFINISHED, "mutation %s was killed", name);
     }
-    Optional<QueueInfo> failed = failure(tenure, mutation);
+    Optional<QueueInfo> failed =
+        failure(tenure, mutation)
+            .filter(
+                entry ->
+                    entry.tries() >= MAX_DISK_TRIES
+                        || entry.failure().flatMap(IoFailures::cause).isEmpty());
     if (failed.isPresent()) {
       throw replica.error(
           ErrorCode.UNFINISHED,
@@ -254,7 +264,7 @@ public final class Alters {
               ? OptionalLong.of(tenure.require(Read.data(paths.columns())).modifiedZxid())
               : OptionalLong.empty();
       tenure.log().pull();
-      followers.apply(tenure).follow();
+      followCommitted(tenure);
       return Optional.of(
           new Begun(
               alterVersion < 0
@@ -264,6 +274,19 @@ public final class Alters {
               mutation.isEmpty()
                   ? Optional.empty()
                   : Optional.of(TablePaths.name(committed.paths().get(ops.size() - 1)))));
+    }
+  }
+
+  /** The ALTER is committed, so the disk's error is not the statement's: the replica retries. */
+  private void followCommitted(Tenure tenure) {
+    try {
+      followers.apply(tenure).follow();
+    } catch (EngineException e) {
+      if (e.code() != ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR) {
+        throw e;
+      }
+      replica.log(
+          System.Logger.Level.WARNING, "can't store an ALTER yet: %s", IoFailures.describe(e));
     }
   }
 

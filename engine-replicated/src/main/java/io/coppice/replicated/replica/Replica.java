@@ -6,6 +6,7 @@ import io.coppice.base.duty.Scheduler;
 import io.coppice.base.duty.Signal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.Ensemble;
 import io.coppice.coordination.Op;
@@ -243,7 +244,7 @@ public record Replica(
             failure instanceof IOException
                 ? ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR
                 : ErrorCode.LOGICAL_ERROR,
-            this + ": " + failure,
+            this + ": " + IoFailures.describe(failure),
             failure);
   }
 

@@ -1,6 +1,7 @@
 package io.coppice.server.http;
 
 import io.coppice.distributed.send.QueueStatus;
+import io.coppice.engine.DiskUsage;
 import io.coppice.engine.DistributedTable;
 import io.coppice.engine.Engine;
 import io.coppice.engine.Table;
@@ -77,6 +78,15 @@ final class Health {
             .reduce(0, Math::max),
         "gauge",
         out);
+    DiskUsage disk = engine.diskUsage();
+    add("ClickHouseAsyncMetrics_DiskAvailable_default", disk.freeBytes(), "gauge", out);
+    add("coppice_disk_free_bytes", disk.freeBytes(), "gauge", out);
+    disk.totalBytes()
+        .ifPresent(
+            bytes -> {
+              add("ClickHouseAsyncMetrics_DiskTotal_default", bytes, "gauge", out);
+              add("coppice_disk_total_bytes", bytes, "gauge", out);
+            });
     byTable(engine, out);
     return out.toString();
   }
