@@ -2,6 +2,7 @@ package io.coppice.backup;
 
 import io.coppice.base.error.EngineException;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -12,6 +13,7 @@ import java.util.Optional;
  * @param doneFiles the files that this engine has copied so far
  * @param doneBytes their bytes
  * @param plannedBytes what {@code doneBytes} will reach, once that is known
+ * @param warnings what a backup that succeeds has left out
  */
 public record BackupState(
     String id,
@@ -25,7 +27,42 @@ public record BackupState(
     Totals totals,
     long doneFiles,
     long doneBytes,
-    long plannedBytes) {
+    long plannedBytes,
+    List<String> warnings) {
+  public BackupState {
+    warnings = List.copyOf(warnings);
+  }
+
+  /** A state without warnings. */
+  public BackupState(
+      String id,
+      String name,
+      String base,
+      String queryId,
+      Status status,
+      Optional<EngineException> error,
+      Instant started,
+      Optional<Instant> ended,
+      Totals totals,
+      long doneFiles,
+      long doneBytes,
+      long plannedBytes) {
+    this(
+        id,
+        name,
+        base,
+        queryId,
+        status,
+        error,
+        started,
+        ended,
+        totals,
+        doneFiles,
+        doneBytes,
+        plannedBytes,
+        List.of());
+  }
+
   /** ClickHouse's states. */
   public enum Status {
     CREATING_BACKUP,

@@ -48,10 +48,15 @@ record RemoteBackup(URI url, String user) {
       }
       long[] numbers = Stream.of(row).skip(1).limit(6).mapToLong(Long::parseLong).toArray();
       listener.progress(numbers[0], statement.restore() ? numbers[2] : numbers[4]);
-      if (!row[7].isBlank()) {
+      boolean succeeded = row[0].equals("BACKUP_CREATED") || row[0].equals("RESTORED");
+      if (!row[7].isBlank() && !succeeded) {
         throw RemoteServer.error(row[7]);
       }
-      if (row[0].equals("BACKUP_CREATED") || row[0].equals("RESTORED")) {
+      if (succeeded) {
+        if (!row[7].isBlank()) {
+          System.getLogger(RemoteBackup.class.getName())
+              .log(System.Logger.Level.WARNING, row[7].strip());
+        }
         return new BackupState.Totals(numbers[1], numbers[2], numbers[3], numbers[4], numbers[5]);
       }
       TimeSource.system().pause(REFRESH);

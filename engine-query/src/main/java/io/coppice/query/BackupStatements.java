@@ -13,6 +13,7 @@ import io.coppice.language.statement.Statement;
 import io.coppice.query.exec.FixedRows;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.system.ProcessList;
+import io.coppice.query.system.Secrets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -72,6 +73,16 @@ final class BackupStatements {
                         cluster,
                         context.client().map(Caller::queryId).orElse(""),
                         Cancellation.current()));
+    if (!state.warnings().isEmpty()) {
+      return FixedRows.texts(
+          List.of("id", "status", "warning"),
+          List.of(
+              List.of(
+                  state.id(),
+                  state.status().name(),
+                  Secrets.mask(String.join("; ", state.warnings())))),
+          context.allocator());
+    }
     return FixedRows.texts(
         List.of("id", "status"),
         List.of(List.of(state.id(), state.status().name())),

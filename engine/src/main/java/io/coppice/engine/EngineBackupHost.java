@@ -96,7 +96,7 @@ final class EngineBackupHost implements BackupHost {
 
   @Override
   public BackupSource source() {
-    return new TableBackups(registry, resources);
+    return new TableBackups(registry, resources, scheduler());
   }
 
   @Override
@@ -135,7 +135,43 @@ final class EngineBackupHost implements BackupHost {
   }
 
   @Override
+  public Map<String, EngineException> run(
+      Request request, Backup statement, List<Participant> hosts) {
+    Map<String, EngineException> failures = new LinkedHashMap<>();
+    for (HostResult result : results(request, statement, hosts)) {
+      if (result.status().isEmpty()) {
+        failures.put(
+            result.host().id(),
+            new EngineException(
+                result.inactive() ? ErrorCode.NO_ACTIVE_REPLICAS : ErrorCode.TIMEOUT_EXCEEDED,
+                "host " + result.host() + " is " + result.state()));
+      } else if (result.status().get().code() != 0) {
+        failures.put(result.host().id(), failure(result));
+      }
+    }
+    return failures;
+  }
+
+  @Override
   public Map<String, String> launch(Request request, Backup statement, List<Participant> hosts) {
+    Map<String, String> absent = new LinkedHashMap<>();
+    for (HostResult result : results(request, statement, hosts)) {
+      if (result.status().isEmpty()) {
+        absent.put(result.host().id(), result.state());
+      } else if (result.status().get().code() != 0) {
+        throw failure(result);
+      }
+    }
+    return absent;
+  }
+
+  private static EngineException failure(HostResult result) {
+    return new EngineException(
+        ErrorCode.ofNumber(result.status().orElseThrow().code()),
+        "host " + result.host() + ": " + result.status().orElseThrow().message());
+  }
+
+  private List<HostResult> results(Request request, Backup statement, List<Participant> hosts) {
     DdlNode node = engine.ddl().requireNode();
     List<HostId> ids = hosts.stream().map(host -> HostId.parse(host.id())).toList();
     String entry =
@@ -149,17 +185,7 @@ final class EngineBackupHost implements BackupHost {
                 request.queryId(),
                 request.user()),
             note -> {});
-    Map<String, String> absent = new LinkedHashMap<>();
-    for (HostResult result : node.await(entry, ids, START_LIMIT, true, note -> {})) {
-      if (result.status().isEmpty()) {
-        absent.put(result.host().id(), result.state());
-      } else if (result.status().get().code() != 0) {
-        throw new EngineException(
-            ErrorCode.ofNumber(result.status().get().code()),
-            "host " + result.host() + ": " + result.status().get().message());
-      }
-    }
-    return absent;
+    return node.await(entry, ids, START_LIMIT, true, note -> {});
   }
 
   void close() {

@@ -36,6 +36,7 @@ final class EngineResources {
   private final EngineConfig config;
   private final Disk disk;
   private final DiskSpace space;
+  private final ViewCommitGate viewCommits;
   private final AtomicLong temporaries = new AtomicLong();
   private final Optional<DirectoryLock> directoryLock;
 
@@ -81,6 +82,7 @@ final class EngineResources {
     }
 
     space = new DiskSpace(disk, config);
+    viewCommits = new ViewCommitGate(config.time());
     BufferPool.Pooled pooled = BufferPool.allocator(config.memoryBytes());
     memory = pooled.allocator();
     allocator = memory.newChildAllocator("statements", 0, config.memoryBytes());
@@ -139,6 +141,10 @@ final class EngineResources {
   /** A number for a temporary name, which no table of this engine has had. */
   long nextTemporary() {
     return temporaries.incrementAndGet();
+  }
+
+  ViewCommitGate viewCommits() {
+    return viewCommits;
   }
 
   DiskSpace space() {

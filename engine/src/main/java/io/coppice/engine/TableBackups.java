@@ -4,6 +4,7 @@ import io.coppice.backup.run.BackupSource;
 import io.coppice.backup.run.Definitions;
 import io.coppice.backup.run.Selection;
 import io.coppice.base.disk.Disk;
+import io.coppice.base.duty.Scheduler;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Znode;
@@ -29,7 +30,8 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /** Takes the snapshots of a BACKUP. Thread-safe. */
-record TableBackups(TableRegistry registry, EngineResources resources) implements BackupSource {
+record TableBackups(TableRegistry registry, EngineResources resources, Scheduler scheduler)
+    implements BackupSource {
   private Selection select(List<Backup.Element> elements) {
     return Selection.of(elements, new CatalogListing(registry.lock().get(), registry));
   }
@@ -46,12 +48,29 @@ record TableBackups(TableRegistry registry, EngineResources resources) implement
   }
 
   @Override
-  public void sendSpools(List<Backup.Element> elements) throws IOException {
-    for (ManagedStorage storage : selected(elements)) {
-      if (storage instanceof DistributedTable table) {
-        table.flush(Map.of());
-      }
-    }
+  public void sendSpools(List<Backup.Element> elements) {
+    sendSpools(elements, false);
+  }
+
+  @Override
+  public List<String> sendSpools(List<Backup.Element> elements, boolean lenient) {
+    flushInserts();
+    return new BackupRoutes(registry, elements).sendSpools(lenient);
+  }
+
+  @Override
+  public void flushInserts() {
+    resources.asyncInserts().flush(Optional.empty());
+  }
+
+  @Override
+  public Routes routes(List<Backup.Element> elements) {
+    return new BackupRoutes(registry, elements).routes();
+  }
+
+  @Override
+  public Pause pauseViewInserts(Duration limit) {
+    return resources.viewCommits().pause(scheduler.signal(), limit);
   }
 
   @Override

@@ -139,7 +139,7 @@ public final class StageSync {
     if (!operation.await(changed, context.hostTimeout(), () -> missing.get().isEmpty())) {
       throw EngineException.of(
           ErrorCode.FAILED_TO_SYNC_BACKUP_OR_RESTORE,
-          "%s; start it, or choose hosts with the settings shard_num and replica_num",
+          "%s; start it, choose hosts with the settings shard_num and replica_num, or back up without it by coppice_allow_incomplete = 1",
           String.join(", ", missing.get()));
     }
   }

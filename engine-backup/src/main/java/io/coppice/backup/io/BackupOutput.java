@@ -204,6 +204,7 @@ public abstract class BackupOutput implements Closeable {
         }
         store.delete(lock);
       }
+      store.deleteIfEmpty();
     } catch (IOException | EngineException e) {
       throw new LeftoverException(
           "The unfinished backup could not be deleted: %s. Delete it, with %s, before you use that location again"

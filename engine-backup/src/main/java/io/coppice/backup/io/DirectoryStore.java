@@ -26,6 +26,7 @@ public final class DirectoryStore implements FileStore {
   private final Disk disk;
   private final String root;
   private final boolean durable;
+  private volatile boolean madeRoot;
 
   /** The directories that got a name since the last sync. */
   private final Set<String> changed = ConcurrentHashMap.newKeySet();
@@ -135,6 +136,13 @@ public final class DirectoryStore implements FileStore {
   }
 
   @Override
+  public void deleteIfEmpty() throws IOException {
+    if (madeRoot && disk.list(root).isEmpty()) {
+      disk.delete(root);
+    }
+  }
+
+  @Override
   public void close() {}
 
   private final class Writing implements Output {
@@ -148,6 +156,9 @@ public final class DirectoryStore implements FileStore {
       this.finalPath = finalPath;
       String directory = DiskPath.parent(path);
       if (!changed.contains(directory)) {
+        if (directory.equals(root) && !root.isEmpty() && !disk.exists(root)) {
+          madeRoot = true;
+        }
         disk.createDirectories(directory);
         changed.add(directory);
       }

@@ -3,6 +3,8 @@ package io.coppice.backup.run;
 import io.coppice.backup.cluster.Participant;
 import io.coppice.backup.io.Scratch;
 import io.coppice.base.duty.Scheduler;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.Ensemble;
 import io.coppice.language.statement.Backup;
@@ -43,4 +45,13 @@ public interface BackupHost {
    * @throws io.coppice.base.error.EngineException the error of a host that could not start it
    */
   Map<String, String> launch(Request request, Backup statement, List<Participant> hosts);
+
+  /**
+   * Has hosts run a statement, and returns the errors by host id. A host that is offline has
+   * NO_ACTIVE_REPLICAS.
+   */
+  default Map<String, EngineException> run(
+      Request request, Backup statement, List<Participant> hosts) {
+    throw new EngineException(ErrorCode.NOT_IMPLEMENTED, "this host can only launch operations");
+  }
 }

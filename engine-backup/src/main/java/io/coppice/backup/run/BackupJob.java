@@ -24,6 +24,9 @@ import java.util.UUID;
  *
  * <pre>
  * preparing               the host has seen the initiator's lock, and has sent its spools
+ * preparing (N)           see Preparation
+ * catching up (N)         these two only if the tables are linked by materialized views
+ * pausing inserts (N)
  * gathering metadata (N)  see SnapshotAgreement
  * checking metadata (N)
  * building file infos     see FileListExchange; all then compute one BackupPlan
@@ -31,7 +34,7 @@ import java.util.UUID;
  * </pre>
  */
 record BackupJob(Operation operation, BackupSource source) implements Job {
-  private static final String PREPARING = "preparing";
+
   private static final String WRITING = "writing backup";
 
   private BackupOutput output() throws IOException {
@@ -96,8 +99,14 @@ record BackupJob(Operation operation, BackupSource source) implements Job {
       output.claim();
       BackupPlan plan;
       Optional<UUID> base;
+      boolean withData = operation.settings().withData();
+      if (withData) {
+        source.flushInserts();
+      }
+      boolean throughViews =
+          withData && source.routes(operation.statement().elements()).throughViews();
       try (BackupSource.Snapshot snapshot =
-          new SnapshotAgreement(operation, source, Optional.empty()).take()) {
+          new SnapshotAgreement(operation, source, Optional.empty()).take(throughViews)) {
         Listed listed = list(snapshot, "", output);
         base = listed.base();
         plan = plan(List.of(listed.files().list()));
@@ -145,6 +154,7 @@ record BackupJob(Operation operation, BackupSource source) implements Job {
         FileListExchange exchange = new FileListExchange(sync, shared);
         BackupPlan plan = plan(exchange.readAll(operation.transfer()));
         requireOneBase(sync, sync.votes(WRITING), base.map(Manifest.Base::uuid));
+        Preparation.warnings(sync).forEach(operation::warn);
         exchange.clear();
         sync.decide();
         requireWritten(plan, shared);
@@ -192,12 +202,9 @@ record BackupJob(Operation operation, BackupSource source) implements Job {
             "the destination is not shared: %s does not have the lock file that the initiator wrote; all hosts need one file system or bucket there",
             output.describe());
       }
-      if (operation.settings().waitForRows()) {
-        source.sendSpools(operation.statement().elements());
-      }
-      sync.barrier(PREPARING, "");
+      boolean throughViews = Preparation.run(operation, source, sync);
       try (BackupSource.Snapshot snapshot =
-          new SnapshotAgreement(operation, source, Optional.of(sync)).take()) {
+          new SnapshotAgreement(operation, source, Optional.of(sync)).take(throughViews)) {
         Listed listed = list(snapshot, sync.hosts().get(sync.index()).root(), output);
         FileListExchange exchange = new FileListExchange(sync, output.shared().orElseThrow());
         output.requireLocked();

@@ -30,11 +30,20 @@ public final class BackupSettings {
   /** Carries the operation's UUID to the hosts of a cluster. */
   static final String OPERATION = "coppice_operation";
 
+  /** Asks a host only to send its spools. */
+  static final String SPOOLS_ONLY = "coppice_spools_only";
+
+  static final String ALLOW_INCOMPLETE = "coppice_allow_incomplete";
+
   private static final Set<String> COMMON =
       Set.of("id", "async", "structure_only", "shard_num", "replica_num", "coppice_fsync");
   private static final Set<String> OF_BACKUP =
       Set.of(
-          "deduplicate_files", "compression_method", "compression_level", "coppice_wait_for_rows");
+          "deduplicate_files",
+          "compression_method",
+          "compression_level",
+          "coppice_wait_for_rows",
+          ALLOW_INCOMPLETE);
   private static final Set<String> OF_RESTORE =
       Set.of(
           "allow_non_empty_tables",
@@ -167,6 +176,10 @@ public final class BackupSettings {
 
   boolean waitForRows() {
     return withData() && flag("coppice_wait_for_rows", true);
+  }
+
+  boolean allowIncomplete() {
+    return flag(ALLOW_INCOMPLETE, false);
   }
 
   int compressionLevel() {

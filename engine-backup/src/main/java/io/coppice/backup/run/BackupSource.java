@@ -15,8 +15,60 @@ import java.util.Optional;
 
 /** What BACKUP needs of an engine. */
 public interface BackupSource {
-  /** Sends the spools of the selected Distributed tables to their shards. */
+  /** Sends the spools whose rows can reach the selected tables. */
   void sendSpools(List<Backup.Element> elements) throws IOException;
+
+  /**
+   * As {@link #sendSpools(List)}.
+   *
+   * @param lenient whether a spool that keeps rows is described in the result, instead of an error
+   */
+  default List<String> sendSpools(List<Backup.Element> elements, boolean lenient)
+      throws IOException {
+    sendSpools(elements);
+    return List.of();
+  }
+
+  /**
+   * How rows reach the selected tables.
+   *
+   * @param spoolDepth at most how many spools a row passes
+   * @param throughViews whether one insert can reach several of the tables
+   */
+  record Routes(int spoolDepth, boolean throughViews) {}
+
+  /** Writes the asynchronous inserts that wait. */
+  default void flushInserts() {}
+
+  default Routes routes(List<Backup.Element> elements) {
+    return new Routes(1, false);
+  }
+
+  /** A time in which no insert through materialized views commits. */
+  interface Pause extends AutoCloseable {
+    /** None. */
+    Pause NONE =
+        new Pause() {
+          @Override
+          public boolean held() {
+            return true;
+          }
+
+          @Override
+          public void close() {}
+        };
+
+    /** Whether no such commit has run since the pause began. */
+    boolean held();
+
+    @Override
+    void close();
+  }
+
+  /** Waits for the commits of inserts through views, and delays further ones up to a limit. */
+  default Pause pauseViewInserts(Duration limit) {
+    return Pause.NONE;
+  }
 
   /**
    * Takes the selected definitions and parts at one moment. The caller closes the result.

@@ -22,6 +22,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /** The state of one BACKUP or RESTORE in one role. Thread-safe. */
 final class Operation implements BackupOperation {
@@ -37,6 +38,7 @@ final class Operation implements BackupOperation {
 
   private volatile BackupState.Totals totals = BackupState.Totals.NONE;
   private volatile long plannedBytes;
+  private final List<String> warnings = new CopyOnWriteArrayList<>();
   private volatile Optional<End> end = Optional.empty();
 
   // Used by the thread that runs it.
@@ -125,6 +127,13 @@ final class Operation implements BackupOperation {
     totals =
         new BackupState.Totals(
             old.files(), old.bytes(), old.storedFiles(), storedBytes, compressedBytes);
+  }
+
+  /** Notes and logs something that the backup lacks. */
+  void warn(String warning) {
+    warnings.add(warning);
+    System.getLogger("io.coppice.backup")
+        .log(System.Logger.Level.WARNING, "{0}: {1}", name(), warning);
   }
 
   void planned(long bytes) {
@@ -219,7 +228,8 @@ final class Operation implements BackupOperation {
         totals,
         transfer.doneFiles(),
         transfer.doneBytes(),
-        plannedBytes);
+        plannedBytes,
+        warnings);
   }
 
   @Override

@@ -118,18 +118,12 @@ public final class Operations {
       return () -> execute(operation, Optional.empty(), job::runAlone);
     }
     host.hostId();
-    List<Participant> hosts =
-        host.hosts(cluster.get()).stream().filter(operation.settings()::includes).toList();
-    if (hosts.isEmpty()) {
-      throw EngineException.of(
-          ErrorCode.WRONG_BACKUP_SETTINGS,
-          "cluster %s has no host with that shard_num and replica_num",
-          cluster.get());
-    }
+    HostChoice choice = new HostChoice(operation, host, cluster.get());
     Backup forHosts = forHosts(operation);
     StageSync sync = sync(operation, "");
     Runnable launch =
         () -> {
+          List<Participant> hosts = choice.choose(forHosts);
           sync.claim(hosts, operation.uuid().toString(), operation.concurrent());
           sync.launch(() -> host.launch(operation.request(), forHosts, hosts));
         };
@@ -184,6 +178,10 @@ public final class Operations {
           ErrorCode.NOT_IMPLEMENTED,
           "Coppice takes part in BACKUP and RESTORE ON CLUSTER only if the initiator is Coppice too");
     }
+    if (settings.remove(BackupSettings.SPOOLS_ONLY) != null) {
+      sendSpools(announced.withSettings(settings));
+      return;
+    }
     Request request =
         new Request(
             announced.withSettings(settings),
@@ -207,6 +205,17 @@ public final class Operations {
             Scheduler.Lane.MERGE,
             Duration.ZERO,
             () -> execute(operation, Optional.of(sync), () -> job.runAsHost(sync)));
+  }
+
+  /** For a backup that this host may take no part in. */
+  private void sendSpools(Backup statement) {
+    try {
+      if (new BackupSettings(statement).waitForRows()) {
+        host.source().sendSpools(statement.elements());
+      }
+    } catch (IOException e) {
+      throw IoFailures.ofWrite("send the spools", e);
+    }
   }
 
   private synchronized void register(Operation operation, boolean own) {
@@ -264,7 +273,10 @@ public final class Operations {
     try {
       operation.locations().scratch().close();
     } catch (IOException e) {
-      LOG.log(System.Logger.Level.WARNING, "temporary files stay until the next start: {0}", e);
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "temporary files stay until the next start: {0}",
+          IoFailures.describe(e));
     }
     // A host is free for the next operation before the initiator learns that this one is over.
     synchronized (this) {

@@ -18,36 +18,53 @@ import java.util.stream.IntStream;
  * checks that its tables are still the same. So all snapshots were current at that barrier.
  */
 record SnapshotAgreement(Operation operation, BackupSource source, Optional<StageSync> sync) {
+  /** The stage after the snapshots, if inserts were paused for them. Its vote is a warning. */
+  static final String PAUSED = "pausing inserts";
+
+  private static final Duration PAUSE_LIMIT = Duration.ofSeconds(10);
+  private static final int MAX_FAILED_PAUSES = 3;
+  private static final String NOT_PAUSED = "inserts through materialized views could not be paused";
   private static final String CONSISTENT = "consistent";
   private static final String AGAIN = "need_another_attempt: ";
 
   /**
    * A snapshot that all hosts accept. The caller closes it.
    *
+   * @param throughViews whether inserts through views are paused on all hosts meanwhile
    * @throws EngineException INCONSISTENT_METADATA_FOR_BACKUP after the configured time
    */
-  BackupSource.Snapshot take() throws IOException {
+  BackupSource.Snapshot take(boolean throughViews) throws IOException {
     Duration limit = operation.config().collectTimeout();
     TimeSource time = operation.time();
     long start = time.monotonicNanos();
-    BackupSettings settings = operation.settings();
+    int failedPauses = 0;
     for (int attempt = 0; ; attempt++) {
-      BackupSource.Snapshot snapshot =
-          source.snapshot(
-              operation.statement().elements(),
-              settings.withData(),
-              Optional.of(limit).filter(any -> settings.waitForRows()));
-      Optional<String> obstacle = Optional.of("");
-      try {
-        obstacle = sync.isPresent() ? vote(sync.get(), snapshot, attempt) : snapshot.obstacle();
-      } finally {
-        if (obstacle.isPresent()) {
+      boolean pausing = throughViews && failedPauses < MAX_FAILED_PAUSES;
+      if (pausing) {
+        snapshot().close(); // replicas catch up before the inserts have to wait
+      }
+      BackupSource.Snapshot snapshot;
+      Optional<String> obstacle;
+      try (BackupSource.Pause pause = pausing ? pause(attempt) : BackupSource.Pause.NONE) {
+        snapshot = snapshot();
+        try {
+          obstacle =
+              sync.isPresent()
+                  ? vote(sync.get(), snapshot, pause, attempt)
+                  : obstacle(snapshot, pause);
+          if (obstacle.isEmpty() && throughViews) {
+            report(pausing);
+          }
+        } catch (IOException | RuntimeException e) {
           snapshot.close();
+          throw e;
         }
       }
       if (obstacle.isEmpty()) {
         return snapshot;
       }
+      snapshot.close();
+      failedPauses += obstacle.get().endsWith(NOT_PAUSED) ? 1 : 0;
       if (time.monotonicNanos() - start > limit.toNanos()) {
         throw EngineException.of(
             ErrorCode.INCONSISTENT_METADATA_FOR_BACKUP,
@@ -63,7 +80,43 @@ record SnapshotAgreement(Operation operation, BackupSource source, Optional<Stag
     }
   }
 
-  private static Optional<String> vote(StageSync sync, BackupSource.Snapshot snapshot, int attempt)
+  private BackupSource.Snapshot snapshot() throws IOException {
+    BackupSettings settings = operation.settings();
+    return source.snapshot(
+        operation.statement().elements(),
+        settings.withData(),
+        Optional.of(operation.config().collectTimeout()).filter(any -> settings.waitForRows()));
+  }
+
+  /** Returns when inserts through views are paused on all hosts. */
+  private BackupSource.Pause pause(int attempt) {
+    sync.ifPresent(hosts -> hosts.barrier("catching up (" + attempt + ")", ""));
+    BackupSource.Pause pause = source.pauseViewInserts(PAUSE_LIMIT);
+    try {
+      sync.ifPresent(hosts -> hosts.barrier(PAUSED + " (" + attempt + ")", ""));
+      return pause;
+    } catch (RuntimeException e) {
+      pause.close();
+      throw e;
+    }
+  }
+
+  private void report(boolean paused) {
+    String warning = paused ? "" : NOT_PAUSED + ", so a restored view may disagree with its source";
+    if (sync.isPresent()) {
+      sync.get().reach(PAUSED, warning);
+    } else if (!paused) {
+      operation.warn(warning);
+    }
+  }
+
+  private static Optional<String> obstacle(BackupSource.Snapshot snapshot, BackupSource.Pause pause)
+      throws IOException {
+    return pause.held() ? snapshot.obstacle() : Optional.of(NOT_PAUSED);
+  }
+
+  private static Optional<String> vote(
+      StageSync sync, BackupSource.Snapshot snapshot, BackupSource.Pause pause, int attempt)
       throws IOException {
     Map<String, String> versions = new TreeMap<>();
     snapshot.schemaVersions().forEach((path, version) -> versions.put(path, version.toString()));
@@ -79,7 +132,7 @@ record SnapshotAgreement(Operation operation, BackupSource source, Optional<Stag
     List<String> votes =
         sync.barrier(
             "checking metadata (" + attempt + ")",
-            (obstacle.isPresent() ? obstacle : snapshot.obstacle())
+            (obstacle.isPresent() ? obstacle : obstacle(snapshot, pause))
                 .map(why -> AGAIN + why)
                 .orElse(CONSISTENT));
     return IntStream.range(0, votes.size())

@@ -37,6 +37,9 @@ public interface FileStore extends FileSource {
   /** Makes the names of the files that were created so far durable. */
   void syncNames() throws IOException;
 
+  /** Removes the directory if this store has made it, and it is empty. */
+  default void deleteIfEmpty() throws IOException {}
+
   /** Deletes a file if it exists. */
   void delete(String name) throws IOException;
 

@@ -128,6 +128,8 @@ final class Sender {
       }
       return more;
     } catch (EngineException e) {
+      Cancellation.current()
+          .check(); // the end of a statement that flushes is no error of the spool
       note(e);
       synchronized (this) {
         decay();

@@ -111,6 +111,7 @@ public final class SpoolDrain {
 
   private void recover() throws IOException {
     if (!recovered) {
+      directory.deleteUnrecordedBatch();
       repeated = directory.recordedBatch();
       recorded = true;
       if (repeated.isEmpty()) {

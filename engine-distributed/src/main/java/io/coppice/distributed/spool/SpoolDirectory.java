@@ -200,9 +200,18 @@ public final class SpoolDirectory {
       return List.of();
     }
     List<String> lines = text(BATCH).orElse("").lines().toList();
-    return lines.stream().allMatch(line -> LINE.matcher(line).matches())
-        ? lines.stream().map(Long::valueOf).distinct().toList()
-        : List.of();
+    if (!lines.stream().allMatch(line -> LINE.matcher(line).matches())) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          Destination.masked(disk.describe(BATCH) + " is no list of files and is ignored"));
+      return List.of();
+    }
+    return lines.stream().map(Long::valueOf).distinct().toList();
+  }
+
+  /** Removes the file that a crash has left while a batch was being recorded. */
+  public void deleteUnrecordedBatch() throws IOException {
+    deleteIfExists(BATCH + AtomicFile.TEMPORARY_SUFFIX);
   }
 
   private Optional<String> text(String path) throws IOException {

@@ -539,4 +539,15 @@ class SenderTest {
     front.flush();
     assertThat(a.rows).containsExactly(1L);
   }
+
+  @Test
+  void leftoversOfARecordedBatchAreRemovedAndBlockNothing() throws IOException {
+    spool(2);
+    AtomicFile.write(disk, QUEUE + "current_batch.txt", "one\n".getBytes(UTF_8));
+    disk.create(QUEUE + "current_batch.txt.tmp").close();
+    start();
+    front.runDue();
+    assertThat(a.rows).containsExactly(1L, 2L);
+    assertThat(files(QUEUE)).isEmpty();
+  }
 }

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.antlr.v4.runtime.CommonTokenStream;
 import org.antlr.v4.runtime.Token;
 
@@ -26,9 +27,14 @@ final class UnservedWords {
           "ROLE",
           "QUOTA",
           "PROFILE",
+          "POLICY",
           "WORKLOAD",
           "RESOURCE",
           "COLLECTION");
+
+  private static final Pattern ACCESS =
+      Pattern.compile(
+          "(CREATE |CURRENT |ENABLED )?(ROW |SETTINGS )?(GRANTS|ACCESS|PRIVILEGES|USERS?|ROLES?|QUOTAS?|PROFILES?|POLICY|POLICIES) ");
 
   private final List<Token> tokens;
 
@@ -97,6 +103,12 @@ final class UnservedWords {
         return given(i == 0 && (next.isEmpty() || next.equals("TRANSACTION")), "a transaction");
       case "COMMIT", "ROLLBACK":
         return given(i == 0, "a transaction");
+      case "GRANT", "REVOKE":
+        return given(i == 0, word(i));
+      case "SHOW":
+        return given(
+            i == 0 && ACCESS.matcher(next + " " + word(2) + " " + word(3)).lookingAt(),
+            "showing users, roles or grants");
       case "APPLY":
         return given(word(i - 1).equals("*"), "APPLY after an asterisk");
       case "FILL":
@@ -114,9 +126,9 @@ final class UnservedWords {
     return condition ? Optional.of(what) : Optional.empty();
   }
 
-  /** CREATE or ATTACH of something that is no table and no database. */
+  /** A statement about something that is no table and no database. */
   private Optional<String> object(int i) {
-    if (i != 0 || !(word(0).equals("CREATE") || word(0).equals("ATTACH"))) {
+    if (i != 0 || !word(0).matches("CREATE|ATTACH|ALTER|DROP")) {
       return Optional.empty();
     }
     for (int k = 1; k < Math.min(5, tokens.size()); k++) {

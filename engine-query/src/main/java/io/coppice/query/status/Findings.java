@@ -1,6 +1,7 @@
 package io.coppice.query.status;
 
 import io.coppice.backup.BackupState;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.send.QueueStatus;
 import io.coppice.engine.DiskUsage;
 import io.coppice.engine.Table;
@@ -195,7 +196,10 @@ final class Findings {
           "spools that cannot send",
           Fact.error(
               waiting + ": " + queue.lastError().get().getMessage() + ".",
-              "Bring the shard back. The files are then sent without your help."));
+              queue.lastError().get().code() == ErrorCode.INVALID_SHARD_ID
+                  ? "The cluster no longer has that shard or replica. Deliver the files with coppice spool send --to HOST:PORT %s."
+                      .formatted(queue.path())
+                  : "Bring the shard back. The files are then sent without your help."));
     } else if (waitedSeconds >= SPOOL_WARNING_SECONDS) {
       add(
           "slow spools",
@@ -210,6 +214,14 @@ final class Findings {
   }
 
   void ofLastBackup(BackupState last) {
+    if (last.error().isEmpty() && !last.warnings().isEmpty()) {
+      add(
+          "incomplete backups",
+          Fact.warning(
+              "The last backup, %s, is incomplete: %s."
+                  .formatted(last.name(), String.join("; ", last.warnings())),
+              "Remove the cause and back up again."));
+    }
     last.error()
         .filter(error -> last.status().name().endsWith("FAILED"))
         .ifPresent(

@@ -2,6 +2,7 @@ package io.coppice.query.system;
 
 import io.coppice.backup.BackupState;
 import java.util.List;
+import java.util.Optional;
 
 /** The table backups: a row for each BACKUP and RESTORE that was started here. Stateless. */
 final class BackupsTable {
@@ -28,7 +29,12 @@ final class BackupsTable {
                         e ->
                             "Code: %d. DB::Exception: %s. (%s)"
                                 .formatted(
-                                    e.code().number(), Secrets.mask(e.getMessage()), e.code())))
+                                    e.code().number(), Secrets.mask(e.getMessage()), e.code()))
+                    .or(
+                        () ->
+                            Optional.of(state.warnings())
+                                .filter(all -> !all.isEmpty())
+                                .map(all -> "Incomplete: " + Secrets.mask(String.join("; ", all)))))
             .micros("start_time", state.started().toEpochMilli())
             .set("num_files", totals.files())
             .set("total_size", totals.bytes())

@@ -282,7 +282,7 @@ public final class Alters {
     try {
       followers.apply(tenure).follow();
     } catch (EngineException e) {
-      if (e.code() != ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR) {
+      if (e.code().kind() == ErrorCode.Kind.COORDINATION || IoFailures.cause(e).isEmpty()) {
         throw e;
       }
       replica.log(

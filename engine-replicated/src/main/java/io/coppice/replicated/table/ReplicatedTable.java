@@ -504,6 +504,8 @@ public final class ReplicatedTable {
     }
     Disk disk = replica.local().directory();
     List<Downloads.Received> received = new ArrayList<>();
+    int placed = 0;
+    boolean done = false;
     try {
       for (PartName part : parts) {
         received.add(
@@ -521,12 +523,18 @@ public final class ReplicatedTable {
       disk.createDirectories("detached");
       for (Downloads.Received part : received) {
         disk.rename(part.directory(), "detached/" + part.part());
+        placed++;
       }
       disk.syncDirectory("detached");
       disk.syncDirectory("");
+      done = true;
     } finally {
-      for (Downloads.Received part : received) {
-        disk.deleteRecursively(part.directory());
+      for (int i = 0; !done && i < received.size(); i++) {
+        if (i < placed) {
+          replica.parts().dropDetached(received.get(i).part().text());
+        } else {
+          disk.deleteRecursively(received.get(i).directory());
+        }
       }
     }
   }
