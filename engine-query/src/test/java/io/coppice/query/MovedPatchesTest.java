@@ -123,7 +123,7 @@ class MovedPatchesTest {
         .isInstanceOfSatisfying(
             EngineException.class,
             e -> assertThat(e.code()).isEqualTo(ErrorCode.SUPPORT_IS_DISABLED));
-    run("ALTER TABLE e ATTACH PARTITION ALL");
+    assertThatThrownBy(() -> run("ALTER TABLE e ATTACH PARTITION ALL")).hasMessageContaining(patch);
 
     assertThat(rows("e")).containsExactly("11:11");
     assertThat(texts("SELECT name FROM system.detached_parts")).containsExactly(patch);

@@ -30,6 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -61,7 +62,7 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
     this.partitionCommands = new PartitionCommands(context);
     this.reader = new SnapshotReader(table);
     this.inserts = new InsertPipeline(table, merges, context.tables(), this);
-    this.updates = new TableUpdates(table, reader, partitionCommands);
+    this.updates = new TableUpdates(table, reader, partitionCommands, this::renumber);
     table.partSet().listener(partLog);
     table.onRetire(mutating::cancelAll);
     table.onRetire(merges::cancelAll);
@@ -336,6 +337,13 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
             changeParts(commands.stream().map(one -> renamed(one, before)).toList(), settings);
           }
         });
+    deleteDropped();
+  }
+
+  /** Replaces partitions by copies of themselves, whose rows have the ids of their new parts. */
+  private void renumber(Set<String> partitions) throws IOException {
+    writePatches();
+    partitionCommands.renumber(table, partitions);
     deleteDropped();
   }
 

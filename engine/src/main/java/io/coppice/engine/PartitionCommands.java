@@ -467,21 +467,17 @@ final class PartitionCommands {
   }
 
   List<String> attachable(TableState table, PartitionId partition) throws IOException {
-    List<String> found = new ArrayList<>();
-    for (String directory : detached(table, partition, false)) {
-      if (!detachedPart(table, directory).patch()) {
-        found.add(directory);
-      } else if (partition instanceof PartitionId.All) {
-        System.getLogger(PartitionCommands.class.getName())
-            .log(
-                System.Logger.Level.WARNING,
-                "{0}: the patch part detached/{1} is not attached, so its updates are not applied",
-                table.name().text(),
-                directory);
-      } else {
+    List<String> found = detached(table, partition, false);
+    Set<String> partitions =
+        found.stream().map(one -> detachedPart(table, one).partition()).collect(Collectors.toSet());
+    for (String directory : detached(table, new PartitionId.All(), false)) {
+      PartName part = detachedPart(table, directory);
+      if (part.patch()
+          && (found.contains(directory)
+              || part.patchedPartition().filter(partitions::contains).isPresent())) {
         throw EngineException.of(
             ErrorCode.SUPPORT_IS_DISABLED,
-            "can't attach the patch part detached/%s: it refers to parts by their former names",
+            "nothing was attached: the patch part detached/%s holds a lightweight UPDATE that cannot be applied here, because it refers to parts by their former names. Attach in ClickHouse, or give the update up with DROP DETACHED PART",
             directory);
       }
     }
@@ -638,6 +634,20 @@ final class PartitionCommands {
                 }
               });
         });
+  }
+
+  /** Gives the parts of some partitions new block numbers in their order, and no stored row ids. */
+  void renumber(TableState table, Set<String> partitions) throws IOException {
+    table.exclusively(
+        () ->
+            change(
+                List.of(table),
+                change -> {
+                  for (Part part : withRows(table, name -> partitions.contains(name.partition()))) {
+                    change.drop(table, part);
+                    change.copy(table, part, table);
+                  }
+                }));
   }
 
   void move(TableState table, TableState to, Alter.MovePartitionToTable move) throws IOException {

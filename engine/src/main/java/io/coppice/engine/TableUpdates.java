@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Collectors;
 
 /**
  * Lightweight UPDATEs of a table: only the new values are written, as patch parts, which reads
@@ -48,11 +49,24 @@ final class TableUpdates {
   private final TableState table;
   private final SnapshotReader reader;
   private final PartitionCommands commands;
+  private final RowIdCheck ids;
+  private final Renumbering renumbering;
   private final TimeSource time;
   private final SplittableRandom chance = new SplittableRandom();
   private final ReentrantLock turn = new ReentrantLock(true);
 
-  TableUpdates(TableState table, SnapshotReader reader, PartitionCommands commands) {
+  /** Gives the rows of some partitions new ids. */
+  interface Renumbering {
+    void run(Set<String> partitions) throws IOException;
+  }
+
+  TableUpdates(
+      TableState table,
+      SnapshotReader reader,
+      PartitionCommands commands,
+      Renumbering renumbering) {
+    this.renumbering = renumbering;
+    this.ids = new RowIdCheck(table, reader);
     this.commands = commands;
     this.table = table;
     this.reader = reader;
@@ -90,16 +104,26 @@ final class TableUpdates {
     try {
       table.using(
           () -> {
-            table.commits().readLock().lock();
-            try {
-              requireEnabled(); // an ALTER may have come between
-              patch((Alter.Update) SessionZone.pin(table.definition(), update, settings));
-            } finally {
-              table.commits().readLock().unlock();
+            for (Set<String> ambiguous = attempt(update, settings);
+                !ambiguous.isEmpty();
+                ambiguous = attempt(update, settings)) {
+              renumbering.run(ambiguous);
             }
           });
     } finally {
       turn.unlock();
+    }
+  }
+
+  /** Returns the partitions whose rows need new ids first; the update is done if there are none. */
+  private Set<String> attempt(Alter.Update update, Map<String, Literal> settings)
+      throws IOException {
+    table.commits().readLock().lock();
+    try {
+      requireEnabled(); // an ALTER may have come between
+      return patch((Alter.Update) SessionZone.pin(table.definition(), update, settings));
+    } finally {
+      table.commits().readLock().unlock();
     }
   }
 
@@ -125,7 +149,7 @@ final class TableUpdates {
     }
   }
 
-  private void patch(Alter.Update update) throws IOException {
+  private Set<String> patch(Alter.Update update) throws IOException {
     TableDefinition now = table.definition();
     RowRules.checkUpdate(now, update);
     Surroundings here = new Surroundings(time, chance, ZoneOffset.UTC).atThisMoment();
@@ -136,7 +160,16 @@ final class TableUpdates {
     String temporary = "tmp_patch_" + version;
     Disk directory = table.directory();
     try {
-      commit(temporary, version, write(parts, rows, where, here, directory.within(temporary)));
+      List<WrittenPart> written = write(parts, rows, where, here, directory.within(temporary));
+      Set<String> ambiguous =
+          ids.ambiguous(
+              written.stream()
+                  .flatMap(part -> part.name().patchedPartition().stream())
+                  .collect(Collectors.toSet()));
+      if (ambiguous.isEmpty()) {
+        commit(temporary, version, written);
+      }
+      return ambiguous;
     } finally {
       if (table.isOpen()) { // else a committed change may still rename the parts
         Cleanup.run(

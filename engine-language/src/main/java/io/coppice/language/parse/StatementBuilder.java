@@ -704,6 +704,17 @@ final class StatementBuilder {
           case "ENGINES" -> Show.Kind.ENGINES;
           case "FUNCTIONS" -> Show.Kind.FUNCTIONS;
           case "PROCESSLIST" -> Show.Kind.PROCESSLIST;
+          case "ACCESS",
+              "GRANTS",
+              "POLICIES",
+              "PRIVILEGES",
+              "PROFILES",
+              "QUOTA",
+              "QUOTAS",
+              "ROLES",
+              "USERS" ->
+              throw UnservedWords.error(
+                  "showing users, roles or grants", other.identifier().getStart());
           default ->
               throw SyntaxErrors.error(
                   other.identifier().getStart(),

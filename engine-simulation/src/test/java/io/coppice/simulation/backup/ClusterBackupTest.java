@@ -130,7 +130,7 @@ class ClusterBackupTest {
 
     assertThat(refused(ErrorCode.FAILED_TO_SYNC_BACKUP_OR_RESTORE, first, BackupWorld.BACKUP))
         .contains("host s2r2:9000", "the destination is not shared");
-    assertThat(cluster.destination.list("one")).isEmpty();
+    assertThat(cluster.destination.exists("one")).isFalse();
   }
 
   @Test
@@ -160,7 +160,7 @@ class ClusterBackupTest {
     assertThat(world.runUntil(Weather.LONGEST_LINGER.plusSeconds(6), backup::done)).isTrue();
     assertThat(backup.join()).contains("host s2r2:9000 has had no ZooKeeper session");
     assertThat(cluster.znodes()).noneMatch(path -> path.contains("/alive|"));
-    assertThat(cluster.destination.list("one")).isEmpty();
+    assertThat(cluster.destination.exists("one")).isFalse();
     cluster.restart();
     first.sql(BackupWorld.BACKUP);
   }

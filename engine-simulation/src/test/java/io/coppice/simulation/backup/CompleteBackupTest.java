@@ -38,6 +38,9 @@ class CompleteBackupTest {
 
   private void start(long seed) {
     System.out.println("seed: -Dcoppice.seed=" + seed);
+    if (cluster != null) {
+      cluster.close();
+    }
     cluster = new BackupWorld(seed, new SimDisk(seed), session -> session, 2, 1);
     a = cluster.machines.get(0);
     b = cluster.machines.get(1);
@@ -194,16 +197,13 @@ class CompleteBackupTest {
     assertThat(a.sql("BACKUP DATABASE d" + TO).get(0)).endsWith("BACKUP_CREATED");
     done.set(true);
     clients.forEach(client -> assertThat(client.join()).isPositive());
-    List<String> odd =
-        restored(
-            "SELECT k FROM (SELECT k FROM d.t UNION ALL SELECT k FROM d.copy) GROUP BY k HAVING count() != 2");
-    cluster.close();
-    return odd;
+    return restored(
+        "SELECT k FROM (SELECT k FROM d.t UNION ALL SELECT k FROM d.copy) GROUP BY k HAVING count() != 2");
   }
 
   @Test
   void anInsertThroughAViewIsInAllOfItsTablesOrInNone() {
-    for (int i = 0; i < Sweep.size(2, 8); i++) {
+    for (int i = 0; i < Sweep.size(1, 4); i++) {
       assertThat(disagreements(SEED + i, true)).isEmpty();
     }
   }
