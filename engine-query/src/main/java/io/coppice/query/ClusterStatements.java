@@ -14,7 +14,6 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
-import io.coppice.language.statement.Definition;
 import io.coppice.language.statement.OnCluster;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.SystemCommand;
@@ -213,7 +212,7 @@ final class ClusterStatements {
     }
     if (create.uuid().isEmpty()
         && version < 3
-        && create.engine().filter(ClusterStatements::pathHasUuid).isPresent()) {
+        && create.engine().filter(ExistingUuids::pathHasUuid).isPresent()) {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS,
           "below distributed_ddl_entry_format_version = 3 each host picks its own UUID, so the replicas would not find each other; give a path without {uuid}");
@@ -221,7 +220,10 @@ final class ClusterStatements {
     if (version < 3) {
       return create;
     }
-    CreateTable named = create.uuid().isEmpty() ? create.withUuid(uuid()) : create;
+    CreateTable named =
+        create.uuid().isEmpty()
+            ? create.withUuid(new ExistingUuids(context).of(create, cluster).orElseGet(this::uuid))
+            : create;
     return create
         .view()
         .filter(view -> view.hasInnerTable() && view.innerUuid().isEmpty())
@@ -230,13 +232,6 @@ final class ClusterStatements {
                 named.from(
                     Optional.of(view.withInnerUuidOf(UUID.fromString(named.uuid().orElseThrow())))))
         .orElse(named);
-  }
-
-  private static boolean pathHasUuid(Definition engine) {
-    return engine.name().startsWith("Replicated")
-        && (engine.arguments().isEmpty()
-            || !(engine.arguments().get(0) instanceof Literal.StringLiteral path)
-            || path.value().contains("{uuid}"));
   }
 
   /** Hosts with a {@code default_database} resolve names themselves. */

@@ -49,6 +49,7 @@ final class Safeguards {
   void check(Statement statement) {
     checkText(statement);
     if (statement instanceof CreateTable create && !create.attach()) {
+      new ExistingUuids(context).requireShared(create);
       if (create.orReplace()) {
         table(create.name()).ifPresent(this::requireSmall);
       }

@@ -15,6 +15,7 @@ import io.coppice.language.statement.OnCluster;
 import io.coppice.language.statement.OptimizeTable;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
+import io.coppice.language.statement.Show;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TruncateTable;
 import io.coppice.language.statement.UpdateRows;
@@ -70,6 +71,9 @@ final class SettingsClauses {
     }
     if (statement instanceof TruncateTable truncate) {
       return truncate.settings();
+    }
+    if (statement instanceof Show show) {
+      return show.settings();
     }
     if (statement instanceof DescribeTable describe) {
       return describe.settings();

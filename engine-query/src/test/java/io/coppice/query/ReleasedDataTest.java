@@ -15,20 +15,26 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Data that a release wrote still opens and answers alike. In {@code releases/bb22a77}, that
- * release ran {@code make.sql} to write {@code directory.tar.gz}, and then {@code questions.sql} to
- * write {@code answers.tsv}. These files are never made again by later code.
+ * Data that a release wrote still opens and answers alike. In each directory of {@code releases},
+ * that release ran {@code make.sql} to write {@code directory.tar.gz}, and then {@code
+ * questions.sql} to write {@code answers.tsv}. These files are never made again by later code.
  */
+@ParameterizedClass
+@ValueSource(strings = {"bb22a77", "60fa973e"})
 class ReleasedDataTest {
+  @Parameter String name;
   @TempDir Path directory;
 
   private Path release;
 
   @BeforeEach
   void unpack() throws IOException, InterruptedException, URISyntaxException {
-    release = Path.of(ReleasedDataTest.class.getResource("/releases/bb22a77").toURI());
+    release = Path.of(ReleasedDataTest.class.getResource("/releases/" + name).toURI());
     Process tar =
         new ProcessBuilder(
                 "tar",

@@ -355,11 +355,13 @@ final class ViewFeed implements GatheredBlock.Observer {
   /** Commits the whole tree, and then the views that had to wait for that. */
   InsertResult commit() throws IOException {
     Set<FeedingInsert> committed = new HashSet<>(List.of(source));
-    InsertResult result = commit(Optional.of(source), committed).orElseThrow();
-    while (runLate(committed)) {
-      commit(Optional.empty(), committed);
+    try (ViewCommitGate.Pass pass = table.context().resources().viewCommits().enter()) {
+      InsertResult result = commit(Optional.of(source), committed).orElseThrow();
+      while (runLate(committed)) {
+        commit(Optional.empty(), committed);
+      }
+      return result;
     }
-    return result;
   }
 
   /** Runs the views whose sources have committed by now; false if there is none. */

@@ -311,7 +311,8 @@ columnChange
 partition: ALL | ID_WORD STRING | expression;
 
 showStatement
-  : SHOW CREATE (tableKind | DATABASE)? tableName (FORMAT formatName)?         # showCreate
+  : SHOW CREATE (tableKind | DATABASE)? tableName (SETTINGS setting (',' setting)*)?
+    (FORMAT formatName (SETTINGS setting (',' setting)*)?)?                    # showCreate
   | SHOW TEMPORARY TABLES showFilter (FORMAT formatName)?                      # showTemporary
   | SHOW FULL? TABLES ((FROM | IN) identifier)? showFilter (FORMAT formatName)?
                                                                                # showTables

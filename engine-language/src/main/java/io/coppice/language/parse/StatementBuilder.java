@@ -651,7 +651,8 @@ final class StatementBuilder {
           false,
           Optional.of(QueryBuilder.tableName(create.tableName())),
           Show.Filter.ALL,
-          format(create.formatName()));
+          format(create.formatName()),
+          expressions.settings(create.setting()));
     }
     if (node instanceof ClickHouseParser.ShowTemporaryContext tables) {
       return new Show(

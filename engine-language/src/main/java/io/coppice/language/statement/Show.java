@@ -1,6 +1,8 @@
 package io.coppice.language.statement;
 
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -9,8 +11,23 @@ import java.util.Optional;
  * @param name of the table or database it is about, where it is about one
  */
 public record Show(
-    Kind kind, boolean full, Optional<TableName> name, Filter filter, Optional<String> format)
+    Kind kind,
+    boolean full,
+    Optional<TableName> name,
+    Filter filter,
+    Optional<String> format,
+    Map<String, Literal> settings)
     implements Statement {
+  public Show {
+    settings = StatementText.ordered(settings);
+  }
+
+  /** A statement without settings. */
+  public Show(
+      Kind kind, boolean full, Optional<TableName> name, Filter filter, Optional<String> format) {
+    this(kind, full, name, filter, format, Map.of());
+  }
+
   /** What is shown. */
   public enum Kind {
     CREATE_TABLE("CREATE TABLE"),
@@ -80,6 +97,8 @@ public record Show(
                     .append(StatementText.quoted(pattern)));
     filter.where().ifPresent(e -> out.append(" WHERE ").append(e.text()));
     filter.limit().ifPresent(n -> out.append(" LIMIT ").append(n));
-    return out.append(StatementText.format(format)).toString();
+    return out.append(StatementText.settings("\nSETTINGS ", settings))
+        .append(StatementText.format(format))
+        .toString();
   }
 }

@@ -31,7 +31,7 @@ public final class ServerStatus {
 
   private ServerStatus() {}
 
-  /** The server's figures first, then its findings, spools and backups. */
+  /** The server's figures first, then its findings, spools, ZooKeeper paths and backups. */
   public static List<Fact> of(Engine engine) {
     Findings findings = new Findings(engine.config().profile());
     findings.ofDisk(engine.diskUsage());
@@ -47,6 +47,21 @@ public final class ServerStatus {
     facts.add(server(engine, tables, spools));
     facts.addAll(findings.all());
     facts.addAll(spools.subList(0, Math.min(spools.size(), MOST_SPOOLS)));
+    TableFigures.forEach(
+        tables,
+        figures ->
+            figures
+                .table()
+                .replica()
+                .ifPresent(
+                    replica ->
+                        facts.add(
+                            Fact.of(
+                                "path",
+                                "table",
+                                figures.table().name().text(),
+                                "path",
+                                replica.tenures().replica().paths().root()))));
     backups.stream()
         .skip(Math.max(0, backups.size() - MOST_BACKUPS))
         .forEach(backup -> facts.add(backup(backup)));

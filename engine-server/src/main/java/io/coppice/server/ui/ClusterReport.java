@@ -18,11 +18,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 
 /** The status of this server and of all servers of its clusters. For one thread, once. */
 public final class ClusterReport {
   private static final String THIS_SERVER = "this server";
   private static final int DDL_ENTRIES = 50;
+  private static final int MAX_SPLIT_TABLES = 3;
   private static final long DDL_WARNING_SECONDS = 30;
   private static final String ASK_ALL =
       "SELECT toInt32(_shard_num) AS number, kind, fields FROM clusterAllReplicas(%s, system.coppice_status)"
@@ -51,6 +53,7 @@ public final class ClusterReport {
       report.add(
           THIS_SERVER, report.query("SELECT toInt32(1) AS number, * FROM system.coppice_status"));
     }
+    engine.distribution().clusters().all().forEach(report::comparePaths);
     engine.ddl().node().ifPresent(report::addPendingDdl);
     report.facts.addAll(KeeperReport.of(engine));
     Map<String, List<Map<String, String>>> byKind = new LinkedHashMap<>();
@@ -116,6 +119,38 @@ public final class ClusterReport {
       if (answer.kind().equals("server")) {
         serverIds.add(answer.fields().get("id"));
       }
+    }
+  }
+
+  /** Finds tables of one name that should be replicas of each other, and are not. */
+  private void comparePaths(Cluster cluster) {
+    for (Cluster.Shard shard : cluster.shards()) {
+      List<String> hosts =
+          shard.replicas().stream()
+              .map(one -> new HostId(one.host(), one.port()).toString())
+              .toList();
+      Map<String, Map<String, String>> byTable = new TreeMap<>();
+      for (Fact fact : facts) {
+        Map<String, String> fields = fact.fields();
+        if (fact.kind().equals("path") && hosts.contains(fields.get("host"))) {
+          byTable
+              .computeIfAbsent(fields.get("table"), any -> new TreeMap<>())
+              .put(fields.get("host"), fields.get("path"));
+        }
+      }
+      byTable.entrySet().stream()
+          .filter(table -> Set.copyOf(table.getValue().values()).size() > 1)
+          .limit(MAX_SPLIT_TABLES)
+          .map(
+              table ->
+                  Fact.error(
+                          "Table %s has different ZooKeeper paths on the replicas of one shard, so they do not share rows: %s."
+                              .formatted(table.getKey(), table.getValue()),
+                          "Copy the rows of the newer table to the older one. Then drop it, and create it with the other's UUID and path.")
+                      .with("host", table.getValue().keySet().iterator().next()))
+          .filter(finding -> !facts.contains(finding))
+          .toList()
+          .forEach(facts::add);
     }
   }
 

@@ -185,10 +185,10 @@ class CompleteBackupTest {
               () -> {
                 int row = 0;
                 for (; !done.get() && row < 150; row++) {
-                  machine.sql("INSERT INTO d.t VALUES (%d)".formatted(3 * row + client));
                   if (!viewIsKnown) {
                     machine.sql("INSERT INTO d.copy VALUES (%d)".formatted(3 * row + client));
                   }
+                  machine.sql("INSERT INTO d.t VALUES (%d)".formatted(3 * row + client));
                 }
                 return row;
               }));

@@ -1,0 +1,12 @@
+CREATE DATABASE d ON CLUSTER local;
+CREATE TABLE d.t ON CLUSTER local (k UInt64) ENGINE = ReplicatedMergeTree ORDER BY k;
+CREATE TABLE d.copy ON CLUSTER local (k UInt64) ENGINE = ReplicatedMergeTree ORDER BY k;
+CREATE MATERIALIZED VIEW d.feed ON CLUSTER local TO d.copy AS SELECT k FROM d.t;
+CREATE TABLE d.every ON CLUSTER local AS d.t ENGINE = Distributed(local, d, t, k);
+INSERT INTO d.every SETTINGS distributed_foreground_insert = 1 VALUES (1), (2);
+BACKUP DATABASE d ON CLUSTER local TO File('full');
+ALTER TABLE d.t ON CLUSTER local ADD COLUMN v UInt8 DEFAULT 7;
+INSERT INTO d.every SETTINGS distributed_foreground_insert = 1 VALUES (3), (4);
+BACKUP DATABASE d ON CLUSTER local TO File('more') SETTINGS base_backup = File('full');
+SYSTEM STOP DISTRIBUTED SENDS d.every;
+INSERT INTO d.every VALUES (5), (7);
