@@ -239,18 +239,17 @@ final class Definitions {
   }
 
   private void drop(Drop drop) {
-    for (TableName name : drop.names()) {
-      if (drop.database() && drop.ifEmpty()) {
-        throw EngineException.of(
-            ErrorCode.NOT_IMPLEMENTED, "DROP DATABASE … IF EMPTY is not supported");
-      }
-      if (drop.database()) {
-        engine.dropDatabase(name.table(), drop.ifExists());
-      } else {
-        new ViewStatements(context).requireKind(drop.kind(), here(name));
-        engine.dropTable(here(name), drop.ifExists(), drop.ifEmpty());
-      }
+    if (!drop.database()) {
+      List<TableName> names = drop.names().stream().map(this::here).toList();
+      names.forEach(name -> new ViewStatements(context).requireKind(drop.kind(), name));
+      engine.dropTables(names, drop.ifExists(), drop.ifEmpty());
+      return;
     }
+    if (drop.ifEmpty()) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED, "DROP DATABASE … IF EMPTY is not supported");
+    }
+    drop.names().forEach(name -> engine.dropDatabase(name.table(), drop.ifExists()));
   }
 
   private void rename(Rename rename) {

@@ -27,6 +27,7 @@ import io.coppice.query.exec.LimitRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.plan.Relation;
+import io.coppice.query.settings.Settings;
 import io.coppice.query.system.InformationSchema;
 import io.coppice.query.system.Secrets;
 import io.coppice.query.system.SystemTables;
@@ -130,7 +131,11 @@ final class Descriptions {
     }
     return table.name().database().isEmpty()
         ? new CreateTemporaryTable(table.create()).text()
-        : Secrets.maskDefinition(table.create().text());
+        : Secrets.maskDefinition(
+            (Settings.flag(context.settings(), "show_table_uuid_in_table_create_query_if_not_nil")
+                    ? table.create().withUuid(table.uuid())
+                    : table.create())
+                .text());
   }
 
   private Rows columns(Show show) throws IOException {

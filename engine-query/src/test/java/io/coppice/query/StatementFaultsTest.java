@@ -70,6 +70,10 @@ class StatementFaultsTest {
           "DETACH TABLE t PERMANENTLY",
           "DETACH TABLE t PERMANENTLY; ATTACH TABLE t",
           "RENAME TABLE t TO d.t2",
+          "RENAME TABLE t TO old, u TO t",
+          "RENAME TABLE source TO d.source",
+          "ALTER TABLE copy RENAME COLUMN v TO w",
+          "DROP TABLE t, u",
           "EXCHANGE TABLES t AND u",
           "TRUNCATE TABLE t",
           "TRUNCATE TABLE once",
@@ -235,15 +239,18 @@ class StatementFaultsTest {
     long minutes = Long.getLong("coppice.minutes", 0);
     long endNanos = System.nanoTime() + Duration.ofMinutes(minutes).toNanos();
     long seed = FIRST_SEED;
+    List<String> failures = new ArrayList<>();
     do {
       try {
         tryHistory(seed);
       } catch (AssertionError | RuntimeException e) {
-        throw new AssertionError("replay with -Dcoppice.seed=" + seed + ": " + e.getMessage(), e);
+        failures.add("replay with -Dcoppice.seed=" + seed + ": " + e.getMessage());
+        System.out.println(failures.get(failures.size() - 1));
       }
       seed++;
     } while (minutes > 0 ? System.nanoTime() < endNanos : seed < FIRST_SEED + Sweep.size(1, 10));
     System.out.println("StatementFaultsTest: " + (seed - FIRST_SEED) + " histories");
+    assertThat(failures).isEmpty();
   }
 
   private static void tryHistory(long seed) throws IOException {

@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.apache.arrow.memory.BufferAllocator;
 
 /**
@@ -497,12 +498,20 @@ public final class Engine implements AutoCloseable {
    * @param ifEmpty whether one with rows is refused by TABLE_NOT_EMPTY
    */
   public void dropTable(TableName name, boolean ifExists, boolean ifEmpty) {
-    refuseIfReadOnly("drop table " + inDefault(name).text());
+    dropTables(List.of(name), ifExists, ifEmpty);
+  }
+
+  /** Drops tables as {@link #dropTable(TableName, boolean, boolean)} does, all at once or none. */
+  public void dropTables(List<TableName> names, boolean ifExists, boolean ifEmpty) {
+    List<TableName> full = names.stream().map(Engine::inDefault).distinct().toList();
+    String what =
+        "drop table " + full.stream().map(TableName::text).collect(Collectors.joining(", "));
+    refuseIfReadOnly(what);
     try (DiskSpace.Loan room = resources.space().lendIfFull()) {
       if (ifEmpty) {
-        waiting.flush(inDefault(name)::equals);
+        waiting.flush(full::contains);
       }
-      waiting.drop(inDefault(name)::equals, () -> registry.dropTable(name, ifExists, ifEmpty));
+      waiting.drop(full::contains, () -> registry.dropTables(what, full, ifExists, ifEmpty));
     }
   }
 

@@ -23,6 +23,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -787,24 +788,25 @@ final class TableRegistry {
         .toList();
   }
 
-  void dropTable(TableName name, boolean ifExists, boolean ifEmpty) {
-    TableName full = inDefault(name);
-
-    Optional.ofNullable(now().tables().get(full)).ifPresent(ManagedStorage::checkDrop);
+  void dropTables(String what, List<TableName> names, boolean ifExists, boolean ifEmpty) {
+    names.forEach(name -> findAnywhere(name).ifPresent(ManagedStorage::checkDrop));
     lock.change(
-        "drop table " + full.text(),
+        what,
         () -> {
-          Optional<TableEntry> entry = known(full, ifExists);
-          ManagedStorage table = tables.get(full);
-          if (entry.isPresent() && ifEmpty && table != null && table.rowCount() > 0) {
-            throw EngineException.of(
-                ErrorCode.TABLE_NOT_EMPTY,
-                "table %s has %s and IF EMPTY was given",
-                full.text(),
-                table.contents());
+          Set<TableEntry> dropped = new LinkedHashSet<>();
+          for (TableName name : names) {
+            known(name, ifExists).ifPresent(entry -> dropped.addAll(withInner(entry)));
+            ManagedStorage table = tables.get(name);
+            if (ifEmpty && table != null && table.rowCount() > 0) {
+              throw EngineException.of(
+                  ErrorCode.TABLE_NOT_EMPTY,
+                  "table %s has %s and IF EMPTY was given",
+                  name.text(),
+                  table.contents());
+            }
           }
-          if (entry.isPresent()) {
-            drop(entry.get());
+          if (!dropped.isEmpty()) {
+            drop(List.copyOf(dropped));
           }
         });
   }
@@ -818,8 +820,7 @@ final class TableRegistry {
     return entry;
   }
 
-  private void drop(TableEntry entry) throws IOException {
-    List<TableEntry> all = withInner(entry);
+  private void drop(List<TableEntry> all) throws IOException {
     catalog.change(all, List.of());
     for (TableEntry one : all) {
       forget(one);

@@ -201,8 +201,10 @@ public abstract class BackupOutput implements Closeable {
       if (isLocked()) {
         if (claimed) {
           discard();
+          flush(); // a power cut must not leave files without their lock
         }
         store.delete(lock);
+        flush();
       }
       store.deleteIfEmpty();
     } catch (IOException | EngineException e) {

@@ -129,6 +129,7 @@ public final class DirectoryStore implements FileStore {
       }
       if (entry.directory()) {
         disk.deleteRecursively(path(entry.name()));
+        changed.add(root);
       } else {
         delete(entry.name());
       }

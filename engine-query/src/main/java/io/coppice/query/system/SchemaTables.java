@@ -9,6 +9,7 @@ import io.coppice.engine.ViewTable;
 import io.coppice.engine.catalog.DatabaseEntry;
 import io.coppice.engine.catalog.Layout;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
@@ -24,6 +25,7 @@ import io.coppice.parts.inspect.PartSizes;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -42,7 +44,7 @@ final class SchemaTables {
 
   static void addTo(Map<String, SystemTables.Source> sources) {
     sources.put("databases", asked -> databases(asked.engine()));
-    sources.put("tables", asked -> tables(asked.engine()));
+    sources.put("tables", asked -> tables(asked.engine(), showsUuid(asked)));
     sources.put("columns", asked -> columns(asked.engine(), asked.only().apply("table")));
   }
 
@@ -67,7 +69,14 @@ final class SchemaTables {
     return rows;
   }
 
-  private static List<SystemRow> tables(Engine engine) throws IOException {
+  private static boolean showsUuid(SystemTables.Asked asked) {
+    String name = "show_table_uuid_in_table_create_query_if_not_nil";
+    return new SettingValue(
+            name, new Literal.StringLiteral(asked.settings().getOrDefault(name, "0")))
+        .flag();
+  }
+
+  private static List<SystemRow> tables(Engine engine, boolean withUuid) throws IOException {
     Map<TableName, List<TableName>> views = new HashMap<>();
     for (Storage table : engine.storages()) {
       if (table instanceof ViewTable view && view.source().isPresent()) {
@@ -75,7 +84,8 @@ final class SchemaTables {
       }
     }
     List<SystemRow> rows =
-        ServedTables.rows(engine.storages(), (table, to) -> to.add(table(engine, table, views)));
+        ServedTables.rows(
+            engine.storages(), (table, to) -> to.add(table(engine, table, views, withUuid)));
     for (SystemTables.SystemTable table : SystemTables.all()) {
       rows.add(
           new SystemRow()
@@ -95,7 +105,7 @@ final class SchemaTables {
   }
 
   private static SystemRow table(
-      Engine engine, Storage table, Map<TableName, List<TableName>> views) {
+      Engine engine, Storage table, Map<TableName, List<TableName>> views, boolean withUuid) {
     CreateTable create = table.create();
     SystemRow row = new SystemRow();
     row.set("database", table.name().database());
@@ -109,7 +119,9 @@ final class SchemaTables {
       row.set("storage_policy", "default");
     }
     String text = oneLine(create.text());
-    row.set("create_table_query", Secrets.maskDefinition(text));
+    row.set(
+        "create_table_query",
+        Secrets.maskDefinition(withUuid ? oneLine(create.withUuid(table.uuid()).text()) : text));
     row.set("engine_full", create.view().isPresent() ? "" : engineFull(create, text));
     row.set("comment", create.comment().orElse(""));
     row.set("has_own_data", onDisk);
