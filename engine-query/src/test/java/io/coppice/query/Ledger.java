@@ -35,6 +35,11 @@ final class Ledger {
     entry.acknowledged = Math.min(entry.attempts, entry.acknowledged + 1);
   }
 
+  /** How a row was last inserted. */
+  synchronized String describe(long id) {
+    return entries.containsKey(id) ? entries.get(id).how : "never inserted";
+  }
+
   synchronized long acknowledged() {
     return entries.values().stream().mapToLong(entry -> entry.acknowledged).sum();
   }

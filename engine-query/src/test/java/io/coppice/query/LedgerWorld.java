@@ -574,6 +574,12 @@ final class LedgerWorld implements AutoCloseable {
     return ledger.acknowledged();
   }
 
+  private List<String> steps() {
+    return IntStream.range(0, history.size())
+        .mapToObj(i -> (i + 1) + " " + history.get(i).split(" ENGINE", -1)[0])
+        .toList();
+  }
+
   private void compare() throws IOException {
     assertThat(engine.unserved()).isEmpty();
     Map<String, List<Long>> families = new TreeMap<>();
@@ -584,7 +590,10 @@ final class LedgerWorld implements AutoCloseable {
         List<Long> row = Stream.of(line.split("\t")).map(Long::valueOf).toList();
         long id = row.get(0);
         assertThat(row)
-            .as("a row of %s after %s", table.name().text(), history)
+            .withFailMessage(
+                () ->
+                    "%s has the row %s: %s after %s"
+                        .formatted(table.name().text(), row, ledger.describe(id), steps()))
             .isEqualTo(
                 List.of(id, valueOf(id), noted.contains(id) ? id : 0).subList(0, row.size()));
         ids.add(id);
@@ -595,14 +604,7 @@ final class LedgerWorld implements AutoCloseable {
       List<String> differences = ledger.differences(families.get(family));
       assertThat(differences)
           .withFailMessage(
-              () ->
-                  "in the tables of %s: %s after %s"
-                      .formatted(
-                          family,
-                          differences,
-                          IntStream.range(0, history.size())
-                              .mapToObj(i -> (i + 1) + " " + history.get(i).split(" ENGINE", -1)[0])
-                              .toList()))
+              () -> "in the tables of %s: %s after %s".formatted(family, differences, steps()))
           .isEmpty();
     }
     if (tableEngine.equals(ENGINES.get(0))) {

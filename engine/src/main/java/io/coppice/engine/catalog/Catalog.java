@@ -691,6 +691,9 @@ public final class Catalog {
     List<Journal.Change> all = new ArrayList<>(changes);
     for (Rewrite rewrite : rewrites) {
       TableEntry before = rewrite.table();
+      if (!rewrite.files().isEmpty() && !disk.exists(Layout.store(before.uuid()))) {
+        makeStore(before.uuid()); // ClickHouse makes none for a view
+      }
       TableEntry after = rewrite.under(moved.getOrDefault(before.name(), before.name()));
       rewrite
           .files()
@@ -805,8 +808,10 @@ public final class Catalog {
           if (!disk.exists(droppedFile(table))) {
             return; // the drop is not carried out yet, and a power cut could undo it
           }
-          disk.deleteRecursively(Layout.store(table.uuid()));
-          disk.syncDirectory(DiskPath.parent(Layout.store(table.uuid())));
+          if (disk.exists(DiskPath.parent(Layout.store(table.uuid())))) {
+            disk.deleteRecursively(Layout.store(table.uuid()));
+            disk.syncDirectory(DiskPath.parent(Layout.store(table.uuid())));
+          }
           deleteIfThere(droppedFile(table));
           disk.syncDirectory(Layout.DROPPED); // a new table may be given the same UUID
         });
