@@ -163,4 +163,14 @@ class NativeClientsPeerTest {
       assertThat(http.sql("SELECT count(), sumIf(k, s = 's') FROM t")).isEqualTo("10002\t154\n");
     }
   }
+
+  /** Regression: the port was silent while no rows were read. */
+  @Test
+  void aStatementThatReadsNoRowsOutlastsTheClientsTimeout() {
+    try (ChdbPeer peer = ChdbPeer.start()) {
+      String remote = "remote('127.0.0.1:" + port + "', numbers(1))";
+      assertThat(peer.text("SELECT sleep(3) FROM " + remote + " SETTINGS receive_timeout = 2"))
+          .isEqualTo("0");
+    }
+  }
 }

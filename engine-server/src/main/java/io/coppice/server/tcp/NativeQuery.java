@@ -62,6 +62,10 @@ import org.apache.arrow.vector.types.pojo.Schema;
  */
 final class NativeQuery implements AutoCloseable {
   private static final long TIMEOUT_SECONDS = 300;
+
+  /** Less than the time between two looks of the watching thread, so that each sends progress. */
+  private static final long MAX_SILENCE_NANOS = Duration.ofMillis(50).toNanos();
+
   private static final int DATA = ServerPacket.DATA.number();
 
   private final ClientConnection.Client client;
@@ -418,8 +422,10 @@ final class NativeQuery implements AutoCloseable {
           cancelByClient();
         }
         Progress now = progress();
+        // Clients give up after their receive_timeout without a packet.
+        boolean due = now.elapsedNanos() - reported.elapsedNanos() >= MAX_SILENCE_NANOS;
         if (reportsProgress
-            && now.readRows() > reported.readRows()
+            && (due || now.readRows() > reported.readRows())
             && connection.offer(now.since(reported).packet(client.revision()))) {
           reported = now;
         }
