@@ -48,6 +48,7 @@ final class S3Requests implements AutoCloseable {
   /** For an address that has never answered, and other failures that are likely to last. */
   private static final int FEW_RETRIES = 10;
 
+  private static final ThreadLocal<Attempt> RUNNING = new ThreadLocal<>();
   private static final double JITTER = 0.1;
   private static final Set<Integer> TRANSIENT_STATUSES = Set.of(408, 429, 500, 502, 503, 504);
   private static final Set<String> TRANSIENT_CODES =
@@ -62,7 +63,6 @@ final class S3Requests implements AutoCloseable {
   private final TimeSource time = TimeSource.system();
   private final SdkHttpClient connections;
   private final S3Retries retries;
-  private final ThreadLocal<Attempt> running = new ThreadLocal<>();
   private final ExecutorService threads =
       Executors.newCachedThreadPool(
           task -> {
@@ -87,7 +87,7 @@ final class S3Requests implements AutoCloseable {
     return new SdkHttpClient() {
       @Override
       public ExecutableHttpRequest prepareRequest(HttpExecuteRequest request) {
-        return running.get().prepare(request);
+        return RUNNING.get().prepare(request);
       }
 
       @Override
@@ -257,11 +257,11 @@ final class S3Requests implements AutoCloseable {
     private volatile long progressNanos;
 
     <T> T run(Supplier<T> request) {
-      running.set(this);
+      RUNNING.set(this);
       try {
         return request.get();
       } finally {
-        running.remove();
+        RUNNING.remove();
       }
     }
 
