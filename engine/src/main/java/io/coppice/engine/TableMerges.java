@@ -354,7 +354,7 @@ final class TableMerges {
         new Surroundings(time, chance, ZoneOffset.UTC).atThisMoment());
   }
 
-  /** Takes the sources and prepares the merge; empty when they went away meanwhile. */
+  /** Takes the sources and prepares the merge; empty when they or the table changed meanwhile. */
   private Optional<MergeRun> begin(
       TableState.Present present, MergeDecision.Merge merge, OptimizeOptions asked) {
     List<PartName> sources = names(merge.range());
@@ -367,7 +367,7 @@ final class TableMerges {
       Patched patched = patched(present, merge);
       RowIds rowIds = RowIds.of(table);
       held = table.partSet().snapshot(patched.withPatches(sources));
-      if (held.isEmpty() || !table.tryBegin()) {
+      if (held.isEmpty() || !table.isPresent(present) || !table.tryBegin()) {
         return Optional.empty();
       }
       MergeTask task = null;

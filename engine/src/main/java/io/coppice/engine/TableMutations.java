@@ -146,6 +146,7 @@ final class TableMutations {
     if (mutations.last() == 0) {
       return Optional.empty();
     }
+    TableState.Present present = table.present();
     List<Due> due = new ArrayList<>();
     List<Part> active = table.partSet().active();
     for (PartName part : parts()) {
@@ -156,7 +157,7 @@ final class TableMutations {
     }
     due.sort(Comparator.comparing(one -> one.mutations().get(0).number()));
     for (Due one : due) {
-      Optional<MutationRun> run = begin(one);
+      Optional<MutationRun> run = begin(one, present);
       if (run.isPresent()) {
         return run;
       }
@@ -168,7 +169,8 @@ final class TableMutations {
     return table.partSet().active().stream().map(Part::name).filter(p -> !p.patch()).toList();
   }
 
-  private Optional<MutationRun> begin(Due due) {
+  /** Takes a part, unless the table has changed since {@code present}, when it was found due. */
+  private Optional<MutationRun> begin(Due due, TableState.Present present) {
     List<PartName> taken = List.of(due.part());
     if (!merges.inUse().take(taken)) {
       return Optional.empty();
@@ -179,11 +181,11 @@ final class TableMutations {
     boolean begun = false;
     try {
       held = table.partSet().snapshot(due.used());
-      user = held.isPresent() && table.tryBegin();
+      user = held.isPresent() && table.isPresent(present) && table.tryBegin();
       if (!user) {
         return Optional.empty();
       }
-      MutationRun run = run(due, numbers, held.get());
+      MutationRun run = run(due, numbers, held.get(), present);
       lock.lock();
       try {
         running.put(run, new Start(time.wallMillis(), time.monotonicNanos()));
@@ -206,8 +208,8 @@ final class TableMutations {
     }
   }
 
-  private MutationRun run(Due due, List<Long> numbers, PartSnapshot held) {
-    TableState.Present present = table.presentIfOpen();
+  private MutationRun run(
+      Due due, List<Long> numbers, PartSnapshot held, TableState.Present present) {
     PartName result = due.result();
     List<Command> commands = new ArrayList<>();
     for (Mutation mutation : due.carriedOut()) {
@@ -562,6 +564,7 @@ final class TableMutations {
   void writePatches() throws IOException {
     int failures = 0;
     while (true) {
+      TableState.Present present = table.present();
       List<Part> active = table.partSet().active();
       List<PartName> patched = new ArrayList<>();
       Optional<MutationRun> run = Optional.empty();
@@ -570,7 +573,10 @@ final class TableMutations {
         if (!patches.isEmpty() && run.isEmpty()) {
           List<Mutation> todo = mutations.due(part);
           patched.add(part);
-          run = begin(todo.isEmpty() ? new Due(part, todo, patches) : Due.of(part, todo, active));
+          run =
+              begin(
+                  todo.isEmpty() ? new Due(part, todo, patches) : Due.of(part, todo, active),
+                  present);
         }
       }
       if (patched.isEmpty()) {

@@ -277,6 +277,15 @@ final class TableState {
     }
   }
 
+  /**
+   * Whether the table has not been altered or renamed since. Parts and mutations that were looked
+   * at in between then fit that definition.
+   */
+  @SuppressWarnings("ReferenceEquality") // each change of a table makes a new definition
+  boolean isPresent(Present earlier) {
+    return definition() == earlier.definition();
+  }
+
   /** As {@link #present}, but throws UNKNOWN_TABLE when the table is retired. */
   Present presentIfOpen() {
     return locked(
