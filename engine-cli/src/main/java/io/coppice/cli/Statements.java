@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
@@ -133,7 +132,7 @@ final class Statements {
               Amounts.secondsSince(started),
               session.read().rows(),
               session.read().bytes(),
-              OptionalLong.empty()));
+              result.rowsBeforeLimit()));
     }
     return rows;
   }

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** The result of a query, within {@code max_result_rows} and {@code max_result_bytes}. */
@@ -94,6 +95,11 @@ final class BoundedRows implements Rows {
   @Override
   public Optional<Rows> totals() throws IOException {
     return whole.totals();
+  }
+
+  @Override
+  public OptionalLong rowsBeforeLimit() {
+    return whole.rowsBeforeLimit();
   }
 
   @Override

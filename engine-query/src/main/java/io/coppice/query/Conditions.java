@@ -6,7 +6,9 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.ConstantExpressions;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.expression.Values;
 import io.coppice.query.exec.Batches;
 import io.coppice.query.settings.Settings;
 import java.util.HashSet;
@@ -81,7 +83,9 @@ final class Conditions {
               ? Set.of()
               : Set.of(
                   Settings.text(
-                      (Literal) Constants.comparable(context, vector, 0, compiled.type()))));
+                      (Literal)
+                          ConstantExpressions.comparable(
+                              Values.of(vector, compiled.type()), 0, compiled.type()))));
     }
   }
 

@@ -1,21 +1,26 @@
 package io.coppice.query;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
-import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.ConstantExpressions;
 import io.coppice.parts.expression.ConstantText;
-import io.coppice.parts.text.TextBuffer;
-import io.coppice.parts.text.ValueText;
+import io.coppice.parts.expression.LeafTypes;
+import io.coppice.parts.expression.Values;
+import io.coppice.query.exec.OutputColumn;
 import java.math.BigDecimal;
 import java.math.BigInteger;
-import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import org.apache.arrow.vector.FieldVector;
 
 /** Values as expressions, and expressions as values. Stateless. */
@@ -23,59 +28,58 @@ final class Constants {
   private Constants() {}
 
   /** A row of a vector as an expression of exactly its type. */
-  static Expression typed(Context context, FieldVector vector, int row, DataType type) {
-    Expression value =
-        vector.isNull(row)
-            ? new Literal.NullLiteral()
-            : instant(context, vector, row, type)
-                .orElseGet(() -> plain(context, vector, row, type));
-    return FunctionCall.of("CAST", value, new Literal.StringLiteral(type.text()));
+  static Expression typed(FieldVector vector, int row, DataType type) {
+    return ConstantExpressions.typed(Values.of(vector, type), row, type);
   }
 
-  /** A row of a vector, not NULL, as an expression of a type that can be compared with its own. */
-  static Expression comparable(Context context, FieldVector vector, int row, DataType type) {
-    Optional<Expression> instant = instant(context, vector, row, type);
-    Expression value = instant.orElseGet(() -> plain(context, vector, row, type));
-    DataType bare = type.bare();
-    boolean asIs =
-        bare == PlainType.STRING
-            || bare instanceof PlainType plain && plain.integer() && plain.widthBytes() <= 8;
-    return asIs ? value : FunctionCall.of("CAST", value, new Literal.StringLiteral(bare.text()));
+  /**
+   * Gives each row of a batch, which is copied, as a member of a list behind IN.
+   *
+   * @param besideDates whether the left side of IN may hold a date. In a list, a DateTime would
+   *     stand for its day then; a DateTime64 does not
+   */
+  static IntFunction<Expression> members(
+      List<OutputColumn> columns, List<FieldVector> vectors, boolean besideDates) {
+    List<Values> all =
+        IntStream.range(0, columns.size())
+            .mapToObj(i -> Values.of(vectors.get(i), columns.get(i).type()))
+            .toList();
+    return row -> {
+      List<Expression> values = new ArrayList<>();
+      for (int i = 0; i < columns.size(); i++) {
+        DataType type = columns.get(i).type();
+        Expression value = ConstantExpressions.comparable(all.get(i), row, type);
+        values.add(
+            besideDates && LeafTypes.any(type, DataType.DateTimeType.class::isInstance)
+                ? FunctionCall.of(
+                    "CAST",
+                    value,
+                    new Literal.StringLiteral(
+                        LeafTypes.map(type.bare(), Constants::wideTime).text()))
+                : value);
+      }
+      return values.size() == 1
+          ? values.get(0)
+          : new FunctionCall("tuple", List.of(), values, false);
+    };
   }
 
-  /** A time outside UTC as one in UTC: in its own zone, one text may stand for two instants. */
-  private static Optional<Expression> instant(
-      Context context, FieldVector vector, int row, DataType type) {
-    Optional<String> utc = Optional.of("UTC");
-    DataType inUtc;
-    Optional<String> zone;
-    if (type.bare() instanceof DataType.DateTimeType time) {
-      inUtc = new DataType.DateTimeType(utc);
-      zone = time.zone();
-    } else if (type.bare() instanceof DataType.DateTime64Type time) {
-      inUtc = new DataType.DateTime64Type(time.scale(), utc);
-      zone = time.zone();
-    } else {
-      return Optional.empty();
+  private static DataType wideTime(DataType type) {
+    return type instanceof DataType.DateTimeType time
+        ? new DataType.DateTime64Type(0, time.zone())
+        : type;
+  }
+
+  /** Whether the left side of IN holds a date, or has a type that these columns do not tell. */
+  static boolean mayHoldDates(Context context, Expression side, Map<String, DataType> columns) {
+    try {
+      return LeafTypes.any(
+          context.compiler(columns).typeOf(side),
+          leaf -> leaf == PlainType.DATE || leaf == PlainType.DATE32);
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
+      return true;
     }
-    return zone.map(ZoneId::of).orElse(context.surroundings().zone()).getRules().isFixedOffset()
-        ? Optional.empty()
-        : Optional.of(
-            FunctionCall.of(
-                "CAST",
-                plain(context, vector, row, inUtc),
-                new Literal.StringLiteral(inUtc.text())));
-  }
-
-  private static Expression plain(Context context, FieldVector vector, int row, DataType type) {
-    TextBuffer text = new TextBuffer();
-    ValueText.of(type.bare(), ValueText.Style.PLAIN, context.surroundings().zone())
-        .append(vector, row, text);
-    String value = ByteText.of(text.toByteArray());
-    DataType bare = type.bare();
-    return bare instanceof PlainType plain && plain.integer() && plain.widthBytes() <= 8
-        ? new Literal.IntegerLiteral(new BigInteger(value))
-        : new Literal.StringLiteral(value);
   }
 
   /** The value of a LIMIT or OFFSET, or of an argument that must be a number of rows. */

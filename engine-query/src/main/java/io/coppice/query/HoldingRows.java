@@ -6,6 +6,7 @@ import io.coppice.query.exec.Rows;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** The rows of another chain, and what must be held as long as they come. */
@@ -37,6 +38,11 @@ final class HoldingRows implements Rows {
   @Override
   public Optional<Rows> totals() throws IOException {
     return from.totals();
+  }
+
+  @Override
+  public OptionalLong rowsBeforeLimit() {
+    return from.rowsBeforeLimit();
   }
 
   @Override

@@ -9,6 +9,10 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Join;
 import io.coppice.language.statement.Select;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.CommonType;
+import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.LeafTypes;
 import io.coppice.query.exec.ColumnNames;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.plan.Expressions;
@@ -192,8 +196,16 @@ final class JoinAnalyzer {
     DataType b = scope.types().get(right);
     boolean low =
         a instanceof DataType.LowCardinalityType && b instanceof DataType.LowCardinalityType;
-    return JoinCondition.common(a, b, context::compiler)
-        .map(type -> low && !a.equals(b) ? new DataType.LowCardinalityType(type) : type)
+    // The type that if() gives a Date32 and a DateTime lacks the zone in which they are compared.
+    boolean zoned =
+        Stream.of(a, b).anyMatch(type -> LeafTypes.any(type, PlainType.DATE32::equals))
+            && Stream.of(a, b)
+                .anyMatch(type -> LeafTypes.any(type, DataType.DateTimeType.class::isInstance))
+            && !a.equals(b);
+    return (zoned
+            ? CommonType.find(a, b).map(CommonType::type)
+            : JoinCondition.common(a, b, context::compiler))
+        .map(type -> low && !zoned && !a.equals(b) ? new DataType.LowCardinalityType(type) : type)
         .orElseThrow(
             () ->
                 EngineException.of(
@@ -215,7 +227,15 @@ final class JoinAnalyzer {
     return extended(
         side,
         other,
-        FunctionCall.of("CAST", Identifier.of(column), new Literal.StringLiteral(type.text())));
+        LeafTypes.any(
+                type,
+                leaf ->
+                    leaf instanceof DataType.DateTimeType
+                        || leaf instanceof DataType.DateTime64Type)
+            ? ExpressionCompiler.stored(
+                Identifier.of(column), type) // which refuses what CAST would wrap round
+            : FunctionCall.of(
+                "CAST", Identifier.of(column), new Literal.StringLiteral(type.text())));
   }
 
   private PlanNode extended(PlanNode input, String name, Expression expression) {

@@ -11,18 +11,20 @@ import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.TableName;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Vectors;
-import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.shard.Trees;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.apache.arrow.vector.FieldVector;
 
 /**
@@ -102,14 +104,27 @@ final class MutationSubqueries {
         && call.arguments().size() == 2) {
       return query(call.arguments().get(1).bare(), parameters)
           .map(
-              body ->
-                  new FunctionCall(
-                      call.name(),
-                      List.of(),
-                      List.of(in(call.arguments().get(0), parameters), set(body)),
-                      call.operator()));
+              body -> {
+                Expression left = in(call.arguments().get(0), parameters);
+                return new FunctionCall(
+                    call.name(),
+                    List.of(),
+                    List.of(left, set(body, mayHoldDates(left, parameters))),
+                    call.operator());
+              });
     }
     return Optional.empty();
+  }
+
+  private boolean mayHoldDates(Expression side, Set<String> parameters) {
+    Map<String, DataType> columns = new HashMap<>();
+    context
+        .engine()
+        .storage(table)
+        .columns()
+        .forEach(column -> columns.put(column.name(), column.type()));
+    columns.keySet().removeAll(parameters);
+    return Constants.mayHoldDates(context, side, columns);
   }
 
   /** The query on the right of IN, which may be the name of a table. */
@@ -143,15 +158,16 @@ final class MutationSubqueries {
   }
 
   /** The distinct rows without NULL, which is a member of no set. */
-  private Expression set(Query.Body body) {
+  private Expression set(Query.Body body, boolean besideDates) {
     Set<Expression> members = new LinkedHashSet<>();
     try (Rows rows = planner.plan(body)) {
       while (rows.next()) {
-        for (int row = 0; row < rows.batch().getRowCount(); row++) {
-          member(rows.columns(), rows.batch().getFieldVectors(), row)
-              .filter(members::add)
-              .ifPresent(this::counted);
-        }
+        List<FieldVector> vectors = rows.batch().getFieldVectors();
+        IntStream.range(0, rows.batch().getRowCount())
+            .filter(row -> vectors.stream().noneMatch(vector -> Vectors.isNull(vector, row)))
+            .mapToObj(Constants.members(rows.columns(), vectors, besideDates))
+            .filter(members::add)
+            .forEach(this::counted);
         SizeLimit.SET.check(context.settings(), members.size(), bytes);
       }
     } catch (IOException e) {
@@ -159,19 +175,6 @@ final class MutationSubqueries {
           ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR, "a subquery can't be read: " + e, e);
     }
     return new FunctionCall("tuple", List.of(), List.copyOf(members), false);
-  }
-
-  private Optional<Expression> member(
-      List<OutputColumn> columns, List<FieldVector> vectors, int row) {
-    List<Expression> values = new ArrayList<>();
-    for (int i = 0; i < columns.size(); i++) {
-      if (Vectors.isNull(vectors.get(i), row)) {
-        return Optional.empty();
-      }
-      values.add(Constants.comparable(context, vectors.get(i), row, columns.get(i).type()));
-    }
-    return Optional.of(
-        values.size() == 1 ? values.get(0) : new FunctionCall("tuple", List.of(), values, false));
   }
 
   private Expression counted(Expression constant) {

@@ -40,6 +40,7 @@ final class Names {
   private final Relation source;
   private final Subqueries subqueries;
   private final Map<String, Expression> aliases = new HashMap<>();
+  private final Map<Identifier, Expression> constants = new HashMap<>();
   private final Map<String, Window> windows = new HashMap<>();
   private final Deque<String> within = new ArrayDeque<>();
 
@@ -54,6 +55,11 @@ final class Names {
   /** A name for an expression; the first expression of a name counts. */
   void alias(String name, Expression expression) {
     aliases.putIfAbsent(name, expression);
+  }
+
+  /** Gives a column of the source one value, under whatever name it is read. */
+  void constant(String column, Expression value) {
+    constants.put(Identifier.of(column), value);
   }
 
   /** Names a window. It may extend one that was named before. */
@@ -254,10 +260,13 @@ final class Names {
   private Expression call(FunctionCall call) {
     List<Expression> arguments = call.arguments();
     if (IN.contains(call.name()) && arguments.size() == 2) {
-      Optional<Expression> set = set(arguments.get(1));
+      Expression left = resolve(arguments.get(0));
+      Optional<Expression> set = set(arguments.get(1), left);
       if (set.isPresent()) {
-        return FunctionCall.of(call.name(), resolve(arguments.get(0)), set.get());
+        return FunctionCall.of(call.name(), left, set.get());
       }
+      return new FunctionCall(
+          call.name(), call.parameters(), List.of(left, resolve(arguments.get(1))), false);
     }
     if (WindowPlan.needsWindow(call.name())) {
       throw EngineException.of(
@@ -284,9 +293,9 @@ final class Names {
   }
 
   /** The set behind IN, where it is a query or a table. */
-  private Optional<Expression> set(Expression behind) {
+  private Optional<Expression> set(Expression behind, Expression left) {
     if (behind.bare() instanceof Subquery subquery && !subquery.exists()) {
-      return Optional.of(subqueries.set(subquery));
+      return Optional.of(subqueries.set(subquery, subqueries.mayHoldDates(left, source.types())));
     }
     if (behind.bare() instanceof Identifier identifier
         && !bound.containsKey(identifier.parts().get(0))
@@ -295,9 +304,8 @@ final class Names {
         && !source.types().containsKey(identifier.name())) {
       List<String> parts = identifier.parts();
       return subqueries.set(
-          parts.size() == 1
-              ? TableName.of(parts.get(0))
-              : TableName.of(parts.get(0), parts.get(1)));
+          parts.size() == 1 ? TableName.of(parts.get(0)) : TableName.of(parts.get(0), parts.get(1)),
+          subqueries.mayHoldDates(left, source.types()));
     }
     return Optional.empty();
   }
@@ -329,8 +337,8 @@ final class Names {
     }
     Optional<Identifier> column =
         source instanceof JoinedRelation joined ? joined.resolve(identifier) : column(identifier);
-    if (column.isPresent()) {
-      return column.get();
+    if (column.isPresent() || constants.containsKey(identifier)) {
+      return constants.getOrDefault(column.orElse(identifier), column.orElse(identifier));
     }
     List<String> parts = identifier.parts();
     if (parts.size() > 1 && aliases.containsKey(parts.get(0)) && !within.contains(parts.get(0))) {

@@ -40,6 +40,7 @@ final class PhysicalPlanner {
   private final Context context;
   private final BufferAllocator allocator;
   private final PipelinePlanner pipelines;
+  private final LimitCount limited = new LimitCount();
 
   /** The totals of the plan that is being opened, by the identity of their nodes. */
   private final List<Map.Entry<PlanNode, Totals>> totals = new ArrayList<>();
@@ -53,8 +54,10 @@ final class PhysicalPlanner {
   /** The rows of a plan; the caller closes them. */
   Rows open(PlanNode plan) throws IOException {
     try {
+      limited.of(plan);
       Rows rows = rows(plan);
-      return totals.isEmpty() ? rows : new TotalledRows(rows, () -> totals(plan), held());
+      return new QueryRows(
+          rows, () -> totals.isEmpty() ? rows.totals() : totals(plan), held(), limited);
     } catch (IOException | RuntimeException | Error e) {
       Closing.all(held());
       throw e;
@@ -115,6 +118,12 @@ final class PhysicalPlanner {
   }
 
   private Rows rows(PlanNode node) throws IOException {
+    Rows rows = operator(node);
+    limited.opened(node, rows);
+    return rows;
+  }
+
+  private Rows operator(PlanNode node) throws IOException {
     if (PipelinePlanner.needs(node)) {
       try (Pipeline pipeline = pipelines.of(node)) {
         return pipeline.open(List.of(), Optional.empty());

@@ -17,6 +17,7 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -182,6 +183,14 @@ public final class QueryResult implements AutoCloseable {
    */
   public Optional<VectorSchemaRoot> totals() {
     return totals.filter(row -> !closed).map(row -> named.of(row.batch(), context.allocator()));
+  }
+
+  /**
+   * How many rows the query has at least without its LIMIT; empty if it has none. It is there once
+   * {@link #next} has returned false.
+   */
+  public OptionalLong rowsBeforeLimit() {
+    return rows == null ? OptionalLong.empty() : rows.rowsBeforeLimit();
   }
 
   /** The rows as Java values, instead of {@link #next}. Closing the cursor closes this result. */

@@ -20,6 +20,8 @@ import java.util.Optional;
  * @param key the table's SAMPLE BY
  */
 record Sampling(Select.Ratio ratio, Optional<Select.Ratio> offset, Expression key) {
+  /** The virtual column that has the {@link #factor}. */
+  static final String FACTOR = "_sample_factor";
 
   /**
    * A sample of a source.

@@ -49,6 +49,7 @@ final class SelectAnalyzer {
 
   private Names names;
   private Subqueries subqueries;
+  private Optional<Expression> randomPrewhere = Optional.empty();
   private Optional<ShardJoins> shardJoins = Optional.empty();
   private List<Expression> rawItems = List.of();
   private final List<PlanNode.Project.Item> outputs = new ArrayList<>();
@@ -169,7 +170,9 @@ final class SelectAnalyzer {
       resolved = items();
       rows = first(from);
     }
-    Optional<Expression> where = PlanNode.Filter.both(sampled, condition(select.where(), "WHERE"));
+    Optional<Expression> where =
+        PlanNode.Filter.both(
+            PlanNode.Filter.both(sampled, randomPrewhere), condition(select.where(), "WHERE"));
     SelectClauses clauses =
         new SelectClauses(
             resolved,
@@ -178,11 +181,14 @@ final class SelectAnalyzer {
             limitBy(resolved),
             select.qualify().map(names::resolve));
     SelectSteps steps = new SelectSteps(context, select, rows, clauses);
-    steps.where(where);
-    if (!select.groupBy().isEmpty()
-        || select.groupByAll()
-        || clauses.all().stream().anyMatch(AggregatePlan::in)) {
-      steps.group(keys(resolved));
+    boolean grouped =
+        !select.groupBy().isEmpty()
+            || select.groupByAll()
+            || clauses.all().stream().anyMatch(AggregatePlan::in);
+    List<Expression> keys = grouped ? keys(resolved) : List.of();
+    steps.where(where, keys);
+    if (grouped) {
+      steps.group(keys);
     } else {
       refuse(
           select.withTotals() || select.subtotals().isPresent(),
@@ -207,11 +213,15 @@ final class SelectAnalyzer {
 
   /** The rows of the first table that pass PREWHERE. */
   private PlanNode first(Relation from) {
-    return read(
-        from,
-        select.from().orElse(null),
-        select.finalRead(),
-        condition(select.prewhere(), "PREWHERE"));
+    Optional<Expression> prewhere = condition(select.prewhere(), "PREWHERE");
+    if (select.joins().isEmpty()
+        && !select.finalRead()
+        && !RandomColumns.calls(prewhere.stream().toList()).isEmpty()) {
+      // As a part of WHERE, it shares its random values with the other clauses.
+      randomPrewhere = prewhere;
+      prewhere = Optional.empty();
+    }
+    return read(from, select.from().orElse(null), select.finalRead(), prewhere);
   }
 
   /**
@@ -255,10 +265,18 @@ final class SelectAnalyzer {
         Select all = Trees.all(join.source(), join.finalRead(), join.sample());
         return PlanNode.Read.of(new ShardTableSource(context, shards, all), "Distributed");
       }
-      return filter(
-          read(relation, join.source(), join.finalRead(), Optional.empty()),
-          sampled(relation, join.sample(), new Names(relation, subqueries)),
-          PlanNode.Filter.Clause.WHERE);
+      Names own = new Names(relation, subqueries);
+      PlanNode rows =
+          filter(
+              read(relation, join.source(), join.finalRead(), Optional.empty()),
+              sampled(relation, join.sample(), own),
+              PlanNode.Filter.Clause.WHERE);
+      if (join.sample().isEmpty()) {
+        return rows;
+      }
+      PlanNode.Compute all = PlanNode.Compute.of(rows);
+      return new PlanNode.Compute(
+          rows, all.columns(), all.expressions().stream().map(own::resolve).toList());
     }
 
     @Override
@@ -325,7 +343,7 @@ final class SelectAnalyzer {
       return Optional.empty();
     }
     Sampling sampling = Sampling.of(sample.get(), source.samplingKey());
-    names.alias("_sample_factor", sampling.factor());
+    own.constant(Sampling.FACTOR, sampling.factor());
     return sampling.condition(own, context.compiler(source.types()));
   }
 

@@ -7,6 +7,7 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Select;
 import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.settings.Settings;
 import java.util.ArrayList;
@@ -14,6 +15,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Plans a SELECT from WHERE to QUALIFY. Each step rewrites the clauses over its own columns. A call
@@ -24,6 +26,7 @@ final class SelectSteps {
   private final Select select;
   private ArrayExpansions steps;
   private SelectClauses clauses;
+  private RandomColumns random = new RandomColumns();
 
   SelectSteps(Context context, Select select, PlanNode rows, SelectClauses clauses) {
     this.context = context;
@@ -37,18 +40,41 @@ final class SelectSteps {
     return clauses;
   }
 
-  void where(Optional<Expression> condition) {
+  void where(Optional<Expression> condition, List<Expression> keys) {
+    List<Expression> later = Stream.concat(keys.stream(), clauses.all().stream()).toList();
+    share(condition.stream().toList(), later);
     filter(condition, PlanNode.Filter.Clause.WHERE);
   }
 
+  /** Makes columns of the random values that both groups of expressions use. */
+  private void share(List<Expression> first, List<Expression> later) {
+    Set<Expression> calls = RandomColumns.calls(first);
+    calls.retainAll(RandomColumns.calls(later));
+    steps.then(input -> random.add(context, input, calls));
+  }
+
   private void filter(Optional<Expression> condition, PlanNode.Filter.Clause clause) {
-    Optional<Expression> lifted = condition.map(steps::lift);
+    Optional<Expression> lifted = condition.map(random::known).map(steps::lift);
     steps.then(input -> SelectAnalyzer.filter(input, lifted, clause));
   }
 
   /** Adds the aggregation, with its subtotals and totals. */
   void group(List<Expression> written) {
-    List<Expression> lifted = written.stream().map(steps::lift).toList();
+    share(written, clauses.all());
+    clauses =
+        clauses.map(
+            one ->
+                Expressions.replace(
+                    one,
+                    part ->
+                        written.contains(part)
+                                || (part instanceof FunctionCall call
+                                    && AggregatePlan.aggregates(call))
+                            ? Optional.of(random.known(part))
+                            : Optional.empty()));
+    List<Expression> lifted = written.stream().map(random::known).map(steps::lift).toList();
+    random = new RandomColumns(); // groups get values of their own
+
     clauses =
         clauses
             .map(
@@ -129,8 +155,19 @@ final class SelectSteps {
   /** Adds HAVING, the windows and QUALIFY; returns the plan. */
   PlanNode finish() {
     clauses.having().ifPresent(having -> WindowAnalyzer.refuse(having, "HAVING"));
+    List<Expression> results =
+        Stream.of(clauses.items(), clauses.order(), clauses.limitBy())
+            .flatMap(List::stream)
+            .toList();
+    boolean windowed = clauses.all().stream().anyMatch(WindowAnalyzer::in);
+    share(
+        windowed
+            ? clauses.all()
+            : Stream.concat(clauses.having().stream(), clauses.qualify().stream()).toList(),
+        windowed ? clauses.all() : results);
+    clauses = clauses.map(random::known);
     filter(clauses.having(), PlanNode.Filter.Clause.HAVING);
-    if (clauses.all().stream().anyMatch(WindowAnalyzer::in)) {
+    if (windowed) {
       clauses = clauses.map(one -> steps.liftWithin(one, Expression.Over.class::isInstance));
       WindowAnalyzer windows = new WindowAnalyzer(context, steps.plan(), clauses.all());
       steps.then(input -> windows.plan());

@@ -24,6 +24,7 @@ import java.io.IOException;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -128,7 +129,7 @@ final class Subqueries implements AutoCloseable {
               "subquery %s gives more than one row where a value is expected; add LIMIT 1",
               subquery.text());
         }
-        value = Constants.typed(context, rows.batch().getVector(0), 0, type);
+        value = Constants.typed(rows.batch().getVector(0), 0, type);
       }
       return value != null
           ? value
@@ -214,8 +215,7 @@ final class Subqueries implements AutoCloseable {
     }
     try (Rows rows = sent.open(context)) {
       return rows.next()
-          ? Optional.of(
-              Constants.typed(context, rows.batch().getVector(0), 0, rows.columns().get(0).type()))
+          ? Optional.of(Constants.typed(rows.batch().getVector(0), 0, rows.columns().get(0).type()))
           : Optional.empty();
     } catch (IOException e) {
       throw failed(e);
@@ -233,16 +233,20 @@ final class Subqueries implements AutoCloseable {
         });
   }
 
-  /** The rows of a query as the right side of IN. */
-  Expression set(Subquery subquery) {
+  /**
+   * The rows of a query as the right side of IN.
+   *
+   * @param besideDates whether the left side may hold a date
+   */
+  Expression set(Subquery subquery, boolean besideDates) {
     if (left != Left.NOTHING) {
       return new Subquery(planner.selfContained((Query.Body) subquery.body()), false);
     }
     return once(
-        FunctionCall.of("set", subquery),
+        FunctionCall.of("set", subquery, new Literal.BoolLiteral(besideDates)),
         () -> {
           try (Rows rows = planner.plan((Query.Body) subquery.body())) {
-            return set(rows);
+            return set(rows, besideDates);
           }
         });
   }
@@ -258,13 +262,18 @@ final class Subqueries implements AutoCloseable {
   }
 
   /** The rows of a table as a set, if there is such a table. */
-  Optional<Expression> set(TableName name) {
+  Optional<Expression> set(TableName name, boolean besideDates) {
     return planner.knows(name)
-        ? Optional.of(set(new Subquery(Trees.all(name), false)))
+        ? Optional.of(set(new Subquery(Trees.all(name), false), besideDates))
         : Optional.empty();
   }
 
-  private Expression set(Rows rows) throws IOException {
+  /** Whether an expression of these columns may hold a date. */
+  boolean mayHoldDates(Expression side, Map<String, DataType> columns) {
+    return Constants.mayHoldDates(context, side, columns);
+  }
+
+  private Expression set(Rows rows, boolean besideDates) throws IOException {
     List<OutputColumn> columns = rows.columns();
     ValueSet members =
         new ValueSet(
@@ -279,22 +288,16 @@ final class Subqueries implements AutoCloseable {
       int[] fresh = members.add(batch.getFieldVectors(), batch.getRowCount());
       SizeLimit.SET.check(context.settings(), members.size(), members.heapBytes());
       small &= members.size() <= mostListed && members.heapBytes() <= MOST_CONSTANT_BYTES;
-      for (int i = 0; small && i < fresh.length; i++) {
-        constants.add(constant(batch, fresh[i], columns));
+      if (small) {
+        Arrays.stream(fresh)
+            .mapToObj(Constants.members(columns, batch.getFieldVectors(), besideDates))
+            .forEach(constants::add);
       }
     }
     Expression set =
         small ? new FunctionCall("tuple", List.of(), constants, false) : members.expression();
     sets.add(set);
     return set;
-  }
-
-  private Expression constant(VectorSchemaRoot batch, int row, List<OutputColumn> columns) {
-    List<Expression> values = new ArrayList<>();
-    for (int i = 0; i < columns.size(); i++) {
-      values.add(Constants.comparable(context, batch.getVector(i), row, columns.get(i).type()));
-    }
-    return values.size() == 1 ? values.get(0) : new FunctionCall("tuple", List.of(), values, false);
   }
 
   /** Counts the growth of a set. Threads of a scan call it when they convert one. */

@@ -132,6 +132,7 @@ class SqlCasesTest {
           while (result.next()) {
             writer.write(result.batch());
           }
+          writer.finish(new BatchWriter.Statistics(0, 0, 0, result.rowsBeforeLimit()));
         }
       }
     }

@@ -179,7 +179,7 @@ public final class Defaults {
   /** States of no rows, which have bytes like others. */
   private static void appendStates(
       AggregateType type, BaseVariableWidthVector vector, int at, int count) {
-    byte[] empty = StateLayout.of(type).orElseThrow().empty();
+    byte[] empty = StateLayout.require(type).empty();
     long end = at == 0 ? 0 : Memory.getInt(Vectors.offsets(vector) + at * 4L);
     Vectors.reserveBytes(vector, end + (long) count * empty.length, vector.getName());
     long offsets = Vectors.offsets(vector);

@@ -208,7 +208,7 @@ public final class Encodings {
       return new Strings(sizeStream, stream);
     }
     if (type instanceof AggregateType aggregate) {
-      return new States(stream, StateLayout.of(aggregate).orElseThrow());
+      return new States(stream, StateLayout.require(aggregate));
     }
     if (type == PlainType.BOOL) {
       return new Bools(stream);

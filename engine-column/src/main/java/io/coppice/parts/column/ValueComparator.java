@@ -32,23 +32,35 @@ public final class ValueComparator {
 
   /** Compares a value of one vector with a value of another of the same type. */
   public static int compare(FieldVector x, int a, FieldVector y, int b, DataType given) {
+    return compare(x, a, y, b, given, 1);
+  }
+
+  /**
+   * The same with a choice of where NULL and NaN lie, at any depth.
+   *
+   * @param missing 1 if they are greater than all other values, -1 if they are less
+   */
+  public static int compare(
+      FieldVector x, int a, FieldVector y, int b, DataType given, int missing) {
     DataType type = given.storage();
     if (x instanceof NullVector) {
       return 0;
     }
     if (type instanceof LowCardinalityType t) {
-      return compare(x, a, y, b, t.inner());
+      return compare(x, a, y, b, t.inner(), missing);
     }
     if (type instanceof NullableType t) {
       boolean nullA = x.isNull(a);
       boolean nullB = y.isNull(b);
-      return nullA || nullB ? Boolean.compare(nullA, nullB) : compare(x, a, y, b, t.inner());
+      return nullA || nullB
+          ? missing * Boolean.compare(nullA, nullB)
+          : compare(x, a, y, b, t.inner(), missing);
     }
     if (type instanceof TupleType t) {
       List<FieldVector> left = ((StructVector) x).getChildrenFromFields();
       List<FieldVector> right = ((StructVector) y).getChildrenFromFields();
       for (int i = 0; i < left.size(); i++) {
-        int c = compare(left.get(i), a, right.get(i), b, t.elements().get(i).type());
+        int c = compare(left.get(i), a, right.get(i), b, t.elements().get(i).type(), missing);
         if (c != 0) {
           return c;
         }
@@ -56,7 +68,7 @@ public final class ValueComparator {
       return 0;
     }
     if (type instanceof ArrayType t) {
-      return compareLists((ListVector) x, a, (ListVector) y, b, t.element());
+      return compareLists((ListVector) x, a, (ListVector) y, b, t.element(), missing);
     }
     if (type instanceof MapType t) {
       DataType pair =
@@ -64,7 +76,7 @@ public final class ValueComparator {
               List.of(
                   new DataType.Element(Optional.empty(), t.key()),
                   new DataType.Element(Optional.empty(), t.value())));
-      return compareLists((ListVector) x, a, (ListVector) y, b, pair);
+      return compareLists((ListVector) x, a, (ListVector) y, b, pair, missing);
     }
     if (type == PlainType.STRING || type instanceof FixedStringType || type == PlainType.IPV6) {
       return compareBytes(x, a, y, b);
@@ -86,16 +98,24 @@ public final class ValueComparator {
       }
       return 0;
     }
-    return Long.compare(orderedLong(x, a, type), orderedLong(y, b, type));
+    long left = orderedLong(x, a, type);
+    long right = orderedLong(y, b, type);
+    boolean nanFirst =
+        missing < 0
+            && Math.max(left, right) == Long.MAX_VALUE
+            && type instanceof PlainType plain
+            && plain.floating();
+    return nanFirst ? Long.compare(right, left) : Long.compare(left, right);
   }
 
-  private static int compareLists(ListVector x, int a, ListVector y, int b, DataType elementType) {
+  private static int compareLists(
+      ListVector x, int a, ListVector y, int b, DataType elementType, int missing) {
     int n = size(x, a);
     int m = size(y, b);
     int p = Memory.getInt(Vectors.offsets(x) + a * 4L);
     int q = Memory.getInt(Vectors.offsets(y) + b * 4L);
     for (int i = 0; i < Math.min(n, m); i++) {
-      int c = compare(x.getDataVector(), p + i, y.getDataVector(), q + i, elementType);
+      int c = compare(x.getDataVector(), p + i, y.getDataVector(), q + i, elementType, missing);
       if (c != 0) {
         return c;
       }

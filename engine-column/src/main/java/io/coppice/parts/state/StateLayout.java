@@ -44,6 +44,19 @@ public abstract class StateLayout {
     return FunctionLayouts.of(type);
   }
 
+  /**
+   * The layout of a type that must have one.
+   *
+   * @throws EngineException NOT_IMPLEMENTED
+   */
+  public static StateLayout require(DataType.AggregateType type) {
+    return of(type)
+        .orElseThrow(
+            () ->
+                EngineException.of(
+                    ErrorCode.NOT_IMPLEMENTED, "states of %s are not supported yet", type.text()));
+  }
+
   /** Whether groupArray keeps values of a type as they are, not each with its size. */
   public static boolean keptPlain(DataType type) {
     return FunctionLayouts.plainElements(type.storage());

@@ -89,11 +89,7 @@ public record RegisteredSetting(
     String text = new SettingValue(name, value).text();
     return !type.equals("Bool")
         ? text
-        : switch (text.toLowerCase(Locale.ROOT)) {
-          case "true", "t", "yes", "y", "on" -> "1";
-          case "false", "f", "no", "n", "off" -> "0";
-          default -> text;
-        };
+        : SettingValue.parseFlag(text).map(on -> on ? "1" : "0").orElse(text);
   }
 
   /**

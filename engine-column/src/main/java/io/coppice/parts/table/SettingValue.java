@@ -4,6 +4,9 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
 import java.math.BigInteger;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -73,15 +76,32 @@ public record SettingValue(String name, Literal literal) {
    */
   public boolean flag() {
     String text = text();
-    return switch (text) {
-      case "1", "true" -> true;
-      case "0", "false" -> false;
-      default ->
-          throw EngineException.of(
-              text.matches("[0-9]+") ? ErrorCode.CANNOT_CONVERT_TYPE : ErrorCode.CANNOT_PARSE_BOOL,
-              "setting %s = %s, expected 0 or 1",
-              name,
-              text);
+    return parseFlag(text)
+        .orElseThrow(
+            () ->
+                EngineException.of(
+                    text.matches("[0-9]+")
+                        ? ErrorCode.CANNOT_CONVERT_TYPE
+                        : ErrorCode.CANNOT_PARSE_BOOL,
+                    "setting %s = %s, expected 0 or 1",
+                    name,
+                    text));
+  }
+
+  /**
+   * Whether a setting is there and not off. It refuses no value, so that stored definitions open.
+   */
+  public static boolean isOn(Map<String, Literal> settings, String name) {
+    return settings.containsKey(name)
+        && parseFlag(new SettingValue(name, settings.get(name)).text()).orElse(true);
+  }
+
+  /** What a text means for a setting that is on or off, in any case; empty if it means neither. */
+  public static Optional<Boolean> parseFlag(String text) {
+    return switch (text.toLowerCase(Locale.ROOT)) {
+      case "1", "true", "t", "yes", "y", "on" -> Optional.of(true);
+      case "0", "false", "f", "no", "n", "off" -> Optional.of(false);
+      default -> Optional.empty();
     };
   }
 

@@ -403,8 +403,7 @@ public record TableDefinition(
       Map<String, Literal> settings) {
     Set<String> wanted = new TreeSet<>();
     for (String group : List.of("numeric", "string", "temporal")) {
-      Literal value = settings.get("add_minmax_index_for_" + group + "_columns");
-      if (value != null && !value.text().equals("0") && !value.text().equals("false")) {
+      if (SettingValue.isOn(settings, "add_minmax_index_for_" + group + "_columns")) {
         wanted.add(group);
       }
     }

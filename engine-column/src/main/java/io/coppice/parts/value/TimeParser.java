@@ -282,8 +282,11 @@ public final class TimeParser {
       return seconds;
     }
     try {
+      // The first second of a type is there only in part.
+      long borrowed = seconds < 0 ? 1 : 0;
       return Math.addExact(
-          Math.multiplyExact(seconds, POWERS[scale]), nanos / POWERS[NANO_DIGITS - scale]);
+          Math.multiplyExact(seconds + borrowed, POWERS[scale]),
+          nanos / POWERS[NANO_DIGITS - scale] - borrowed * POWERS[scale]);
     } catch (ArithmeticException e) {
       throw wrong(
           ErrorCode.DECIMAL_OVERFLOW, "a time that fits 64 bits of its unit", bytes, from, to);

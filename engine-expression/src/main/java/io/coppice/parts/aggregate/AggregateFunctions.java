@@ -332,6 +332,7 @@ public final class AggregateFunctions {
     AggregateType type =
         AggregateType.created(
             of.name(), texts(parameters), types.stream().map(Kinds::withoutDictionaries).toList());
+    StateLayout.require(type);
     return new Resolved(
         of.name() + "State", type, allocator -> new ToStates(of.create(allocator), type));
   }

@@ -17,8 +17,6 @@ import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.Float4Vector;
-import org.apache.arrow.vector.Float8Vector;
 
 /**
  * One value of any type for each group, copied into a vector. What is replaced stays behind in a
@@ -64,15 +62,12 @@ final class KeptValues implements AutoCloseable {
     return rowOf[group] >= 0;
   }
 
-  /** Whether a row's value is before, or behind, the one that is kept; NaN gives way to numbers. */
+  /**
+   * Whether a row's value is before, or behind, the one that is kept. NULL and NaN lose, at any
+   * depth.
+   */
   boolean beats(FieldVector from, int row, int group, boolean greatest) {
-    if (Kinds.floating(type)) {
-      boolean keptNaN = isNaN(store, rowOf[group]);
-      if (keptNaN || isNaN(from, row)) {
-        return keptNaN && !isNaN(from, row);
-      }
-    }
-    int order = ValueComparator.compare(from, row, store, rowOf[group], type);
+    int order = ValueComparator.compare(from, row, store, rowOf[group], type, greatest ? -1 : 1);
     return greatest ? order > 0 : order < 0;
   }
 
@@ -109,14 +104,6 @@ final class KeptValues implements AutoCloseable {
       }
     }
     return rows;
-  }
-
-  private static boolean isNaN(FieldVector vector, int row) {
-    if (vector instanceof Float8Vector) {
-      return Double.isNaN(Double.longBitsToDouble(Memory.getLong(Vectors.data(vector) + row * 8L)));
-    }
-    return vector instanceof Float4Vector
-        && Float.isNaN(Float.intBitsToFloat(Memory.getInt(Vectors.data(vector) + row * 4L)));
   }
 
   /** Keeps a row's value for a group. */

@@ -855,7 +855,13 @@ final class ArithmeticFunctions {
                     words
                         ? Types.bigAt(args[0], call.type(0), i)
                             .compareTo(Types.bigAt(args[1], call.type(1), i))
-                        : Comparisons.compare(best, i, next, i, Types.notNull(result));
+                        : Comparisons.compare(
+                            best,
+                            i,
+                            next,
+                            i,
+                            Types.notNull(result),
+                            least || !LeafTypes.isContainer(result) ? 1 : -1);
                 takeNext = least ? order > 0 : order < 0;
               }
               second[i] = takeNext;

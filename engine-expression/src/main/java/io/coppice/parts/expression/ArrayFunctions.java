@@ -44,6 +44,12 @@ final class ArrayFunctions {
       types.add(call.type(i));
     }
     DataType element = Types.common(types, "range");
+    if (Types.big(element)) {
+      throw EngineException.of(
+          ErrorCode.NO_COMMON_TYPE,
+          "range: no common type for a signed integer and a UInt64; convert one of them");
+    }
+    boolean unsigned = !Types.signed(element);
     return new Resolved(
         new ArrayType(element),
         (args, rows) -> {
@@ -54,7 +60,7 @@ final class ArrayFunctions {
             long from = args.length == 1 ? 0 : number(args[0], i);
             long to = number(args[args.length == 1 ? 0 : 1], i);
             long step = args.length == 3 ? number(args[2], i) : 1;
-            if (step == 0 || (args.length == 1 && to < 0)) {
+            if (step == 0 || (args.length == 1 && to < 0 && !unsigned)) {
               throw EngineException.of(
                   ErrorCode.ARGUMENT_OUT_OF_BOUND,
                   "range from %d to %d by %d: it ends at 0 or more, and its step is not 0",
@@ -62,7 +68,7 @@ final class ArrayFunctions {
                   to,
                   step);
             }
-            total += size(from, to, step);
+            total += size(from, to, step, unsigned);
             if (total > MAX_RANGE) {
               throw EngineException.of(
                   ErrorCode.ARGUMENT_OUT_OF_BOUND,
@@ -89,13 +95,14 @@ final class ArrayFunctions {
     return ((Values.Longs) values).values[values.at(row)];
   }
 
-  private static long size(long from, long to, long step) {
-    boolean none = step > 0 ? from >= to : from <= to;
-    if (none) {
+  private static long size(long from, long to, long step, boolean unsigned) {
+    boolean up = unsigned || step > 0;
+    int order = unsigned ? Long.compareUnsigned(from, to) : Long.compare(from, to);
+    if (up ? order >= 0 : order <= 0) {
       return 0;
     }
-    double steps = Math.ceil(((double) to - (double) from) / step);
-    return steps > MAX_RANGE ? MAX_RANGE + 1 : (long) steps;
+    long further = Long.divideUnsigned((up ? to - from : from - to) - 1, up ? step : -step);
+    return Long.compareUnsigned(further, MAX_RANGE) > 0 ? MAX_RANGE + 1 : further + 1;
   }
 
   private static Resolved mapFromArrays(Call call) {
@@ -187,7 +194,7 @@ final class ArrayFunctions {
     if (special != 0 || special(elements, a) > 0) {
       return special;
     }
-    int order = Comparisons.compare(elements, a, elements, b, type);
+    int order = Comparisons.compare(elements, a, elements, b, type, descending ? -1 : 1);
     return descending ? -order : order;
   }
 

@@ -21,7 +21,7 @@ final class ArrayShapes {
   private ArrayShapes() {}
 
   static void register(FunctionRegistry registry) {
-    registry.add("arraySlice", ArrayShapes::slice);
+    registry.addWithNulls("arraySlice", ArrayShapes::slice);
     registry.add("arrayFlatten", ArrayShapes::flatten);
     registry.add("arrayZip", ArrayShapes::zip);
     registry.add("mapConcat", call -> concat(registry, call));
@@ -48,8 +48,14 @@ final class ArrayShapes {
 
   private static Resolved slice(Call call) {
     Families.count(call, 2, 3);
+    if (Types.isNothing(call.type(0))) {
+      return new Resolved(call.type(0), (args, rows) -> args[0]);
+    }
     for (int i = 1; i < call.count(); i++) {
-      StringFunctions.integer(call, i);
+      DataType type = Types.notNull(call.type(i));
+      if (!Types.isNothing(type) && (!Types.integer(type) || Types.big(type))) {
+        throw Families.illegal(call, i);
+      }
     }
     return new Resolved(
         array(call, 0),
@@ -60,9 +66,12 @@ final class ArrayShapes {
           for (int i = 0; i < starts.length; i++) {
             int first = lists.offsets[lists.at(i)];
             long size = (long) lists.offsets[lists.at(i) + 1] - first;
-            long offset = bounded(RowWise.number(args[1], i));
+            long offset = args[1].isNull(i) ? 1 : bounded(RowWise.number(args[1], i));
             long from = offset > 0 ? offset - 1 : size + offset;
-            long length = args.length == 3 ? bounded(RowWise.number(args[2], i)) : size - from;
+            long length =
+                args.length == 3 && !args[2].isNull(i)
+                    ? bounded(RowWise.number(args[2], i))
+                    : size - from;
             long to = Math.min(size, length < 0 ? size + length : from + length);
             from = Math.min(size, Math.max(0, from));
             starts[i] = first + (int) from;
@@ -128,6 +137,36 @@ final class ArrayShapes {
           Values tuples = new Values.Tuples(offsets[count], columns, false, null);
           return new Values.Lists(offsets, tuples, Families.allConstant(args), null);
         });
+  }
+
+  /** {@code concat} of several arrays, maps or tuples; empty for other arguments. */
+  static Optional<Resolved> concatContainers(FunctionRegistry registry, Call call) {
+    List<DataType> types = call.arguments().stream().map(Argument::type).toList();
+    if (types.size() < 2
+        || !LeafTypes.isContainer(types.get(0))
+        || types.stream().map(DataType::getClass).distinct().count() > 1) {
+      return Optional.empty();
+    }
+    if (!(types.get(0) instanceof TupleType)) {
+      return Optional.of(
+          registry.resolve(
+              types.get(0) instanceof MapType ? "mapConcat" : "arrayConcat",
+              call.arguments(),
+              call.defaultZone()));
+    }
+    return Optional.of(
+        new Resolved(
+            Types.tupleOf(types.stream().flatMap(type -> LeafTypes.inner(type).stream()).toList()),
+            (args, rows) -> {
+              List<Values> elements = new ArrayList<>();
+              for (Values tuple : args) {
+                ((Values.Tuples) tuple)
+                    .elements.forEach(
+                        one -> elements.add(tuple.constant() ? one.asConstant() : one));
+              }
+              return new Values.Tuples(
+                  Families.rows(args, rows), elements, Families.allConstant(args), null);
+            }));
   }
 
   /** A map is held as an array of pairs, so the kernel is that of arrays. */

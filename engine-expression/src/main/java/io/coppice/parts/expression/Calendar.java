@@ -115,6 +115,14 @@ final class Calendar {
   }
 
   /**
+   * As {@link #utc}, but for a time that a change of clocks skips it is the moment of that change.
+   */
+  long notBefore(long local) {
+    long early = utc(local);
+    return local(early) == local ? early : starts[indexAfter(early)];
+  }
+
+  /**
    * The moment at which a day begins: behind a change of clocks that skips its midnight; of two
    * midnights the second if a piece of the day before lies between them.
    */

@@ -6,6 +6,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.Element;
+import io.coppice.language.type.DataType.EnumType;
 import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.TupleType;
@@ -278,19 +279,45 @@ final class CollectionFunctions {
   }
 
   private static Resolved mapElement(Call call, MapType map) {
+    Optional<Resolved> ofText = ofText(call, map.key(), typed -> mapElement(typed, map));
+    if (ofText.isPresent()) {
+      return ofText.get();
+    }
     Values filler = Defaults.of(map.value());
-    DataType key = map.key();
+    CommonType common = ofKey(call, map.key());
     return new Resolved(
         map.value(),
         (args, rows) -> {
           int count = Families.rows(args, rows);
           Values.Lists lists = (Values.Lists) args[0];
           Values.Tuples pairs = (Values.Tuples) lists.elements;
-          Values wanted = Conversions.convert(args[1], call.type(1), key, call, rows);
-          int[] at = find(lists, count, pairs.elements.get(0), wanted, key);
+          Values keys = common.ofLeft(pairs.elements.get(0), map.key(), call);
+          int[] at =
+              find(lists, count, keys, common.ofRight(args[1], call.type(1), call), common.type());
           Values found = orDefault(pairs.elements.get(1), at, filler, count);
           return Families.allConstant(args) ? found.asConstant() : found;
         });
+  }
+
+  /** The type in which the keys of a map are compared with the wanted one. */
+  private static CommonType ofKey(Call call, DataType key) {
+    DataType given = Types.notNull(call.type(1));
+    // A text names a key of any type, and a number an element of an enum.
+    if (Types.string(given) && !Types.string(key.bare()) && !(key.bare() instanceof EnumType)) {
+      return new CommonType(
+          key, call.type(1), call.type(1).nullable() ? Types.nullable(key.bare()) : key);
+    }
+    return key.bare() instanceof EnumType && Types.number(given)
+        ? CommonType.of(
+            PlainType.INT16, call.type(1), (a, b) -> Types.common(List.of(a, b), call.name()))
+        : wanted(call, key);
+  }
+
+  /** The function for a constant text that is looked for among dates or times. */
+  private static Optional<Resolved> ofText(Call call, DataType element, Function typed) {
+    return Types.number(element.bare())
+        ? Optional.empty()
+        : TextConstants.resolve(call, 1, element.bare(), typed);
   }
 
   /** For each row, where among the elements the first is that equals the wanted value, or -1. */
@@ -399,25 +426,28 @@ final class CollectionFunctions {
     if (!(call.type(0) instanceof ArrayType array)) {
       throw Families.illegal(call, 0);
     }
-    DataType common =
-        Types.nullable(wanted(call, Types.notNull(array.element()), Types.notNull(call.type(1))));
+    Optional<Resolved> ofText = ofText(call, array.element(), typed -> elementTest(typed, test));
+    if (ofText.isPresent()) {
+      return ofText.get();
+    }
+    CommonType common = wanted(call, array.element());
     return new Resolved(
         PlainType.UINT64,
         (args, rows) -> {
           Values.Lists lists = (Values.Lists) args[0];
-          Values raw = lists.elements;
-          Values elements = Conversions.convert(raw, array.element(), common, call, raw.size());
-          Values wanted = Conversions.convert(args[1], call.type(1), common, call, rows);
+          Values elements = common.ofLeft(lists.elements, array.element(), call);
+          Values wanted = common.ofRight(args[1], call.type(1), call);
           long[] out = new long[Families.rows(args, rows)];
-          test.run(lists, elements, wanted, common, out);
+          test.run(lists, elements, wanted, common.type(), out);
           return new Values.Longs(out, Families.allConstant(args), null);
         });
   }
 
   /** The type in which elements and what is looked for among them are compared. */
-  private static DataType wanted(Call call, DataType element, DataType value) {
+  private static CommonType wanted(Call call, DataType element) {
+    DataType value = call.type(1);
     try {
-      return ComparisonFunctions.comparable(call, element, value);
+      return ComparisonFunctions.common(call, element, value);
     } catch (EngineException e) {
       throw e.code() == ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT
           ? EngineException.of(
@@ -438,18 +468,21 @@ final class CollectionFunctions {
       throw Families.illegal(call, 0);
     }
     DataType element = map ? ((MapType) type).key() : ((ArrayType) type).element();
-    DataType common =
-        Types.nullable(wanted(call, Types.notNull(element), Types.notNull(call.type(1))));
+    Optional<Resolved> ofText = ofText(call, element, CollectionFunctions::has);
+    if (ofText.isPresent()) {
+      return ofText.get();
+    }
+    CommonType common = wanted(call, element);
     return new Resolved(
         PlainType.UINT8,
         (args, rows) -> {
           int count = Families.rows(args, rows);
           Values.Lists lists = (Values.Lists) args[0];
           Values raw = map ? ((Values.Tuples) lists.elements).elements.get(0) : lists.elements;
-          Values elements = Conversions.convert(raw, element, common, call, raw.size());
-          Values wanted = Conversions.convert(args[1], call.type(1), common, call, rows);
+          Values elements = common.ofLeft(raw, element, call);
+          Values wanted = common.ofRight(args[1], call.type(1), call);
           long[] out = new long[count];
-          int[] at = find(lists, count, elements, wanted, common);
+          int[] at = find(lists, count, elements, wanted, common.type());
           for (int i = 0; i < count; i++) {
             out[i] = ~(long) at[i] >>> 63;
           }

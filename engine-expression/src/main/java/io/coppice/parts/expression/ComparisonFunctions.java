@@ -15,8 +15,6 @@ import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.Kernel;
 import io.coppice.parts.expression.Function.Resolved;
 import java.math.BigDecimal;
-import java.math.BigInteger;
-import java.math.RoundingMode;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -100,7 +98,13 @@ final class ComparisonFunctions {
     if (text.isPresent()) {
       return TextBesideNumber.compare(call, text.get(), sign);
     }
-    TimeComparison.requireWholeDay(call);
+    for (int i = 0; i < 2; i++) {
+      Optional<Resolved> read =
+          TextConstants.resolve(call, i, call.type(1 - i), typed -> compareAsSorted(typed, sign));
+      if (read.isPresent()) {
+        return read.get();
+      }
+    }
     Optional<Call> numbers = TimeComparison.asNumbers(call);
     if (numbers.isPresent()) {
       return compareAsSorted(numbers.get(), sign);
@@ -194,7 +198,8 @@ final class ComparisonFunctions {
     }
     boolean scaled =
         (type instanceof DecimalType && !Types.big(type) && Types.number(constantType))
-            || (type instanceof DataType.DateTime64Type
+            || (Types.dateLike(type)
+                && !Types.day(type)
                 && TimeComparison.needsFractions(type, constantType));
     if (scaled) {
       java.util.function.BiFunction<Values, Values, Order> order = order(call);
@@ -214,7 +219,7 @@ final class ComparisonFunctions {
             || type instanceof DataType.DateTimeType
             || type instanceof EnumType;
     if (type instanceof DataType.DateTimeType time && constantType == PlainType.DATE) {
-      DataType seconds = TimeComparison.common(time, constantType, call.name());
+      DataType seconds = TimeComparison.common(time, constantType);
       Values start = Conversions.convert(constant, constantType, seconds, call, 1);
       return Optional.of(
           ArgumentTest.longs(variable, sign, ((Values.Longs) start).values[0], type));
@@ -275,16 +280,30 @@ final class ComparisonFunctions {
     if (TimeComparison.needsFractions(a, b)) {
       return (x, y) -> TimeComparison.order(x, a, y, b, call);
     }
-    DataType common = comparedAs(call, a, b);
+    CommonType common =
+        LeafTypes.isContainer(a)
+            ? common(call, a, b)
+            : new CommonType(a, b, comparedAs(call, a, b));
     return (x, y) -> {
-      int rows = Math.max(x.size(), y.size());
-      Values left = Conversions.convert(x, a, common, call, rows);
-      Values right = Conversions.convert(y, b, common, call, rows);
+      Values left = common.ofLeft(x, a, call);
+      Values right = common.ofRight(y, b, call);
       return row ->
           Comparisons.nan(left, row) || Comparisons.nan(right, row)
               ? Order.UNORDERED
-              : Comparisons.compare(left, row, right, row, common);
+              : Comparisons.compare(left, row, right, row, common.type());
     };
+  }
+
+  /** The type in which the elements of containers are compared, with each other or with a value. */
+  static CommonType common(Call call, DataType a, DataType b) {
+    comparable(call, a, b); // refuses what cannot be compared
+    return CommonType.of(
+        a,
+        b,
+        (x, y) ->
+            (x instanceof EnumType && Types.string(y)) || (y instanceof EnumType && Types.string(x))
+                ? PlainType.STRING
+                : comparable(call, x, y));
   }
 
   /** Only constant strings are read as another type; enums beside a column are names. */
@@ -317,7 +336,7 @@ final class ComparisonFunctions {
   }
 
   /** The type in which values of two types are compared. */
-  static DataType comparable(Call call, DataType a, DataType b) {
+  private static DataType comparable(Call call, DataType a, DataType b) {
     DataType x = Types.notNull(Types.bare(a));
     DataType y = Types.notNull(Types.bare(b));
     if (x instanceof DataType.AggregateType || y instanceof DataType.AggregateType) {
@@ -346,19 +365,17 @@ final class ComparisonFunctions {
     }
     boolean time = Types.dateLike(x) && Types.dateLike(y);
     if (time) {
-      return TimeComparison.common(x, y, call.name());
+      return TimeComparison.common(x, y);
+    }
+    if (Types.timeOfDay(x) && Types.timeOfDay(y)) {
+      return Types.common(List.of(x, y), call.name());
     }
     boolean parsed =
         (x == PlainType.STRING && readable(y)) || (y == PlainType.STRING && readable(x));
     if (parsed) {
       return x == PlainType.STRING ? y : x;
     }
-    if (x instanceof ArrayType s
-        && y instanceof ArrayType t
-        && Types.dateLike(s.element())
-        && Types.dateLike(t.element())) {
-      return new ArrayType(comparable(call, s.element(), t.element()));
-    }
+
     if (x instanceof EnumType || y instanceof EnumType) {
       throw Families.illegalPair(call);
     }
@@ -527,18 +544,19 @@ final class ComparisonFunctions {
   static Set<Object> members(Call call, Values set, DataType setType, DataType type) {
     Set<Object> members = new HashSet<>();
     DataType bare = Types.bare(setType);
+    SetMembers equal = SetMembers.ofList(call);
     if (bare instanceof TupleType tuple && !(type instanceof TupleType of && matches(tuple, of))) {
       Values.Tuples values = (Values.Tuples) set;
       for (int i = 0; i < tuple.elements().size(); i++) {
-        member(call, values.elements.get(i), 0, tuple.elements().get(i).type(), type, members);
+        members.addAll(equal.keys(values.elements.get(i), 0, tuple.elements().get(i).type(), type));
       }
     } else if (bare instanceof ArrayType array && !(type instanceof ArrayType)) {
       Values.Lists values = (Values.Lists) set;
       for (int i = values.offsets[0]; i < values.offsets[1]; i++) {
-        member(call, values.elements, i, array.element(), type, members);
+        members.addAll(equal.keys(values.elements, i, array.element(), type));
       }
     } else {
-      member(call, set, 0, bare, type, members);
+      members.addAll(equal.keys(set, 0, bare, type));
     }
     return members;
   }
@@ -548,82 +566,6 @@ final class ComparisonFunctions {
     return set.elements().size() == type.elements().size()
         && set.elements().stream().noneMatch(e -> e.type() instanceof TupleType)
         && type.elements().stream().noneMatch(e -> e.type() instanceof TupleType);
-  }
-
-  static void member(
-      Call call, Values values, int row, DataType from, DataType type, Set<Object> members) {
-    if (values.isNull(row) || Types.isNothing(from)) {
-      return;
-    }
-    Values one = values.pick(new int[] {row}, 1);
-    DataType inner = Types.notNull(Types.bare(from));
-    if (Types.number(inner) && Types.number(type)) {
-      BigDecimal exact;
-      if (one instanceof Values.Doubles doubles && !Double.isFinite(doubles.values[0])) {
-        if (Types.floating(type)) {
-          members.add(key(one, 0, type));
-        }
-        return;
-      }
-      exact = Numbers.decimal(one, inner, 0);
-      if (Types.floating(type)) {
-        double value = exact.doubleValue();
-        members.add(type == PlainType.FLOAT64 ? value : (double) (float) value);
-        return;
-      }
-      BigDecimal nearest = exact.setScale(Types.scale(type), RoundingMode.HALF_EVEN);
-      boolean rounded = nearest.compareTo(exact) != 0;
-      // No float is 19.99, but the nearest one equals that decimal.
-      boolean mayRound = Types.floating(inner) && type instanceof DataType.DecimalType;
-      if ((!rounded || mayRound) && Numbers.fits(nearest.unscaledValue(), type)) {
-        Values converted = Numbers.ofBigs(new BigInteger[] {nearest.unscaledValue()}, type, false);
-        if (!rounded || !differ(call, converted, type, one, inner)) {
-          members.add(key(converted, 0, type));
-        }
-      }
-      return;
-    }
-    if (one instanceof Values.Tuples tuples
-        && tuples.elements.stream().anyMatch(e -> e.isNull(0))) {
-      return; // equals nothing
-    }
-    if (type instanceof EnumType names
-        && one instanceof Values.Strings name
-        && names.entries().stream()
-            .noneMatch(e -> Arrays.equals(ByteText.bytes(e.name()), name.get(0)))) {
-      return; // no element has that name
-    }
-    Values converted = Conversions.convert(one, inner, type, call, 1);
-    if (!mayWrap(inner, type) || !differ(call, converted, type, one, inner)) {
-      members.add(key(converted, 0, type));
-    }
-  }
-
-  /**
-   * Whether a conversion can wrap, clamp or cut a member. A time stands for its day in a set of
-   * dates, as in ClickHouse.
-   */
-  private static boolean mayWrap(DataType from, DataType to) {
-    if (Types.string(from)) {
-      return Types.integer(to) || Types.dateLike(to);
-    }
-    boolean toDay = to == PlainType.DATE || to == PlainType.DATE32;
-    boolean ofDay = from == PlainType.DATE || from == PlainType.DATE32;
-    return Types.dateLike(from) && Types.dateLike(to) && !from.equals(to) && (ofDay || !toDay);
-  }
-
-  /** Whether {@code =} tells two single values apart. It does not if it refuses them. */
-  private static boolean differ(Call call, Values a, DataType aType, Values b, DataType bType) {
-    Values[] both = {a, b};
-    List<Argument> arguments =
-        List.of(new Argument(aType, Optional.empty()), new Argument(bType, Optional.of(b)));
-    try {
-      Values equal = compare(call.withArguments(arguments), Sign.EQUALS).kernel().run(both, 1);
-      return equal instanceof Values.Longs longs && longs.values[0] == 0;
-    } catch (io.coppice.base.error.EngineException e) {
-      Heap.rethrowIfFull(e);
-      return false;
-    }
   }
 
   /** A value that can be looked up. */

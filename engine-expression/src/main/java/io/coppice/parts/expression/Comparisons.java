@@ -13,10 +13,19 @@ final class Comparisons {
 
   /** -1, 0 or 1: other numbers mean other things to callers. */
   static int compare(Values a, int i, Values b, int j, DataType type) {
+    return compare(a, i, b, j, type, 1);
+  }
+
+  /**
+   * The same with a choice of where NULL and NaN lie, at any depth.
+   *
+   * @param missing 1 if they are greater than all other values, -1 if they are less
+   */
+  static int compare(Values a, int i, Values b, int j, DataType type, int missing) {
     boolean na = a.isNull(i);
     boolean nb = b.isNull(j);
     if (na || nb) {
-      return na == nb ? 0 : na ? 1 : -1;
+      return na == nb ? 0 : na ? missing : -missing;
     }
     DataType inner = Types.notNull(Types.bare(type));
     if (a instanceof Values.Longs x && b instanceof Values.Longs y) {
@@ -29,7 +38,8 @@ final class Comparisons {
     if (a instanceof Values.Doubles x && b instanceof Values.Doubles y) {
       double left = x.values[x.at(i)];
       double right = y.values[y.at(j)];
-      return left == right ? 0 : Double.compare(left, right);
+      int order = left == right ? 0 : Double.compare(left, right);
+      return Double.isNaN(left) || Double.isNaN(right) ? missing * order : order;
     }
     if (a instanceof Values.Bigs x && b instanceof Values.Bigs y) {
       return x.values[x.at(i)].compareTo(y.values[y.at(j)]);
@@ -50,7 +60,8 @@ final class Comparisons {
                 x.at(i),
                 y.elements.get(k),
                 y.at(j),
-                tuple.elements().get(k).type());
+                tuple.elements().get(k).type(),
+                missing);
         if (order != 0) {
           return order;
         }
@@ -65,7 +76,7 @@ final class Comparisons {
       int ea = x.offsets[x.at(i) + 1];
       int eb = y.offsets[y.at(j) + 1];
       while (ia < ea && ib < eb) {
-        int order = compare(x.elements, ia++, y.elements, ib++, element);
+        int order = compare(x.elements, ia++, y.elements, ib++, element, missing);
         if (order != 0) {
           return order;
         }

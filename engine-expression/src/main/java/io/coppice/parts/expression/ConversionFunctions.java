@@ -133,7 +133,7 @@ final class ConversionFunctions {
   }
 
   /** A moment of the same ticks whose clock stands in another zone; all else as it is. */
-  private static DataType inZone(DataType type, String zone) {
+  static DataType inZone(DataType type, String zone) {
     if (type instanceof NullableType nullable) {
       return new NullableType(inZone(nullable.inner(), zone));
     }
@@ -541,7 +541,8 @@ final class ConversionFunctions {
           ErrorCode.NOT_IMPLEMENTED, "%s: no interval of %s", call.name(), from.text());
     }
     if (from instanceof IntervalType) {
-      return new Resolved(target, (args, rows) -> args[0]);
+      return new Resolved(
+          target, (args, rows) -> Conversions.convert(args[0], from, target, call, rows));
     }
     return new Resolved(
         target, (args, rows) -> Conversions.convert(args[0], from, PlainType.INT64, call, rows));

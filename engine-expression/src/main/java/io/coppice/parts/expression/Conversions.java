@@ -3,6 +3,7 @@ package io.coppice.parts.expression;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.text.FloatText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.DateTime64Type;
@@ -32,8 +33,6 @@ import org.apache.arrow.vector.FieldVector;
 
 /** A column of one type as a column of another, as CAST does it. */
 final class Conversions {
-  /** 999:59:59, the last time of day that ClickHouse has. */
-  private static final long LAST_OF_DAY_TIME = 3599999;
 
   private Conversions() {}
 
@@ -72,15 +71,19 @@ final class Conversions {
       return values;
     }
     boolean lenient =
-        source instanceof NullableType
-            && Types.string(plain)
+        Types.string(plain)
             && target instanceof NullableType
             && !Types.string(inner)
-            && !(Types.dateLike(inner) && call.name().equals(ExpressionCompiler.STORING_CAST));
+            && (source instanceof NullableType
+                || (inner instanceof PlainType number && number.integer()))
+            && !(Types.dateLike(inner) && call.stores());
     if (lenient) {
       return orNull((Values.Strings) values, plain, inner, call);
     }
-    Values converted = inner(values, plain, inner, call);
+    Values converted =
+        call.stores() && !LeafTypes.isContainer(inner)
+            ? StoredValues.convert(values, plain, inner, call)
+            : inner(values, plain, inner, call);
     if (!(target instanceof NullableType)) {
       return converted;
     }
@@ -98,6 +101,9 @@ final class Conversions {
 
   /** As fromText, with NULL for what cannot be read. */
   static Values orNull(Values.Strings values, DataType from, DataType to, Call call) {
+    if (to instanceof PlainType plain && plain.integer()) {
+      return integersOrNull(values, from, to);
+    }
     try {
       return fromText(values, from, to, call).withNulls(values.nulls());
     } catch (EngineException e) {
@@ -121,7 +127,41 @@ final class Conversions {
     return fromText(values.withNulls(nulls), from, to, call).withNulls(nulls);
   }
 
-  private static Values inner(Values values, DataType from, DataType to, Call call) {
+  /** NULL also for a number that the type does not hold. */
+  static Values integersOrNull(Values.Strings texts, DataType from, DataType to) {
+    boolean fixed = from instanceof DataType.FixedStringType;
+    long[] small = Types.big(to) ? null : new long[texts.size()];
+    BigInteger[] big = small == null ? ValueSizes.bigs(texts.size()) : null;
+    long most = Numbers.max(to).min(BigInteger.valueOf(Long.MAX_VALUE)).longValue();
+    boolean[] nulls = null;
+    for (int i = 0; i < texts.size(); i++) {
+      long digits = small == null || texts.isNull(i) ? -1 : digits(texts, i);
+      if (digits >= 0 && digits <= most) {
+        small[i] = digits;
+        continue;
+      }
+      Optional<BigInteger> number =
+          texts.isNull(i)
+              ? Optional.empty()
+              : ScalarReaders.wholeIfAny(string(texts, i, fixed))
+                  .filter(value -> Numbers.fits(value, to));
+      if (small != null) {
+        small[i] = number.orElse(BigInteger.ZERO).longValue();
+      } else {
+        big[i] = number.orElse(BigInteger.ZERO);
+      }
+      if (number.isEmpty()) {
+        nulls = nulls == null ? new boolean[texts.size()] : nulls;
+        nulls[i] = true;
+      }
+    }
+    return small != null
+        ? new Values.Longs(small, texts.constant(), nulls)
+        : new Values.Bigs(big, texts.constant(), nulls);
+  }
+
+  /** Converts between two different types, neither of them Nullable. */
+  static Values inner(Values values, DataType from, DataType to, Call call) {
     if (to == PlainType.STRING) {
       return toText(values, from, call.defaultZone());
     }
@@ -187,12 +227,12 @@ final class Conversions {
             && (Types.number(to)
                 || to instanceof EnumType
                 || to == PlainType.IPV4
-                || timeOfDay(to)
+                || Types.timeOfDay(to)
                 || to instanceof DataType.IntervalType)
             && (Types.number(from)
                 || from instanceof EnumType
                 || from == PlainType.IPV4
-                || timeOfDay(from)
+                || Types.timeOfDay(from)
                 || from instanceof DataType.IntervalType);
     if (!numeric) {
       throw EngineException.of(
@@ -202,7 +242,35 @@ final class Conversions {
           from.text(),
           to.text());
     }
-    return numbers(values, from, to);
+    if (Types.timeOfDay(to)) {
+      return TimeConversions.toTimeOfDay(values, from, to);
+    }
+    if (from instanceof DataType.IntervalType a && to instanceof DataType.IntervalType b) {
+      return TimeConversions.intervals((Values.Longs) values, a, b);
+    }
+    return to instanceof EnumType names ? elements(values, from, names) : numbers(values, from, to);
+  }
+
+  /** Numbers as the elements of an enum that have them. */
+  private static Values elements(Values values, DataType from, EnumType to) {
+    int[] known = to.entries().stream().mapToInt(EnumType.Entry::value).sorted().toArray();
+    double[] numbers = Numbers.doubles(values, from).values;
+    long[] out = new long[numbers.length];
+    for (int i = 0; i < out.length; i++) {
+      int number = values.isNull(i) ? known[0] : (int) numbers[i];
+      if (java.util.Arrays.binarySearch(known, number) < 0
+          || (!values.isNull(i) && Double.isNaN(numbers[i]))) {
+        boolean fits =
+            Numbers.fits(BigInteger.valueOf(number), Types.integerOf(true, to.widthBytes()));
+        throw EngineException.of(
+            fits ? ErrorCode.UNKNOWN_ELEMENT_OF_ENUM : ErrorCode.CANNOT_CONVERT_TYPE,
+            "%s is not an element of %s",
+            FloatText.of(numbers[i]),
+            to.text());
+      }
+      out[i] = number;
+    }
+    return new Values.Longs(out, values.constant(), values.nulls());
   }
 
   private static boolean isPair(DataType type) {
@@ -220,10 +288,6 @@ final class Conversions {
   /** Unsigned integers that hold an address of 32 bits. */
   private static boolean unsignedOf32(DataType type) {
     return Types.integer(type) && !Types.signed(type) && Types.width(type) >= 4;
-  }
-
-  private static boolean timeOfDay(DataType type) {
-    return type == PlainType.TIME || type instanceof DataType.Time64Type;
   }
 
   static Values constantLike(Values values, Values pattern) {
@@ -280,14 +344,7 @@ final class Conversions {
       }
       return new Values.Longs(out, values.constant(), values.nulls());
     }
-    if (to == PlainType.TIME && Types.number(from)) {
-      double[] seconds = Numbers.doubles(values, from).values;
-      long[] out = new long[size];
-      for (int i = 0; i < size; i++) {
-        out[i] = Math.max(-LAST_OF_DAY_TIME, Math.min(LAST_OF_DAY_TIME, (long) seconds[i]));
-      }
-      return new Values.Longs(out, values.constant(), values.nulls());
-    }
+
     if (Types.floating(to)) {
       double[] out = Numbers.doubles(values, from).values.clone();
       Numbers.round(out, to);
@@ -298,7 +355,7 @@ final class Conversions {
     }
     if (values instanceof Values.Longs longs && Types.scale(from) == 0 && !Types.big(to)) {
       long[] out = longs.values.clone();
-      Types.wrap(out, to instanceof EnumType e ? Types.integerOf(true, e.widthBytes()) : to);
+      Types.wrap(out, to);
       return new Values.Longs(out, values.constant(), values.nulls());
     }
     BigInteger[] out = ValueSizes.bigs(size);
@@ -442,7 +499,7 @@ final class Conversions {
     int size = values.size();
     boolean fixed = from instanceof DataType.FixedStringType;
     if (to instanceof DataType.AggregateType states) {
-      StateLayout layout = StateLayout.of(states).orElseThrow();
+      StateLayout layout = StateLayout.require(states);
       for (int i = 0; i < size; i++) {
         if (!values.isNull(i)) {
           layout.check(values.bytes, values.offsets[i], values.offsets[i + 1]);
@@ -485,7 +542,7 @@ final class Conversions {
     if (to instanceof ArrayType || to instanceof TupleType || to instanceof MapType) {
       return NestedText.read(values, to, call);
     }
-    if (Types.dateLike(to) || timeOfDay(to)) {
+    if (Types.dateLike(to) || Types.timeOfDay(to)) {
       return TimeConversions.fromText(values, fixed, to, call);
     }
     boolean scalar =
@@ -507,26 +564,23 @@ final class Conversions {
       if (values.isNull(i)) {
         continue;
       }
-      out[i] =
-          integer && fitsLong(values, i)
-              ? quick(values, i, reader)
-              : reader.read(string(values, i, fixed));
+      long digits = integer ? digits(values, i) : -1;
+      out[i] = digits >= 0 ? digits : reader.read(string(values, i, fixed));
     }
     Types.wrap(out, to);
     return new Values.Longs(out, values.constant(), values.nulls());
   }
 
-  private static boolean fitsLong(Values.Strings values, int row) {
-    return values.length(row) > 0 && values.length(row) <= 18;
-  }
-
-  /** Plain digits without making objects. */
-  private static long quick(Values.Strings values, int row, ScalarReaders.Reader<Long> reader) {
+  /** The number of 1 to 18 plain digits, without making objects; -1 for any other text. */
+  private static long digits(Values.Strings values, int row) {
+    if (values.length(row) == 0 || values.length(row) > 18) {
+      return -1;
+    }
     long value = 0;
     for (int i = values.from(row); i < values.to(row); i++) {
       int digit = values.bytes[i] - '0';
       if (digit < 0 || digit > 9) {
-        return reader.read(string(values, row, true));
+        return -1;
       }
       value = value * 10 + digit;
     }

@@ -307,12 +307,10 @@ final class DecimalArithmetic {
             .compareTo(comparable(Types.bigAt(y, b, row), right, integer, call));
   }
 
-  /** Scaled numbers of 256 bits wrap there; others are errors. */
+  /** A scaled number may exceed 256 bits; exceeding a narrower integer is an error, as in 26.7. */
   private static BigInteger comparable(
       BigInteger value, BigInteger factor, DataType integer, Call call) {
     BigInteger scaled = fitting(value, integer, call).multiply(factor);
-    return Types.width(integer) == 32
-        ? Types.wrap(scaled, integer)
-        : fitting(scaled, integer, call);
+    return Types.width(integer) == 32 ? scaled : fitting(scaled, integer, call);
   }
 }

@@ -36,7 +36,7 @@ final class Defaults {
       return Values.Strings.constant(new byte[0]);
     }
     if (bare instanceof DataType.AggregateType states) {
-      return Values.Strings.constant(StateLayout.of(states).orElseThrow().empty());
+      return Values.Strings.constant(StateLayout.require(states).empty());
     }
     if (Types.bytes(bare)) {
       return Values.Strings.constant(new byte[bare.widthBytes()]);

@@ -183,7 +183,7 @@ public final class ExactConversion {
       try {
         return new Values.Lists(
             lists.offsets,
-            convert(lists.elements, element(from), element(to)),
+            convert(lists.elements, LeafTypes.inner(from).get(0), LeafTypes.inner(to).get(0)),
             false,
             values.nulls());
       } catch (RefusedValue e) {
@@ -211,10 +211,6 @@ public final class ExactConversion {
     DataType wide = ExactTexts.widened(to);
     Values parsed = cast(values, from, wide);
     return convert(parsed.withNulls(null), wide, to).withNulls(values.nulls());
-  }
-
-  private static DataType element(DataType type) {
-    return type instanceof MapType map ? Families.pair(map) : ((ArrayType) type).element();
   }
 
   /** Tuples that share a name are matched by name, others by position. */

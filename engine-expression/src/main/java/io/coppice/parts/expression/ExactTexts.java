@@ -2,13 +2,8 @@ package io.coppice.parts.expression;
 
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.DecimalType;
-import io.coppice.language.type.DataType.Element;
-import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.Time64Type;
-import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 
 /** Keeps CAST from wrapping or cutting the value of a text column of an input. Stateless. */
@@ -19,20 +14,10 @@ final class ExactTexts {
 
   /** The type to parse text as, so that its numbers can be narrowed exactly afterwards. */
   static DataType widened(DataType declared) {
-    DataType type = Types.bare(declared);
-    if (type instanceof NullableType t) {
-      return new NullableType(widened(t.inner()));
-    }
-    if (type instanceof ArrayType t) {
-      return new ArrayType(widened(t.element()));
-    }
-    if (type instanceof MapType t) {
-      return new MapType(widened(t.key()), widened(t.value()));
-    }
-    if (type instanceof TupleType t) {
-      return new TupleType(
-          t.elements().stream().map(e -> new Element(e.name(), widened(e.type()))).toList());
-    }
+    return LeafTypes.map(declared, ExactTexts::widenedScalar);
+  }
+
+  private static DataType widenedScalar(DataType type) {
     if (type instanceof DecimalType t && t.precision() <= 38) {
       return WIDE_DECIMAL;
     }

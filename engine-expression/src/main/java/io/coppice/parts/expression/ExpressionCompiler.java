@@ -115,7 +115,7 @@ public final class ExpressionCompiler {
 
   /**
    * A value converted to the type of the column that will store it. Unlike {@code CAST}, it refuses
-   * the text of a date or time that the type does not hold.
+   * a value outside the range of the type; see {@link StoredValues}.
    */
   public static Expression stored(Expression value, DataType type) {
     return FunctionCall.of(STORING_CAST, value, new Literal.StringLiteral(type.text()));

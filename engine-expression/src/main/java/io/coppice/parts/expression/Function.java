@@ -28,6 +28,11 @@ interface Function {
       return arguments.size();
     }
 
+    /** Whether it converts a value for the column that will store it. */
+    boolean stores() {
+      return name.equals(ExpressionCompiler.STORING_CAST);
+    }
+
     Call withArguments(List<Argument> other) {
       return new Call(name, other, defaultZone);
     }

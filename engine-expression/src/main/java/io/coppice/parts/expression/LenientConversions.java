@@ -1,6 +1,5 @@
 package io.coppice.parts.expression;
 
-import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
@@ -90,7 +89,7 @@ final class LenientConversions {
     return new Resolved(
         result,
         (args, rows) -> {
-          Values read = texts((Values.Strings) args[0], from, target, call);
+          Values read = Conversions.orNull((Values.Strings) args[0], from, target, call);
           return otherwise == Otherwise.NULL ? read : zeros(read, target);
         });
   }
@@ -107,37 +106,6 @@ final class LenientConversions {
       }
     }
     return filled;
-  }
-
-  /** The values of texts; NULL for what cannot be read. */
-  private static Values texts(Values.Strings texts, DataType from, DataType to, Call call) {
-    if (!(to instanceof PlainType plain && plain.integer())) {
-      return Conversions.orNull(texts, from, to, call);
-    }
-    // The plain functions wrap what is too large.
-    boolean fixed = from instanceof DataType.FixedStringType;
-    BigInteger[] values = ValueSizes.bigs(texts.size());
-    boolean[] nulls = null;
-    for (int i = 0; i < values.length; i++) {
-      Optional<BigInteger> whole =
-          texts.isNull(i) ? Optional.empty() : whole(Conversions.string(texts, i, fixed));
-      boolean fits = whole.isPresent() && Numbers.fits(whole.get(), to);
-      values[i] = fits ? whole.get() : BigInteger.ZERO;
-      if (!fits) {
-        nulls = nulls == null ? new boolean[values.length] : nulls;
-        nulls[i] = true;
-      }
-    }
-    return Numbers.ofBigs(values, to, texts.constant()).withNulls(nulls);
-  }
-
-  private static Optional<BigInteger> whole(String text) {
-    try {
-      return Optional.of(ScalarReaders.whole(text, PlainType.INT256));
-    } catch (EngineException e) {
-      Heap.rethrowIfFull(e);
-      return Optional.empty();
-    }
   }
 
   private static Resolved orDefault(FunctionRegistry registry, Call call, String base) {
@@ -169,7 +137,7 @@ final class LenientConversions {
               values instanceof Values.Nothings
                   ? values
                   : Types.string(from)
-                      ? texts((Values.Strings) values, from, target, call)
+                      ? Conversions.orNull((Values.Strings) values, from, target, call)
                       : fitting(values, from, target);
           if (!given) {
             return zeros(read, target);

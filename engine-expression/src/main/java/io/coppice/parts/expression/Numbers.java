@@ -48,6 +48,39 @@ final class Numbers {
     return new BigDecimal(big(values, type, row), Types.scale(type));
   }
 
+  /**
+   * As {@link #decimal}, but a float with a fraction is the digits that it prints as: 0.29, not
+   * 0.28999999999999998.
+   */
+  static BigDecimal printed(Values values, DataType type, int row) {
+    if (values instanceof Values.Doubles doubles) {
+      double value = doubles.values[doubles.at(row)];
+      if (Double.isFinite(value) && value != Math.rint(value)) {
+        return new BigDecimal(
+            type == PlainType.FLOAT64 ? FloatText.of(value) : FloatText.of((float) value));
+      }
+    }
+    return decimal(values, type, row);
+  }
+
+  /** A number times a power of ten, as {@link #printed}, without the rest of its fraction. */
+  static BigInteger scaled(Values values, DataType type, int row, int scale) {
+    if (type == PlainType.FLOAT64 && scale <= 18) {
+      double value = ((Values.Doubles) values).values[values.at(row)];
+      double factor = power10(scale).longValue();
+      double product = value * factor;
+      double nearest = Math.rint(product);
+      // Printing is slow. Only a product next to a whole number depends on it.
+      if (Math.abs(product) < 0x1p51 && nearest / factor == value) {
+        return BigInteger.valueOf((long) nearest);
+      }
+      if (Math.abs(product - nearest) > 4 * Math.ulp(product)) {
+        return BigInteger.valueOf((long) product);
+      }
+    }
+    return printed(values, type, row).movePointRight(scale).toBigInteger();
+  }
+
   static Values ofBigs(BigInteger[] values, DataType type, boolean constant) {
     if (Types.big(type)) {
       return new Values.Bigs(values, constant, null);

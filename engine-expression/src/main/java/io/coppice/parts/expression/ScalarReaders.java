@@ -15,6 +15,7 @@ import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 
 /** Numbers, enums, addresses and UUIDs read from text as CAST reads them. */
@@ -76,14 +77,23 @@ final class ScalarReaders {
     return text -> whole(text, type).longValue();
   }
 
-  static BigInteger whole(String text, DataType type) {
+  /** The integer that a text is, if it is one. */
+  static Optional<BigInteger> wholeIfAny(String text) {
+    return isWhole(text) ? Optional.of(new BigInteger(text)) : Optional.empty();
+  }
+
+  private static boolean isWhole(String text) {
     int start = !text.isEmpty() && (text.charAt(0) == '-' || text.charAt(0) == '+') ? 1 : 0;
     boolean digits = text.length() > start && text.length() < 120;
     for (int i = start; i < text.length() && digits; i++) {
       digits = text.charAt(i) >= '0' && text.charAt(i) <= '9';
     }
+    return digits;
+  }
+
+  static BigInteger whole(String text, DataType type) {
     boolean negative = text.startsWith("-") && !Types.signed(type) && type instanceof PlainType;
-    if (!digits || negative) {
+    if (!isWhole(text) || negative) {
       boolean sign = negative || text.equals("-") || text.equals("+");
       throw cannot(
           text.isEmpty()

@@ -6,9 +6,9 @@ import java.util.function.LongPredicate;
 import java.util.function.LongToIntFunction;
 
 /**
- * Turns the comparison of a decimal or a DateTime64 with a constant into a range of the integers
- * that it is stored as. The bounds are found by bisection with the comparison itself, so both agree
- * on scales and rounding. Stateless.
+ * Turns the comparison of a decimal or a time with a constant into a range of the integers that it
+ * is stored as. The bounds are found by bisection with the comparison itself, so both agree on
+ * scales and rounding. Stateless.
  */
 final class StoredBounds {
   private StoredBounds() {}
@@ -22,8 +22,10 @@ final class StoredBounds {
    */
   static Optional<ArgumentTest> of(
       int argument, ComparisonFunctions.Sign sign, DataType type, LongToIntFunction order) {
-    long least = type.widthBytes() == Integer.BYTES ? Integer.MIN_VALUE : Long.MIN_VALUE;
-    long most = ~least;
+    boolean unsigned = type instanceof DataType.DateTimeType;
+    long least =
+        unsigned ? 0 : type.widthBytes() == Integer.BYTES ? Integer.MIN_VALUE : Long.MIN_VALUE;
+    long most = unsigned ? 0xffffffffL : ~least;
     int atLeast = order.applyAsInt(least);
     int atMost = order.applyAsInt(most);
     if (atLeast >= 0 || atMost <= 0) {
@@ -34,19 +36,24 @@ final class StoredBounds {
     boolean any = equal < greater;
     return Optional.of(
         switch (sign) {
-          case LESS -> range(argument, least, equal - 1, false);
-          case LESS_OR_EQUALS -> range(argument, least, greater - 1, false);
-          case GREATER -> range(argument, greater, most, false);
-          case GREATER_OR_EQUALS -> range(argument, equal, most, false);
+          case LESS -> range(argument, unsigned, least, equal - 1, false);
+          case LESS_OR_EQUALS -> range(argument, unsigned, least, greater - 1, false);
+          case GREATER -> range(argument, unsigned, greater, most, false);
+          case GREATER_OR_EQUALS -> range(argument, unsigned, equal, most, false);
           case EQUALS ->
-              any ? range(argument, equal, greater - 1, false) : range(argument, least, most, true);
+              any
+                  ? range(argument, unsigned, equal, greater - 1, false)
+                  : range(argument, unsigned, least, most, true);
           case NOT_EQUALS ->
-              any ? range(argument, equal, greater - 1, true) : range(argument, least, most, false);
+              any
+                  ? range(argument, unsigned, equal, greater - 1, true)
+                  : range(argument, unsigned, least, most, false);
         });
   }
 
-  private static ArgumentTest range(int argument, long from, long to, boolean others) {
-    return new ArgumentTest.Longs(argument, from, to, others, false);
+  private static ArgumentTest range(
+      int argument, boolean unsigned, long from, long to, boolean others) {
+    return new ArgumentTest.Longs(argument, from, to, others, unsigned);
   }
 
   /** The least value for which a test holds that fails at {@code low} and holds at {@code high}. */

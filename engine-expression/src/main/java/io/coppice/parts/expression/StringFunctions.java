@@ -42,7 +42,9 @@ final class StringFunctions {
     registry.add("lower", call -> recased(call, 'A'));
     registry.add("upper", call -> recased(call, 'a'));
     registry.add("reverse", call -> mapped(call, StringFunctions::reversed));
-    registry.add("concat", StringFunctions::concat);
+    registry.add(
+        "concat",
+        call -> ArrayShapes.concatContainers(registry, call).orElseGet(() -> concat(call)));
     registry.addTakingEnums("substring", StringFunctions::substring);
     registry.add("left", call -> side(call, true));
     registry.add("right", call -> side(call, false));

@@ -51,13 +51,17 @@ final class TextBesideNumber {
           });
     }
     List<Argument> arguments = new ArrayList<>(call.arguments());
-    arguments.set(place, new Argument(type, number));
+    Argument exact =
+        type instanceof DecimalType
+            ? TextConstants.read(strings, type, call)
+            : new Argument(type, number);
+    arguments.set(place, exact);
     Resolved inner = ComparisonFunctions.compare(call.withArguments(arguments), sign);
     return new Resolved(
         inner.type(),
         (args, rows) -> {
           Values[] read = args.clone();
-          read[place] = number.get();
+          read[place] = exact.constant().orElseThrow();
           return inner.kernel().run(read, rows);
         },
         inner.test());

@@ -1,9 +1,5 @@
 package io.coppice.parts.expression;
 
-import io.coppice.base.error.EngineException;
-import io.coppice.base.error.ErrorCode;
-import io.coppice.language.text.ByteText;
-import io.coppice.language.text.Identifiers;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DateTime64Type;
 import io.coppice.language.type.DataType.DateTimeType;
@@ -32,35 +28,11 @@ final class TimeComparison {
    * The type that holds all values of two date or time types. A date stands for the start of its
    * day in that type's zone.
    */
-  static DataType common(DataType a, DataType b, String function) {
-    DataType common = Types.common(List.of(a, b), function);
-    boolean date = a == PlainType.DATE || b == PlainType.DATE;
-    return date && common instanceof DateTimeType time
-        ? new DateTime64Type(0, time.zone())
-        : common;
-  }
-
-  /** Refuses a date beside a constant text that has a time of day, which would be cut off. */
-  static void requireWholeDay(Call call) {
-    for (int i = 0; i < 2; i++) {
-      Values constant = call.arguments().get(i).constant().orElse(null);
-      if (day(call.type(1 - i))
-          && call.type(i) == PlainType.STRING
-          && constant instanceof Values.Strings text
-          && text.length(0) > "2020-01-02".length()) {
-        Call utc = new Call(call.name(), call.arguments(), "UTC");
-        Values seconds =
-            Conversions.orNull(
-                text, PlainType.STRING, new DateTime64Type(0, Optional.empty()), utc);
-        if (!seconds.isNull(0) && ((Values.Longs) seconds).values[0] % 86_400 != 0) {
-          throw EngineException.of(
-              ErrorCode.TYPE_MISMATCH,
-              "%s: %s has a time of day and is compared with a date; convert it with toDate or toDateTime",
-              call.name(),
-              Identifiers.quoteString(ByteText.of(text.get(0))));
-        }
-      }
-    }
+  static DataType common(DataType a, DataType b) {
+    DataType time = Types.day(a) ? b : a;
+    return Types.day(a) != Types.day(b) && time instanceof DateTimeType seconds
+        ? new DateTime64Type(0, seconds.zone())
+        : Types.common(List.of(a, b), "a comparison");
   }
 
   /** Whether one side is a DateTime64 and the other a date, a time or an exact number. */
@@ -76,8 +48,8 @@ final class TimeComparison {
   /** The order of two columns for which {@link #needsFractions} holds. */
   static ComparisonFunctions.Order order(Values x, DataType a, Values y, DataType b, Call call) {
     DataType whole = new DateTime64Type(0, Types.zone(a instanceof DateTime64Type ? a : b));
-    Values left = day(a) ? Conversions.convert(x, a, whole, call, x.size()) : x;
-    Values right = day(b) ? Conversions.convert(y, b, whole, call, y.size()) : y;
+    Values left = Types.day(a) ? Conversions.convert(x, a, whole, call, x.size()) : x;
+    Values right = Types.day(b) ? Conversions.convert(y, b, whole, call, y.size()) : y;
     if (!fitsLong(a) || !fitsLong(b)) {
       return row -> seconds(left, a, row).compareTo(seconds(right, b, row));
     }
@@ -95,10 +67,6 @@ final class TimeComparison {
               Math.floorMod(l, perLeft) * (NANOS / perLeft),
               Math.floorMod(r, perRight) * (NANOS / perRight));
     };
-  }
-
-  private static boolean day(DataType type) {
-    return type == PlainType.DATE || type == PlainType.DATE32;
   }
 
   private static boolean fitsLong(DataType type) {

@@ -6,10 +6,10 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DateTime64Type;
 import io.coppice.language.type.DataType.DateTimeType;
 import io.coppice.language.type.DataType.DecimalType;
+import io.coppice.language.type.DataType.IntervalType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.value.TimeParser;
-import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.ZoneId;
 
@@ -18,8 +18,11 @@ final class TimeConversions {
   /** Also the bits of a DateTime: what does not fit wraps, as ClickHouse has it by default. */
   private static final long LAST_SECOND = 0xffffffffL;
 
-  private static final BigDecimal FIRST_SECOND = BigDecimal.valueOf(-62167219200L);
-  private static final BigDecimal LAST_OF_9999 = BigDecimal.valueOf(253402300799L);
+  private static final long FIRST_SECOND = -62167219200L;
+  private static final long LAST_OF_9999 = 253402300799L;
+
+  /** 999:59:59, the last time of day that ClickHouse has. */
+  static final long LAST_OF_DAY_TIME = 3599999;
 
   private static final long DAY_BITS = 0xffff;
 
@@ -65,14 +68,88 @@ final class TimeConversions {
         }
         out[i] = seconds & LAST_SECOND;
       } else {
-        out[i] =
-            seconds * ticksTo
-                + (ticksTo >= ticksFrom
-                    ? rest * (ticksTo / ticksFrom)
-                    : rest / (ticksFrom / ticksTo));
+        if (fromDay || values.isNull(i)) {
+          out[i] =
+              Math.max(Long.MIN_VALUE / ticksTo, Math.min(Long.MAX_VALUE / ticksTo, seconds))
+                  * ticksTo;
+        } else {
+          out[i] =
+              ticksTo >= ticksFrom
+                  ? finer(in[i], ticksTo / ticksFrom, to)
+                  : Math.floorDiv(in[i], ticksFrom / ticksTo);
+        }
       }
     }
     return new Values.Longs(out, values.constant(), values.nulls());
+  }
+
+  /** Ticks in a finer unit. */
+  static long finer(long ticks, long factor, DataType to) {
+    if (Math.multiplyHigh(ticks, factor) != (ticks * factor) >> 63) {
+      throw overflow(to);
+    }
+    return ticks * factor;
+  }
+
+  static EngineException overflow(DataType type) {
+    return EngineException.of(
+        ErrorCode.DECIMAL_OVERFLOW,
+        "a time is outside the range of %s; a smaller scale holds more years",
+        type.text());
+  }
+
+  /**
+   * Seconds, or a Time of any scale, as a Time or Time64. What lies beyond 999 hours gives the last
+   * second.
+   */
+  static Values toTimeOfDay(Values values, DataType from, DataType to) {
+    long perSecond = Numbers.power10(Types.scale(to)).longValueExact();
+    double[] seconds = Numbers.doubles(values, from).values;
+    long[] out = new long[seconds.length];
+    for (int i = 0; i < out.length; i++) {
+      if (values.isNull(i) || Double.isNaN(seconds[i])) {
+        continue;
+      }
+      out[i] =
+          Math.abs(seconds[i]) >= LAST_OF_DAY_TIME + 1
+              ? (long) Math.signum(seconds[i]) * LAST_OF_DAY_TIME * perSecond
+              : Numbers.scaled(values, from, i, Types.scale(to)).longValue();
+    }
+    return new Values.Longs(out, values.constant(), values.nulls());
+  }
+
+  /** Intervals in another unit, without a fraction. A month has the average length. */
+  static Values intervals(Values.Longs values, IntervalType from, IntervalType to) {
+    long[] out = new long[values.size()];
+    for (int i = 0; i < out.length; i++) {
+      BigInteger count =
+          BigInteger.valueOf(values.isNull(i) ? 0 : values.values[i])
+              .multiply(nanos(from))
+              .divide(nanos(to));
+      if (count.bitLength() >= Long.SIZE) {
+        throw EngineException.of(
+            ErrorCode.DECIMAL_OVERFLOW, "%s is too large for %s", count, to.text());
+      }
+      out[i] = count.longValue();
+    }
+    return new Values.Longs(out, values.constant(), values.nulls());
+  }
+
+  private static BigInteger nanos(IntervalType type) {
+    return BigInteger.valueOf(
+        switch (type.unit()) {
+          case NANOSECOND -> 1L;
+          case MICROSECOND -> 1_000L;
+          case MILLISECOND -> 1_000_000L;
+          case SECOND -> 1_000_000_000L;
+          case MINUTE -> 60_000_000_000L;
+          case HOUR -> 3_600_000_000_000L;
+          case DAY -> 86_400_000_000_000L;
+          case WEEK -> 604_800_000_000_000L;
+          case MONTH -> 2_629_746_000_000_000L;
+          case QUARTER -> 7_889_238_000_000_000L;
+          case YEAR -> 31_556_952_000_000_000L;
+        });
   }
 
   /** Dates and times of texts. {@code padded} texts are those of a FixedString. */
@@ -83,13 +160,13 @@ final class TimeConversions {
             : call.name().contains("BestEffortUS")
                 ? TimeParser.DayOrder.MONTH_FIRST
                 : TimeParser.DayOrder.DAY_FIRST;
-    boolean stored = call.name().equals(ExpressionCompiler.STORING_CAST);
+
     TimeParser parser =
         new TimeParser(
             to,
             ZoneId.of(call.defaultZone()),
             order,
-            stored ? TimeParser.Loss.TIME_OF_DAY : TimeParser.Loss.RANGE);
+            call.stores() ? TimeParser.Loss.TIME_OF_DAY : TimeParser.Loss.RANGE);
     long[] out = new long[texts.size()];
     for (int i = 0; i < out.length; i++) {
       int end = texts.to(i);
@@ -162,30 +239,25 @@ final class TimeConversions {
    * Seconds as ticks; from the years that cannot be, the first or the last second of those that
    * can.
    */
-  private static long ticks(Values values, int row, DataType from, DateTime64Type to, Call call) {
-    BigInteger perSecond = Numbers.power10(to.scale());
-    if (from == PlainType.FLOAT32) {
-      float seconds = (float) ((Values.Doubles) values).values[values.at(row)];
-      float product = seconds * perSecond.floatValue();
-      if (Math.abs(product) < 0x1p62f) {
-        return (long) product;
+  private static long ticks(Values values, int row, DataType from, DateTime64Type to) {
+    BigInteger ticks = Numbers.scaled(values, from, row, to.scale());
+    boolean fits = ticks.bitLength() < Long.SIZE;
+    if (from instanceof DecimalType || Types.big(from)) {
+      if (!fits) {
+        throw overflow(to);
+      }
+      if (from instanceof DecimalType) {
+        return ticks.longValue();
       }
     }
-    BigDecimal seconds = Numbers.decimal(values, from, row);
-    boolean wide = Types.big(from) && Types.integer(from);
-    if (wide && seconds.toBigInteger().bitLength() > 63) {
-      throw EngineException.of(
-          ErrorCode.DECIMAL_OVERFLOW,
-          "%s: %s seconds of %s do not fit %s",
-          call.name(),
-          seconds,
-          from.text(),
-          to.text());
-    }
-    if (!(from instanceof DecimalType)) {
-      seconds = seconds.max(FIRST_SECOND).min(LAST_OF_9999);
-    }
-    return seconds.multiply(new BigDecimal(perSecond)).longValue();
+    long perSecond = Numbers.power10(to.scale()).longValue();
+    long least = Math.max(FIRST_SECOND, Long.MIN_VALUE / perSecond) * perSecond;
+    long most = Math.min(LAST_OF_9999, Long.MAX_VALUE / perSecond) * perSecond;
+    long first = Math.max(FIRST_SECOND, Long.MIN_VALUE / perSecond - 1);
+    long second = Math.floorDiv(ticks.longValue(), perSecond);
+    return fits && second >= first && second <= most / perSecond
+        ? ticks.longValue()
+        : ticks.signum() < 0 ? least : most;
   }
 
   private static Values fromNumber(Values values, DataType from, DataType to, Call call) {
@@ -204,7 +276,7 @@ final class TimeConversions {
     long[] out = new long[values.size()];
     if (to instanceof DateTime64Type time) {
       for (int i = 0; i < out.length; i++) {
-        out[i] = values.isNull(i) ? 0 : ticks(values, i, from, time, call);
+        out[i] = values.isNull(i) ? 0 : ticks(values, i, from, time);
       }
       return new Values.Longs(out, values.constant(), values.nulls());
     }

@@ -360,6 +360,9 @@ final class TimeFunctions {
     DataType type = call.type(0);
     Optional<String> zone =
         call.count() > zoneAt ? Optional.of(Families.constantText(call, zoneAt)) : Types.zone(type);
+    if (unit.compareTo(Unit.SECOND) < 0) {
+      return belowSecond(call, unit, count, zone);
+    }
     boolean wide = extended && (type == PlainType.DATE32 || type instanceof DateTime64Type);
     if (longUnit(unit)) {
       return new Resolved(
@@ -396,12 +399,15 @@ final class TimeFunctions {
                   long day = Calendar.floorDay(local);
                   long start = calendar.startOfDay(day - Math.floorMod(day, count));
                   // The day that began before 1970 is not there.
-                  return !wide && start < 0 && count == 1 ? start + 86400 : start;
+                  return !wide && start < 0 && (count == 1 || start > -86400)
+                      ? start + 86400
+                      : start;
                 });
           } else if (unit == Unit.HOUR && count > 1) {
             Periods.HOUR.map(
                 out,
-                local -> calendar.utc(local - Math.floorMod(Math.floorMod(local, 86400L), spans)));
+                local ->
+                    calendar.notBefore(local - Math.floorMod(Math.floorMod(local, 86400L), spans)));
           } else {
             long[] seconds = seconds(in, ticks);
             for (int i = 0; i < out.length; i++) {
@@ -409,14 +415,17 @@ final class TimeFunctions {
             }
           }
           if (!wide) {
-            Types.wrap(out, PlainType.UINT32);
+            // An interval that began before 1970 starts with the first DateTime.
+            for (int i = 0; i < out.length; i++) {
+              out[i] = out[i] < 0 && in[i] >= 0 ? 0 : out[i] & 0xffffffffL;
+            }
           }
           return new Values.Longs(out, args[0].constant(), null);
         };
     if (wide) {
       return new Resolved(result, kernel, MonotonicityRule.INCREASING);
     }
-    // Seconds are cut to 32 bits: a start before 1970 wraps round to 2106, a later time to 1970.
+    // Seconds are cut to 32 bits: a time before 1970 wraps round to 2106, a later time to 1970.
     return new Resolved(
         result,
         kernel,
@@ -434,6 +443,29 @@ final class TimeFunctions {
                   && TimeOrder.inDateTime(low, high, type, calendar)
                   && start <= TimeOrder.seconds(low, type, calendar) + 86400;
             }));
+  }
+
+  /** Cuts to a multiple of so many fractions of a second, which are the unit of the result. */
+  private static Resolved belowSecond(Call call, Unit unit, long count, Optional<String> zone) {
+    if (!(call.type(0) instanceof DateTime64Type type)) {
+      throw Families.illegal(call, 0);
+    }
+    DataType result = new DateTime64Type(subSecondScale(unit), zone);
+    return new Resolved(
+        result,
+        (args, rows) -> {
+          long[] out =
+              ((Values.Longs) Conversions.convert(args[0], type, result, call, rows))
+                  .values.clone();
+          for (int i = 0; i < out.length; i++) {
+            if (out[i] - Math.floorMod(out[i], count) > out[i]) {
+              throw TimeConversions.overflow(result);
+            }
+            out[i] -= Math.floorMod(out[i], count);
+          }
+          return new Values.Longs(out, args[0].constant(), null);
+        },
+        MonotonicityRule.INCREASING);
   }
 
   private static long clampDay(long day) {
@@ -525,7 +557,10 @@ final class TimeFunctions {
     }
     long ticks = ticks(type);
     return new Resolved(
-        type,
+        call.count() == 2
+            ? new DateTime64Type(
+                type.scale(), Optional.of(ConversionFunctions.zone(Families.constantText(call, 1))))
+            : type,
         (args, rows) -> {
           long[] out = ((Values.Longs) args[0]).values.clone();
           for (int i = 0; i < out.length; i++) {
@@ -548,10 +583,7 @@ final class TimeFunctions {
           ErrorCode.ARGUMENT_OUT_OF_BOUND, "toStartOfInterval: the interval must be positive");
     }
     Calendar calendar = calendar(call, 2);
-    if (interval.unit().compareTo(Unit.SECOND) < 0) {
-      throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED, "toStartOfInterval: units below a second are not supported");
-    }
+
     return truncating(call, interval.unit(), count, calendar, 2, false);
   }
 
@@ -730,8 +762,13 @@ final class TimeFunctions {
   private static Resolved shifting(Call call, Unit unit, boolean minus, Widening widening) {
     DataType type = call.type(0);
     DataType delta = call.type(1);
-    DataType result = shiftedType(type, unit, widening);
-    Calendar calendar = Calendar.of(Types.zone(type).orElse(call.defaultZone()));
+    DataType shifted = shiftedType(type, unit, widening);
+    DataType result =
+        call.count() == 3
+            ? ConversionFunctions.inZone(
+                shifted, ConversionFunctions.zone(Families.constantText(call, 2)))
+            : shifted;
+    Calendar calendar = calendar(call, 2);
     Kernel kernel =
         (args, rows) -> {
           int count = Families.rows(args, rows);
@@ -838,7 +875,11 @@ final class TimeFunctions {
     switch (unit) {
       case NANOSECOND, MICROSECOND, MILLISECOND -> {
         long step = ticksTo / Numbers.power10(subSecondScale(unit)).longValueExact();
-        return second * ticksTo + rest + by * step;
+        return ticksOf(
+            second + Math.floorDiv(by, ticksTo / step),
+            rest + Math.floorMod(by, ticksTo / step) * step,
+            ticksTo,
+            result);
       }
       case SECOND -> second += by;
       case MINUTE -> second += by * 60;
@@ -862,7 +903,18 @@ final class TimeFunctions {
       boolean byMonths = unit.compareTo(Unit.WEEK) > 0;
       return (byMonths ? Math.max(0, second) : second) & 0xffffffffL;
     }
-    return second * ticksTo + rest;
+    return ticksOf(second, rest, ticksTo, result);
+  }
+
+  /** Seconds and further ticks as a DateTime64, which must hold them. */
+  private static long ticksOf(long second, long rest, long perSecond, DataType type) {
+    long borrowed = second < 0 ? 2 : 0; // the first second of a type is there only in part
+    long whole = TimeConversions.finer(second + borrowed, perSecond, type);
+    long part = rest - borrowed * perSecond;
+    if (part < 0 ? whole + part > whole : whole + part < whole) {
+      throw TimeConversions.overflow(type);
+    }
+    return whole + part;
   }
 
   private static Resolved dateDiff(Call call) {

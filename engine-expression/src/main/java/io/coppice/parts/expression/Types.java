@@ -103,6 +103,21 @@ final class Types {
         || type instanceof DateTime64Type;
   }
 
+  static boolean day(DataType type) {
+    return type == PlainType.DATE || type == PlainType.DATE32;
+  }
+
+  /** Time and Time64. */
+  static boolean timeOfDay(DataType type) {
+    return type == PlainType.TIME || type instanceof Time64Type;
+  }
+
+  /** A tuple without names. */
+  static TupleType tupleOf(List<DataType> elements) {
+    return new TupleType(
+        elements.stream().map(type -> new Element(Optional.empty(), type)).toList());
+  }
+
   static boolean interval(DataType type) {
     return type instanceof IntervalType;
   }
@@ -294,6 +309,9 @@ final class Types {
     }
     if (types.stream().allMatch(Types::dateLike)) {
       return times(types);
+    }
+    if (types.stream().allMatch(Types::timeOfDay)) {
+      return new Time64Type(types.stream().mapToInt(Types::scale).max().orElseThrow());
     }
     if (types.stream().allMatch(ArrayType.class::isInstance)) {
       return new ArrayType(

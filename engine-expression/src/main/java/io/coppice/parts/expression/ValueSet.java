@@ -11,7 +11,6 @@ import io.coppice.language.type.PlainType;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -54,7 +53,7 @@ public final class ValueSet implements QueryBody {
     this.name = name;
     this.columns = List.copyOf(columns);
     this.account = account;
-    this.type = plain(columns.size() == 1 ? columns.get(0) : tuple(columns));
+    this.type = plain(columns.size() == 1 ? columns.get(0) : Types.tupleOf(columns));
   }
 
   /** The set that an expression stands for, if it stands for one. */
@@ -103,7 +102,7 @@ public final class ValueSet implements QueryBody {
     int count = 0;
     for (int row = 0; row < rows; row++) {
       own.readAhead(values, row, rows);
-      if (!holdsNull(values, row) && add(values, row, scratch)) {
+      if (!SetMembers.holdsNull(values, row) && add(values, row, scratch)) {
         fresh[count++] = row;
       }
     }
@@ -129,17 +128,6 @@ public final class ValueSet implements QueryBody {
   private void grown(long moreBytes) {
     heldBytes += moreBytes;
     account.accept(moreBytes);
-  }
-
-  private static boolean holdsNull(Values values, int row) {
-    if (values instanceof Values.Tuples tuples) {
-      for (Values element : tuples.elements) {
-        if (element.isNull(tuples.at(row))) {
-          return true;
-        }
-      }
-    }
-    return values.isNull(row);
   }
 
   /**
@@ -238,19 +226,17 @@ public final class ValueSet implements QueryBody {
     return lookup.contains(scratch.array(), 0, scratch.size());
   }
 
-  /** The members as values of another type, by the rules for a list of constants. */
+  /** The members as values of another type. */
   private synchronized KeyLookup convertedTo(DataType side, Function.Call call) {
     KeyLookup lookup = converted.get(side);
     if (lookup == null) {
       lookup = new KeyLookup();
       ByteWriter scratch = new ByteWriter();
-      Set<Object> keys = new HashSet<>();
+      SetMembers members = SetMembers.ofQuery(call);
       for (Values chunk : chunks) {
         long before = lookup.heapBytes();
         for (int row = 0; row < chunk.size(); row++) {
-          keys.clear();
-          ComparisonFunctions.member(call, chunk, row, type, side, keys);
-          for (Object key : keys) {
+          for (Object key : members.keys(chunk, row, type, side)) {
             lookup.add(key, scratch);
           }
         }
@@ -269,16 +255,11 @@ public final class ValueSet implements QueryBody {
   private static DataType plain(DataType given) {
     DataType bare = Types.notNull(Types.bare(given));
     return bare instanceof TupleType of
-        ? tuple(of.elements().stream().map(e -> elementType(e.type())).toList())
+        ? Types.tupleOf(of.elements().stream().map(e -> elementType(e.type())).toList())
         : bare;
   }
 
   private static DataType elementType(DataType element) {
     return Types.notNull(Types.bare(element));
-  }
-
-  private static DataType tuple(List<DataType> elements) {
-    return new TupleType(
-        elements.stream().map(type -> new DataType.Element(Optional.empty(), type)).toList());
   }
 }

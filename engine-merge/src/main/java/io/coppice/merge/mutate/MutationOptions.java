@@ -27,15 +27,9 @@ public record MutationOptions(
   /** What the settings of a CREATE TABLE say. */
   public static MutationOptions of(Map<String, Literal> settings) {
     return new MutationOptions(
-        on(settings, "enable_block_number_column"),
-        on(settings, "enable_block_offset_column"),
-        on(settings, "ttl_only_drop_parts"),
-        on(settings, "materialize_ttl_recalculate_only"));
-  }
-
-  private static boolean on(Map<String, Literal> settings, String name) {
-    Literal value = settings.get(name);
-    String text = value == null ? "0" : new SettingValue(name, value).text();
-    return !text.equals("0") && !text.equals("false");
+        SettingValue.isOn(settings, "enable_block_number_column"),
+        SettingValue.isOn(settings, "enable_block_offset_column"),
+        SettingValue.isOn(settings, "ttl_only_drop_parts"),
+        SettingValue.isOn(settings, "materialize_ttl_recalculate_only"));
   }
 }

@@ -4,9 +4,11 @@ import io.coppice.base.check.Check;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
+import io.coppice.parts.table.SettingValue;
 import java.math.BigInteger;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -171,10 +173,11 @@ public record MergeOptions(
     if (value == null) {
       return otherwise;
     }
-    if (value instanceof Literal.BoolLiteral flag) {
-      return flag.value() ? 1 : 0;
+    String text = new SettingValue(name, value).text();
+    Optional<Boolean> flag = SettingValue.parseFlag(text);
+    if (flag.isPresent()) {
+      return flag.get() ? 1 : 0;
     }
-    String text = value instanceof Literal.StringLiteral s ? s.value() : value.text();
     if (text.matches("[0-9]{1,20}")) {
       return new BigInteger(text).min(BigInteger.valueOf(Long.MAX_VALUE)).longValue();
     }

@@ -88,9 +88,13 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
     this.value = column(columns, rollup.value());
     this.version = column(columns, rollup.version());
     this.versionType = columns.get(version).type();
-    expect(columns.get(path), columns.get(path).type() == PlainType.STRING, "String");
-    expect(columns.get(time), columns.get(time).type() instanceof DateTimeType, "DateTime");
-    expect(columns.get(value), columns.get(value).type() == PlainType.FLOAT64, "Float64");
+    expect(columns.get(path), isString(columns.get(path).type()), "String");
+    expect(
+        columns.get(time),
+        columns.get(time).type().storage() instanceof DateTimeType
+            || columns.get(time).type().storage() == PlainType.UINT32,
+        "DateTime or UInt32");
+    expect(columns.get(value), columns.get(value).type().storage() == PlainType.FLOAT64, "Float64");
     this.nowSeconds = Math.floorDiv(surroundings.time().wallMillis(), 1000);
     this.zone = surroundings.zone();
     this.allocator = allocator;
@@ -112,6 +116,10 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
     }
     throw EngineException.of(
         ErrorCode.NO_SUCH_COLUMN_IN_TABLE, "a Graphite rollup of column %s: there is none", name);
+  }
+
+  private static boolean isString(DataType type) {
+    return type.bare() == PlainType.STRING && !type.nullable();
   }
 
   private static void expect(ColumnDefinition column, boolean holds, String type) {

@@ -15,6 +15,7 @@ import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.TableDefinition;
 import java.util.List;
 import java.util.Map;
@@ -70,8 +71,7 @@ final class TypeRules {
   }
 
   static boolean allowed(Map<String, Literal> settings, String name) {
-    Literal value = settings.get(name);
-    return value != null && !value.text().equals("0") && !value.text().equals("false");
+    return SettingValue.isOn(settings, name);
   }
 
   private static void check(DataType type, Map<String, Literal> settings) {

@@ -857,7 +857,10 @@ final class FilterSimplifier {
     }
     lower = strict(lower, unequal, result, subject);
     upper = strict(upper, unequal, result, subject);
-    if (lower.isPresent() && upper.isPresent()) {
+    if (lower.isPresent()
+        && upper.isPresent()
+        && ordered(lower.get(), type)
+        && ordered(upper.get(), type)) {
       Expression from = value(lower.get(), type);
       Expression to = value(upper.get(), type);
       boolean open =
@@ -868,6 +871,15 @@ final class FilterSimplifier {
       }
     }
     return result;
+  }
+
+  /**
+   * Whether bounds compare with each other as they do with the column. Two texts of times do not.
+   */
+  private boolean ordered(Condition bound, DataType type) {
+    Expression constant = bound.constants().get(0);
+    return converted(constant, type).value().isPresent()
+        || type(constant).filter(IndexFilter::number).isPresent();
   }
 
   private Expression value(Condition bound, DataType type) {

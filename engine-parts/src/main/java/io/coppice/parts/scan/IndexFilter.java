@@ -9,6 +9,7 @@ import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.ConstantExpressions;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.skip.IndexAnswer;
@@ -19,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -49,6 +51,8 @@ final class IndexFilter {
   }
 
   private static final Node UNKNOWN = new Known(IndexAnswer.UNKNOWN);
+
+  private static final int MOST_ELEMENTS = 4096;
 
   private final KeySpace space;
   private final ExpressionCompiler compiler;
@@ -92,8 +96,112 @@ final class IndexFilter {
       case "not":
         return new Not(node(arguments.get(0)));
       default:
-        return arguments.size() == 2 ? binary(call.name(), arguments) : UNKNOWN;
+        if (arguments.size() != 2) {
+          return UNKNOWN;
+        }
+        String name = ExpressionCompiler.canonicalName(call.name());
+        Node whole = binary(name, arguments);
+        return unknown(whole)
+            ? ofElements(name, arguments.get(0).bare(), arguments.get(1).bare())
+            : whole;
     }
+  }
+
+  /**
+   * What a condition needs among the elements of an array, or the keys or values of a map. Where
+   * these are, it may still fail.
+   */
+  private Node ofElements(String name, Expression left, Expression right) {
+    Node needed =
+        switch (name) {
+          case "mapContains", "mapContainsKey", "has" ->
+              has(FunctionCall.of("mapKeys", left), right);
+          case "mapContainsValue" -> has(FunctionCall.of("mapValues", left), right);
+          case "hasAny" ->
+              new And(List.of(new Or(hasEach(left, right)), new Or(hasEach(right, left))));
+          case "hasAll" -> new And(hasEach(left, right));
+          case "equals" -> new And(List.of(entry(left, right), entry(right, left)));
+          case "in", "globalIn" ->
+              right instanceof FunctionCall list
+                      && Set.of("tuple", "array").contains(list.name())
+                      && isElement(left)
+                  ? new Or(list.arguments().stream().map(member -> entry(left, member)).toList())
+                  : entry(left, right);
+          default -> UNKNOWN;
+        };
+    return new And(List.of(needed, UNKNOWN));
+  }
+
+  private static boolean isElement(Expression expression) {
+    return expression instanceof FunctionCall call
+        && call.name().equals("arrayElement")
+        && call.arguments().size() == 2;
+  }
+
+  /**
+   * {@code map[key] = value} or {@code array[i] = value}. What is missing has the default value, so
+   * that one tells nothing.
+   */
+  private Node entry(Expression element, Expression value) {
+    if (!isElement(element)) {
+      return UNKNOWN;
+    }
+    Expression container = element.children().get(0);
+    Node all =
+        new And(
+            List.of(
+                has(container, value),
+                has(FunctionCall.of("mapKeys", container), element.children().get(1)),
+                has(FunctionCall.of("mapValues", container), value)));
+    return !unknown(all) && differsFromMissing(element, value) ? all : UNKNOWN;
+  }
+
+  private boolean differsFromMissing(Expression element, Expression value) {
+    try {
+      DataType type = compiler.typeOf(element).bare();
+      Expression none =
+          FunctionCall.of(
+              "CAST",
+              FunctionCall.of("array"),
+              new Literal.StringLiteral(new ArrayType(type).text()));
+      TypedExpression differs =
+          compiler.compile(
+              FunctionCall.of(
+                  "notEquals",
+                  FunctionCall.of("arrayElement", none, Literal.IntegerLiteral.of(1)),
+                  value));
+      return differs.columns().isEmpty()
+          && differs.filter(new VectorSchemaRoot(List.of(), List.of(), 1)).get(0);
+    } catch (EngineException e) {
+      return false; // the filter itself says so; here nothing is known
+    }
+  }
+
+  /** For each element of a constant array, that an indexed array has it. */
+  private List<Node> hasEach(Expression array, Expression constants) {
+    if (index(array).isEmpty()) {
+      return List.of(UNKNOWN);
+    }
+    try {
+      List<Expression> elements =
+          ConstantExpressions.elements(compiler.compile(constants), MOST_ELEMENTS);
+      return elements.isEmpty()
+          ? List.of(UNKNOWN)
+          : elements.stream().map(element -> has(array, element)).toList();
+    } catch (EngineException e) {
+      return List.of(UNKNOWN); // the filter itself says so; here nothing is known
+    }
+  }
+
+  private Node has(Expression array, Expression constant) {
+    return index(array)
+        .map(
+            at ->
+                space.types().get(at).bare() instanceof ArrayType type
+                    ? withConstant(
+                        type.element().bare(), constant, (b, c) -> new IndexCondition.Has(at, c))
+                    : UNKNOWN)
+        .orElse(UNKNOWN);
   }
 
   private Node binary(String name, List<Expression> arguments) {
@@ -121,11 +229,7 @@ final class IndexFilter {
       case "notIn", "globalNotIn" -> flipped ? UNKNOWN : new Not(in(at, type, constant));
       case "less", "lessOrEquals", "greater", "greaterOrEquals" ->
           range(at, type, name, flipped, constant);
-      case "has" ->
-          !flipped && type instanceof ArrayType array
-              ? withConstant(
-                  array.element().bare(), constant, (b, c) -> new IndexCondition.Has(at, c))
-              : UNKNOWN;
+      case "has" -> flipped ? UNKNOWN : has(left, constant);
       case "notLike" -> new Not(text(constant, t -> new IndexCondition.Like(at, t), flipped));
       case "like" -> text(constant, t -> new IndexCondition.Like(at, t), flipped);
       case "startsWith" -> text(constant, t -> new IndexCondition.StartsWith(at, t), flipped);
@@ -240,7 +344,7 @@ final class IndexFilter {
         && type.bare() instanceof DecimalType;
   }
 
-  private static boolean number(DataType type) {
+  static boolean number(DataType type) {
     return type instanceof DecimalType
         || type instanceof PlainType plain && (plain.integer() || plain.floating());
   }

@@ -265,12 +265,13 @@ final class PartPruning implements Pruning {
     if (kind == SkipIndex.Kind.OTHER) {
       return Optional.empty();
     }
-    KeySpace space =
-        space(
-            declared.expression().keyElements(),
-            kind == SkipIndex.Kind.MINMAX ? KeySpace.Ends.EXTREMES : KeySpace.Ends.VALUE);
+    KeySpace space;
     SkipIndex index;
     try {
+      space =
+          space(
+              declared.expression().keyElements(),
+              kind == SkipIndex.Kind.MINMAX ? KeySpace.Ends.EXTREMES : KeySpace.Ends.VALUE);
       index = SkipIndex.of(declared, space.types());
     } catch (EngineException e) {
       LOG.log(System.Logger.Level.DEBUG, "an index that no part can have is not asked", e);

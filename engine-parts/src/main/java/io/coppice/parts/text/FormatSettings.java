@@ -2,9 +2,9 @@ package io.coppice.parts.text;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.value.TimeParser;
 import java.util.EnumMap;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -88,16 +88,15 @@ public final class FormatSettings {
   }
 
   private static String flag(FormatSetting setting, String value) {
-    return switch (value.toLowerCase(Locale.ROOT)) {
-      case "1", "true" -> "1";
-      case "0", "false" -> "0";
-      default ->
-          throw EngineException.of(
-              ErrorCode.CANNOT_PARSE_BOOL,
-              "setting %s = '%s', expected 0 or 1",
-              setting.text(),
-              value);
-    };
+    return SettingValue.parseFlag(value)
+        .map(on -> on ? "1" : "0")
+        .orElseThrow(
+            () ->
+                EngineException.of(
+                    ErrorCode.CANNOT_PARSE_BOOL,
+                    "setting %s = '%s', expected 0 or 1",
+                    setting.text(),
+                    value));
   }
 
   private static String number(FormatSetting setting, String value) {

@@ -65,7 +65,7 @@ abstract class LeafParser {
       return new OfFixedString(t.sizeBytes());
     }
     if (type instanceof DataType.AggregateType t) {
-      return new OfState(StateLayout.of(t).orElseThrow());
+      return new OfState(StateLayout.require(t));
     }
     if (type instanceof EnumType t) {
       return new OfEnum(t);

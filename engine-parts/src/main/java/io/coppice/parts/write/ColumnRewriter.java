@@ -173,7 +173,7 @@ public final class ColumnRewriter implements AutoCloseable {
         table.with(
             table.columns(),
             table.indexes().stream().filter(i -> form.rebuilt().contains(i.name())).toList());
-    this.indexes = new SkipIndexes(rebuilt, compiler);
+    this.indexes = SkipIndexes.buildable(rebuilt, compiler);
     this.building =
         new SkipIndexes.Building(
             files,

@@ -137,7 +137,7 @@ public final class PartAppender implements AutoCloseable {
     ExpressionCompiler compiler = ExpressionCompiler.of(schema).in(surroundings).forKeys();
     this.keys = new TableKeys(table, compiler);
     this.primary = keys.sorting().subList(0, table.primaryKeySize());
-    this.indexes = new SkipIndexes(table, compiler);
+    this.indexes = SkipIndexes.buildable(table, compiler);
     this.granules = new Granules(table.settings(), form.compact(), form.granuleRows());
     this.counting =
         table.settings().sparseRatio() < 1 && table.settings().profile() == Profile.MODERN;

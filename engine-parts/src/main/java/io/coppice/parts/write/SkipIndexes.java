@@ -1,5 +1,7 @@
 package io.coppice.parts.write;
 
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.error.EngineException;
 import io.coppice.base.hash.FileHash;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.type.DataType;
@@ -48,12 +50,42 @@ final class SkipIndexes {
 
   /** Compiles the indexes of a table; kinds that are not built are refused. */
   SkipIndexes(TableDefinition table, ExpressionCompiler compiler) {
-    for (CreateTable.Index index : table.indexes()) {
+    this(table.indexes(), compiler);
+  }
+
+  private SkipIndexes(List<CreateTable.Index> indexes, ExpressionCompiler compiler) {
+    for (CreateTable.Index index : indexes) {
       List<TypedExpression> expressions =
           index.expression().keyElements().stream().map(compiler::compile).toList();
       List<DataType> types = expressions.stream().map(TypedExpression::type).toList();
       declared.add(new Declared(SkipIndex.of(index, types), expressions));
     }
+  }
+
+  /**
+   * Those of a part that is merged or mutated. A table of ClickHouse may have an index that cannot
+   * be built here. The part is written without it, which only costs queries time.
+   */
+  static SkipIndexes buildable(TableDefinition table, ExpressionCompiler compiler) {
+    List<CreateTable.Index> kept = new ArrayList<>();
+    for (CreateTable.Index index : table.indexes()) {
+      try {
+        SkipIndex.of(
+                index, index.expression().keyElements().stream().map(compiler::typeOf).toList())
+            .requireTakesRows();
+        kept.add(index);
+      } catch (EngineException e) {
+        Heap.rethrowIfFull(e);
+        System.getLogger(SkipIndexes.class.getName())
+            .log(
+                System.Logger.Level.WARNING,
+                "table {0}: a part is written without the index {1}: {2}",
+                table.name(),
+                index.name(),
+                e.getMessage());
+      }
+    }
+    return new SkipIndexes(kept, compiler);
   }
 
   /** The indexes in the order of the table. */

@@ -78,7 +78,15 @@ public final class TtlExpression {
    * DateTime does not wrap round into the past. The batch is borrowed.
    */
   public long[] seconds(VectorSchemaRoot batch, BufferAllocator allocator) {
-    long[] seconds = seconds(time, batch, allocator);
+    long[] seconds;
+    try {
+      seconds = seconds(time, batch, allocator);
+    } catch (EngineException e) {
+      if (e.code() != ErrorCode.DECIMAL_OVERFLOW || wide.isEmpty()) {
+        throw e;
+      }
+      return seconds(wide.get(), batch, allocator); // beyond the range of a fine DateTime64
+    }
     if (wide.isPresent()) {
       long[] unwrapped = seconds(wide.get(), batch, allocator);
       for (int row = 0; row < seconds.length; row++) {

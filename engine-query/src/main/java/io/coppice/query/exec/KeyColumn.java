@@ -109,10 +109,9 @@ final class KeyColumn {
       return; // all rows are NULL
     }
     if (type instanceof DataType.TupleType tuple) {
-      // Within a tuple, NULL and NaN are the greatest values.
-      SortKey inner = new SortKey(0, key.descending(), key.descending());
+
       for (int i = 0; i < tuple.elements().size(); i++) {
-        add(vector.getChildrenFromFields().get(i), tuple.elements().get(i).type(), inner, to);
+        add(vector.getChildrenFromFields().get(i), tuple.elements().get(i).type(), key, to);
       }
     } else if (type instanceof DataType.NullableType nullable) {
       to.add(new KeyColumn(vector, nullable.inner().storage(), true, key));
@@ -296,7 +295,8 @@ final class KeyColumn {
     int compared =
         kind == Kind.BYTES
             ? ValueComparator.compareBytes(vector, row, other.vector, otherRow)
-            : ValueComparator.compare(vector, row, other.vector, otherRow, type);
+            : ValueComparator.compare(
+                vector, row, other.vector, otherRow, type, Long.signum(nullWord ^ direction));
     return direction == 0 ? compared : -compared;
   }
 }

@@ -4,9 +4,8 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.LowCardinalityType;
-import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.LeafTypes;
 import io.coppice.parts.table.TableDefinition;
 import java.util.HashSet;
 import java.util.List;
@@ -63,9 +62,7 @@ public record KeyOrder(int elements, boolean reversed) {
 
   /** Whether the values that have no order of their own are where the query wants them. */
   private static boolean ordered(DataType type, SortKey element, boolean down) {
-    DataType stored =
-        type.storage() instanceof LowCardinalityType low ? low.inner() : type.storage();
-    boolean special = type.nullable() || stored instanceof PlainType plain && plain.floating();
+    boolean special = LeafTypes.holdsNullOrNaN(type);
     return !special || !down && !element.descending() && !element.nullsFirst();
   }
 

@@ -11,6 +11,7 @@ import io.coppice.parts.write.SortOrder;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.PriorityQueue;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -57,6 +58,7 @@ public final class MergedRows implements Rows {
   private Rows large;
 
   private boolean started;
+  private long rowsLoaded;
 
   /** The next row of a part. */
   private final class Cursor {
@@ -81,6 +83,7 @@ public final class MergedRows implements Rows {
       rowsCounted = read;
       bytesCounted = bytes;
       if (more) {
+        rowsLoaded += stream.batch().getRowCount();
         vectors = stream.batch().getFieldVectors();
         row = order.reversed() ? stream.batch().getRowCount() - 1 : 0;
       }
@@ -371,6 +374,11 @@ public final class MergedRows implements Rows {
   @Override
   public VectorSchemaRoot batch() {
     return batch;
+  }
+
+  @Override
+  public OptionalLong rowsBeforeLimit() {
+    return OptionalLong.of(rowsLoaded);
   }
 
   @Override

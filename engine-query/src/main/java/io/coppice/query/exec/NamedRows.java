@@ -3,6 +3,7 @@ package io.coppice.query.exec;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.IntStream;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
@@ -50,6 +51,11 @@ public final class NamedRows implements Rows {
   @Override
   public Optional<Rows> totals() throws IOException {
     return from.totals().map(row -> new NamedRows(row, columns));
+  }
+
+  @Override
+  public OptionalLong rowsBeforeLimit() {
+    return from.rowsBeforeLimit();
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.coppice.query.exec;
 import io.coppice.parts.column.Vectors;
 import java.io.IOException;
 import java.util.List;
+import java.util.OptionalLong;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -16,6 +17,7 @@ abstract class PickRows implements Rows {
   private final Schema schema;
   private List<FieldVector> taken = List.of();
   private VectorSchemaRoot batch;
+  private long rowsTaken;
 
   PickRows(Rows from, int columnCount, BufferAllocator allocator) {
     this.from = from;
@@ -46,6 +48,7 @@ abstract class PickRows implements Rows {
     release();
     while (!exhausted() && from.next()) {
       VectorSchemaRoot source = from.batch();
+      rowsTaken += source.getRowCount();
       int[] rows = new int[source.getRowCount()];
       int count = pick(source, rows);
       if (count < 0) {
@@ -73,6 +76,11 @@ abstract class PickRows implements Rows {
   @Override
   public final VectorSchemaRoot batch() {
     return batch;
+  }
+
+  @Override
+  public OptionalLong rowsBeforeLimit() {
+    return OptionalLong.of(rowsTaken);
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.coppice.parts.aggregate.RewrittenStates;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -63,6 +64,11 @@ public final class RewrittenRows implements Rows {
   @Override
   public VectorSchemaRoot batch() {
     return batch;
+  }
+
+  @Override
+  public OptionalLong rowsBeforeLimit() {
+    return source.rowsBeforeLimit();
   }
 
   @Override

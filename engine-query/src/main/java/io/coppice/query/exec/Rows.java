@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** A link in the chain that a query is: batches one after the other. Confined to one thread. */
@@ -35,6 +36,15 @@ public interface Rows extends AutoCloseable {
    */
   default Optional<Rows> totals() throws IOException {
     return Optional.empty();
+  }
+
+  /**
+   * How many rows have reached the LIMIT of a query, if it has one; a limit or a sort answers for
+   * its own input. It is asked behind the last batch. Rows that were not read because the limit was
+   * reached do not count.
+   */
+  default OptionalLong rowsBeforeLimit() {
+    return OptionalLong.empty();
   }
 
   @Override

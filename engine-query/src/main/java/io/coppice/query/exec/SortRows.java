@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -55,6 +56,7 @@ public final class SortRows implements Rows {
 
   private Block merged;
   private int mergedRow;
+  private long rowsTaken;
   private long rowsGiven;
   private Block given;
   private VectorSchemaRoot batch;
@@ -106,6 +108,7 @@ public final class SortRows implements Rows {
       try (Rows input = from) {
         from = null;
         while (input.next()) {
+          rowsTaken += input.batch().getRowCount();
           // The first batch shows what the operators below take.
           if (sizes == null) {
             sizes = SortSizes.of(resources.threshold().bytes(), jobs.width(), limit);
@@ -237,6 +240,11 @@ public final class SortRows implements Rows {
   @Override
   public VectorSchemaRoot batch() {
     return batch;
+  }
+
+  @Override
+  public OptionalLong rowsBeforeLimit() {
+    return OptionalLong.of(rowsTaken);
   }
 
   @Override

@@ -14,6 +14,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -53,6 +54,7 @@ public final class TopScanRows implements Rows {
   private final List<SortKey> order = new ArrayList<>();
   private final AtomicInteger tasksTaken = new AtomicInteger();
   private final AtomicLong bound = new AtomicLong(Long.MAX_VALUE);
+  private final AtomicLong rowsOffered = new AtomicLong();
   private final AtomicLong rowsUnreported = new AtomicLong();
   private final AtomicLong bytesUnreported = new AtomicLong();
   private final List<Block> owned = new ArrayList<>();
@@ -205,6 +207,7 @@ public final class TopScanRows implements Rows {
     if (count == 0) {
       return;
     }
+    rowsOffered.addAndGet(count);
     int[] places = reader.positions();
     Vectors.reserve(positions, count);
     long address = Vectors.data(positions);
@@ -271,6 +274,11 @@ public final class TopScanRows implements Rows {
   @Override
   public VectorSchemaRoot batch() {
     return batch;
+  }
+
+  @Override
+  public OptionalLong rowsBeforeLimit() {
+    return OptionalLong.of(rowsOffered.get());
   }
 
   @Override

@@ -10,7 +10,9 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Join;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.CommonType;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.LeafTypes;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -19,6 +21,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The conditions of a join, as a hash join uses them.
@@ -60,13 +64,15 @@ public record JoinCondition(
     List<Comparison> keys = new ArrayList<>();
     List<Comparison> closest = new ArrayList<>();
     List<Expression> rest = new ArrayList<>();
-    for (Expression condition : join.conditions()) {
+    ExpressionCompiler compiler = compilers.apply(all);
+    for (Expression condition :
+        join.conditions().stream().flatMap(one -> byElement(one, compiler)).toList()) {
       Optional<Comparison> sides = sides(condition, left, all);
       boolean equality =
           sides.filter(one -> MIRRORED.get(one.function()).equals(one.function())).isPresent();
       sides
           .filter(one -> equality || asof)
-          .flatMap(one -> converted(one, compilers.apply(all), compilers))
+          .flatMap(one -> converted(one, compiler))
           .ifPresentOrElse(equality ? keys::add : closest::add, () -> rest.add(condition));
     }
     if (asof) {
@@ -82,6 +88,26 @@ public record JoinCondition(
       }
     }
     return new JoinCondition(keys, closest.stream().findFirst(), Expressions.chain("and", rest));
+  }
+
+  /** An equality of tuples with NULL as those of their elements, so that NULL matches nothing. */
+  private static Stream<Expression> byElement(Expression condition, ExpressionCompiler compiler) {
+    if (!(condition instanceof FunctionCall call
+        && call.name().equals("equals")
+        && call.arguments().size() == 2
+        && compiler.typeOf(call.arguments().get(0)).bare() instanceof DataType.TupleType tuple
+        && compiler.typeOf(call).nullable())) {
+      return Stream.of(condition);
+    }
+    return IntStream.rangeClosed(1, tuple.elements().size())
+        .mapToObj(Literal.IntegerLiteral::of)
+        .map(
+            place ->
+                FunctionCall.of(
+                    "equals",
+                    FunctionCall.of("tupleElement", call.arguments().get(0), place),
+                    FunctionCall.of("tupleElement", call.arguments().get(1), place)))
+        .flatMap(one -> byElement(one, compiler));
   }
 
   private static Optional<Comparison> sides(
@@ -108,33 +134,44 @@ public record JoinCondition(
   }
 
   /** Empty if the sides have no common type. */
-  private static Optional<Comparison> converted(
-      Comparison sides,
-      ExpressionCompiler compiler,
-      Function<Map<String, DataType>, ExpressionCompiler> compilers) {
+  private static Optional<Comparison> converted(Comparison sides, ExpressionCompiler compiler) {
     DataType left = compiler.typeOf(sides.left());
     DataType right = compiler.typeOf(sides.right());
-    return common(left.bare(), right.bare(), compilers)
-        .or(
-            () ->
-                narrowInteger(left) && narrowInteger(right)
-                    ? Optional.of(PlainType.INT128)
-                    : Optional.empty())
+    return CommonType.find(left.bare(), right.bare())
         .map(
-            type ->
+            common ->
                 new Comparison(
                     sides.function(),
-                    cast(sides.left(), left, type),
-                    cast(sides.right(), right, type)));
+                    cast(
+                        cast(
+                            unpadded(sides.left(), left, right),
+                            left.nullable(),
+                            left.bare(),
+                            common.left()),
+                        left.nullable(),
+                        common.left(),
+                        common.type()),
+                    cast(
+                        cast(
+                            unpadded(sides.right(), right, left),
+                            right.nullable(),
+                            right.bare(),
+                            common.right()),
+                        right.nullable(),
+                        common.right(),
+                        common.type())));
   }
 
-  private static boolean narrowInteger(DataType type) {
-    return type.bare() instanceof PlainType plain && plain.integer() && plain.widthBytes() <= 8;
+  /** A String equals a FixedString whatever zero bytes it ends with. */
+  private static Expression unpadded(Expression side, DataType type, DataType other) {
+    return type.bare() == PlainType.STRING && other.bare() instanceof DataType.FixedStringType
+        ? FunctionCall.of("reinterpretAsString", side)
+        : side;
   }
 
-  private static Expression cast(Expression value, DataType from, DataType to) {
-    DataType type = from.nullable() ? nullable(to) : to;
-    return from.bare().equals(to)
+  private static Expression cast(Expression value, boolean nullable, DataType from, DataType to) {
+    DataType type = nullable ? nullable(to) : to;
+    return from.equals(to)
         ? value
         : FunctionCall.of("CAST", value, new Literal.StringLiteral(type.text()));
   }
@@ -145,7 +182,7 @@ public record JoinCondition(
     if (a.equals(b)) {
       return Optional.of(a);
     }
-    if ((a.bare() == PlainType.BOOL) != (b.bare() == PlainType.BOOL)) {
+    if (LeafTypes.any(a, PlainType.BOOL::equals) != LeafTypes.any(b, PlainType.BOOL::equals)) {
       return common(asNumber(a), asNumber(b), compilers); // as Bool, 2 would equal true
     }
     try {
@@ -162,8 +199,7 @@ public record JoinCondition(
   }
 
   private static DataType asNumber(DataType type) {
-    DataType number = type.nullable() ? nullable(PlainType.UINT8) : PlainType.UINT8;
-    return type.bare() == PlainType.BOOL ? number : type;
+    return LeafTypes.map(type, leaf -> leaf == PlainType.BOOL ? PlainType.UINT8 : leaf);
   }
 
   /** A type that holds NULL too, or the same type where there is none. */

@@ -62,8 +62,11 @@ final class JoinOrder {
   static PlanNode of(PlanNode tree, List<Expression> where) {
     JoinOrder order = new JoinOrder(tree.types());
     order.flatten(tree);
-    order.conditions.addAll(where);
-    return order.ordered();
+    WhereKeys keys =
+        new WhereKeys(
+            where, order.types, order.leaves.stream().map(leaf -> leaf.types().keySet()).toList());
+    order.conditions.addAll(keys.forJoin());
+    return JoinRewrite.filtered(order.ordered(), keys.afterJoin());
   }
 
   private void flatten(PlanNode node) {

@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.AsyncInsertSettings;
 import io.coppice.engine.InsertSettings;
 import io.coppice.language.expression.Literal;
+import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.text.BatchReader;
 import io.coppice.parts.write.BlockLimits;
 import io.coppice.parts.write.PartitionLimit;
@@ -101,11 +102,9 @@ public enum InsertSetting {
     BigInteger number;
     try {
       number =
-          switch (written) {
-            case "true" -> BigInteger.ONE;
-            case "false" -> BigInteger.ZERO;
-            default -> new BigInteger(written);
-          };
+          SettingValue.parseFlag(written)
+              .map(on -> on ? BigInteger.ONE : BigInteger.ZERO)
+              .orElseGet(() -> new BigInteger(written));
     } catch (NumberFormatException e) {
       throw refused(written);
     }

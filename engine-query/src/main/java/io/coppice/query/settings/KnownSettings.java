@@ -5,18 +5,15 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.text.NearNames;
 import io.coppice.parts.table.RegisteredSetting;
+import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.SettingsRegistry;
 import java.math.BigInteger;
-import java.util.Locale;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Checks the names and values of query settings against the {@link SettingsRegistry}. Stateless.
  */
 public final class KnownSettings {
-  private static final Set<String> BOOLEANS =
-      Set.of("0", "1", "true", "false", "t", "f", "y", "n", "yes", "no", "on", "off");
 
   private KnownSettings() {}
 
@@ -86,7 +83,7 @@ public final class KnownSettings {
       throw refused(ErrorCode.CANNOT_CONVERT_TYPE, name, value, "0 or 1");
     }
     if (value instanceof Literal.StringLiteral text
-        && !BOOLEANS.contains(text.value().toLowerCase(Locale.ROOT))) {
+        && SettingValue.parseFlag(text.value()).isEmpty()) {
       throw refused(ErrorCode.CANNOT_PARSE_BOOL, name, value, "0 or 1");
     }
   }

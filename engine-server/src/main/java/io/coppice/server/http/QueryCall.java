@@ -27,7 +27,6 @@ import java.nio.ByteBuffer;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 import org.eclipse.jetty.io.Content;
@@ -230,7 +229,7 @@ final class QueryCall {
               elapsedNanos() / 1e9,
               session.read().rows(),
               session.read().bytes(),
-              OptionalLong.empty()));
+              result.rowsBeforeLimit()));
     }
   }
 

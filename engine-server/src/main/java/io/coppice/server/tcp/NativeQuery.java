@@ -271,7 +271,7 @@ final class NativeQuery implements AutoCloseable {
     if (totals.isPresent()) {
       send(() -> blocks.write(ServerPacket.TOTALS.number(), "", totals.get()));
     }
-    ProfileInfo info = new ProfileInfo(resultRows.sum(), count, bytes);
+    ProfileInfo info = new ProfileInfo(resultRows.sum(), count, bytes, result.rowsBeforeLimit());
     transfer(
         Damage.OUTPUT,
         () -> {

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Codecs with the arguments that ClickHouse adds when it writes a definition down: {@code Delta} of
@@ -29,8 +30,14 @@ public final class CodecTexts {
     if (column.codecs().isEmpty() || column.type().isEmpty()) {
       return column;
     }
-    DataType type = value(column.type().get());
-    List<Definition> codecs = column.codecs().stream().map(c -> complete(c, type)).toList();
+    List<DataType> types = values(column.type().get()).toList();
+    // Codecs that differ between the elements of a tuple or a map stay as they are written.
+    List<List<Definition>> completed =
+        types.stream()
+            .map(type -> column.codecs().stream().map(c -> complete(c, type)).toList())
+            .distinct()
+            .toList();
+    List<Definition> codecs = completed.size() == 1 ? completed.get(0) : column.codecs();
     return new Column(
         column.name(),
         column.type(),
@@ -63,20 +70,19 @@ public final class CodecTexts {
     }
   }
 
-  private static DataType value(DataType given) {
+  private static Stream<DataType> values(DataType given) {
     DataType type = given.storage();
     if (type instanceof NullableType nullable) {
-      return value(nullable.inner());
+      return values(nullable.inner());
     }
     if (type instanceof ArrayType array) {
-      return value(array.element());
+      return values(array.element());
     }
-    if (type instanceof TupleType tuple && !tuple.elements().isEmpty()) {
-      return value(tuple.elements().get(0).type());
+    if (type instanceof TupleType tuple) {
+      return tuple.elements().stream().flatMap(element -> values(element.type()));
     }
-    if (type instanceof MapType map) {
-      return value(map.key());
-    }
-    return type;
+    return type instanceof MapType map
+        ? Stream.concat(values(map.key()), values(map.value()))
+        : Stream.of(type);
   }
 }

@@ -7,13 +7,15 @@ import io.coppice.query.exec.Totals;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
-/** The rows of a query with WITH TOTALS. */
-final class TotalledRows implements Rows {
+/** The rows of a whole query, with its totals and its count of rows before the LIMIT. */
+final class QueryRows implements Rows {
   private final Rows from;
   private final Opener totals;
   private final List<Totals> held;
+  private final LimitCount limited;
 
   /** Computes the row of totals. */
   interface Opener {
@@ -21,7 +23,8 @@ final class TotalledRows implements Rows {
   }
 
   /** The rows and the totals are taken over. */
-  TotalledRows(Rows from, Opener totals, List<Totals> held) {
+  QueryRows(Rows from, Opener totals, List<Totals> held, LimitCount limited) {
+    this.limited = limited;
     this.from = from;
     this.totals = totals;
     this.held = held;
@@ -45,6 +48,11 @@ final class TotalledRows implements Rows {
   @Override
   public Optional<Rows> totals() throws IOException {
     return totals.open();
+  }
+
+  @Override
+  public OptionalLong rowsBeforeLimit() {
+    return limited.rows();
   }
 
   @Override

@@ -1,0 +1,256 @@
+package io.coppice.parts.expression;
+
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.text.ByteText;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.ArrayType;
+import io.coppice.language.type.DataType.DateTimeType;
+import io.coppice.language.type.DataType.DecimalType;
+import io.coppice.language.type.DataType.EnumType;
+import io.coppice.language.type.DataType.FixedStringType;
+import io.coppice.language.type.DataType.MapType;
+import io.coppice.language.type.DataType.TupleType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.Function.Argument;
+import io.coppice.parts.expression.Function.Call;
+import io.coppice.parts.expression.Function.Resolved;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.math.RoundingMode;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Finds the values of the left side of IN that equal a member of its set. A member that the left
+ * type does not hold, at any depth, equals none. Immutable.
+ */
+final class SetMembers {
+  private static final Set<ErrorCode> OUT_OF_RANGE =
+      Set.of(ErrorCode.DECIMAL_OVERFLOW, ErrorCode.ARGUMENT_OUT_OF_BOUND);
+
+  private final Call call;
+  private final boolean written;
+
+  private SetMembers(Call call, boolean written) {
+    this.call = call;
+    this.written = written;
+  }
+
+  /**
+   * For a list of constants. There a DateTime stands for its day beside a date, as in ClickHouse.
+   */
+  static SetMembers ofList(Call call) {
+    return new SetMembers(call, true);
+  }
+
+  /** For the rows of a query. */
+  static SetMembers ofQuery(Call call) {
+    return new SetMembers(call, false);
+  }
+
+  /**
+   * The {@linkplain ComparisonFunctions#key keys} of the values of {@code type} that equal a
+   * member.
+   */
+  List<Object> keys(Values values, int row, DataType from, DataType type) {
+    return holdsNull(values, row) ? List.of() : keys(values, row, from, type, true);
+  }
+
+  /** Whether a value is NULL, or a tuple with one. It equals nothing then. */
+  static boolean holdsNull(Values values, int row) {
+    if (values instanceof Values.Tuples tuples) {
+      for (Values element : tuples.elements) {
+        if (holdsNull(element, tuples.at(row))) {
+          return true;
+        }
+      }
+    }
+    return values.isNull(row);
+  }
+
+  /**
+   * @param padding whether a FixedString equals a String with and without its zero bytes at the
+   *     end, which it does outside arrays and maps
+   */
+  private List<Object> keys(
+      Values values, int row, DataType source, DataType target, boolean padding) {
+    DataType from = Types.notNull(Types.bare(source));
+    DataType to = Types.notNull(Types.bare(target));
+    if (values.isNull(row) || from.equals(to)) {
+      return List.of(ComparisonFunctions.key(values, row, from));
+    }
+    if (to == PlainType.NOTHING) {
+      return List.of();
+    }
+    if (values instanceof Values.Tuples tuples && to instanceof TupleType) {
+      return ofTuple(tuples, row, from, to, padding);
+    }
+    if (values instanceof Values.Lists lists
+        && (to instanceof ArrayType || to instanceof MapType)) {
+      return ofArray(lists, row, LeafTypes.inner(from).get(0), LeafTypes.inner(to).get(0));
+    }
+    Values one = values.constantAt(row).withNulls(null);
+    if (Types.string(from) && LeafTypes.isContainer(to)) {
+      DataType wide =
+          LeafTypes.map(to, leaf -> Types.floating(leaf) ? leaf : ExactTexts.widened(leaf));
+      return keys(Conversions.convert(one, from, wide, call, 1), 0, wide, to, padding);
+    }
+    List<Object> keys = new ArrayList<>();
+    equal(one, from, to).ifPresent(value -> keys.add(ComparisonFunctions.key(value, 0, to)));
+    if (padding
+        && from instanceof FixedStringType
+        && to == PlainType.STRING
+        && !keys.contains(ComparisonFunctions.key(one, 0, to))) {
+      keys.add(ComparisonFunctions.key(one, 0, to));
+    }
+    return keys;
+  }
+
+  private List<Object> ofTuple(
+      Values.Tuples tuples, int row, DataType from, DataType to, boolean padding) {
+    List<DataType> given = LeafTypes.inner(from);
+    List<DataType> wanted = LeafTypes.inner(to);
+    if (given.size() != wanted.size()) {
+      throw EngineException.of(
+          ErrorCode.TYPE_MISMATCH, "cannot convert %s to %s", from.text(), to.text());
+    }
+    List<List<Object>> all = List.of(List.of());
+    for (int i = 0; i < given.size(); i++) {
+      List<Object> keys =
+          keys(tuples.elements.get(i), tuples.at(row), given.get(i), wanted.get(i), padding);
+      Heap.taking((long) ValueSizes.OBJECT_BYTES * all.size() * keys.size());
+      all =
+          all.stream()
+              .flatMap(
+                  head ->
+                      keys.stream()
+                          .map(key -> Stream.concat(head.stream(), Stream.of(key)).toList()))
+              .toList();
+    }
+    return List.copyOf(all);
+  }
+
+  private List<Object> ofArray(Values.Lists lists, int row, DataType from, DataType to) {
+    List<Object> elements = new ArrayList<>();
+    for (int i = lists.offsets[lists.at(row)]; i < lists.offsets[lists.at(row) + 1]; i++) {
+      List<Object> keys = keys(lists.elements, i, from, to, false);
+      if (keys.isEmpty()) {
+        return keys;
+      }
+      elements.add(keys.get(0));
+    }
+    return List.of(elements);
+  }
+
+  /** The value of a scalar type that equals one value of another, if there is one. */
+  private Optional<Values> equal(Values one, DataType from, DataType to) {
+    if (Types.number(from) && Types.number(to)) {
+      return equalNumber(one, from, to);
+    }
+    if (one instanceof Values.Strings text && Types.string(from)) {
+      return equalToText(text, from, to);
+    }
+    if (to instanceof EnumType && (Types.number(from) || from instanceof EnumType)) {
+      return equalNumber(one, from instanceof EnumType ? PlainType.INT16 : from, PlainType.INT16);
+    }
+    Optional<Values> converted = inRange(one, from, to);
+    if (Types.string(to)
+        || (written
+            && from instanceof DateTimeType
+            && Types.day(to)
+            && (to == PlainType.DATE32 || !isBefore1970(one, from)))) {
+      return converted;
+    }
+    return converted.filter(value -> same(value, to, one, from));
+  }
+
+  private boolean isBefore1970(Values time, DataType type) {
+    return TimeConversions.calendar(type, call).local(((Values.Longs) time).values[0]) < 0;
+  }
+
+  private Optional<Values> equalToText(Values.Strings text, DataType from, DataType to) {
+    if (to instanceof EnumType names
+        && names.entries().stream()
+            .noneMatch(e -> Arrays.equals(ByteText.bytes(e.name()), text.get(0)))) {
+      return Optional.empty();
+    }
+    if (from != PlainType.STRING && Types.string(to)) {
+      return Optional.of(
+          Conversions.convert(
+              Conversions.toText(text, from, call.defaultZone()), PlainType.STRING, to, call, 1));
+    }
+    if (from == PlainType.STRING && TextConstants.readsBeside(to)) {
+      Argument read = TextConstants.read(text, to, call);
+      return read.type().equals(to) ? read.constant() : Optional.empty();
+    }
+    if (to instanceof PlainType plain && plain.integer()) {
+      BigInteger number =
+          ScalarReaders.whole(Conversions.string(text, 0, from != PlainType.STRING), to);
+      return Numbers.fits(number, to)
+          ? Optional.of(Numbers.ofBigs(new BigInteger[] {number}, to, true))
+          : Optional.empty();
+    }
+    return Optional.of(Conversions.convert(text, from, to, call, 1));
+  }
+
+  private Optional<Values> equalNumber(Values one, DataType from, DataType to) {
+    if (one instanceof Values.Doubles doubles && !Double.isFinite(doubles.values[0])) {
+      return Types.floating(to) ? Optional.of(one) : Optional.empty();
+    }
+    if (Types.floating(to)) {
+      return inRange(one, from, to).filter(value -> same(value, to, one, from));
+    }
+    BigDecimal exact = Numbers.decimal(one, from, 0);
+    BigDecimal nearest = exact.setScale(Types.scale(to), RoundingMode.HALF_EVEN);
+    if (!Numbers.fits(nearest.unscaledValue(), to)) {
+      return Optional.empty();
+    }
+    Values value = Numbers.ofBigs(new BigInteger[] {nearest.unscaledValue()}, to, true);
+    // No float is 19.99, but the nearest one equals that decimal.
+    boolean equal =
+        Types.floating(from) && to instanceof DecimalType
+            ? same(value, to, one, from)
+            : nearest.compareTo(exact) == 0;
+    return equal ? Optional.of(value) : Optional.empty();
+  }
+
+  private Optional<Values> inRange(Values one, DataType from, DataType to) {
+    try {
+      return Optional.of(Conversions.convert(one, from, to, call, 1));
+    } catch (EngineException e) {
+      if (OUT_OF_RANGE.contains(e.code())) {
+        return Optional.empty();
+      }
+      throw e;
+    }
+  }
+
+  /**
+   * Whether a converted value equals its source. Where {@code =} refuses the types, it is converted
+   * back.
+   */
+  private boolean same(Values value, DataType type, Values source, DataType sourceType) {
+    Resolved equals;
+    try {
+      equals =
+          ComparisonFunctions.compare(
+              call.withArguments(
+                  List.of(
+                      new Argument(type, Optional.empty()),
+                      new Argument(sourceType, Optional.empty()))),
+              ComparisonFunctions.Sign.EQUALS);
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
+      return inRange(value, type, sourceType)
+          .filter(back -> Comparisons.compare(back, 0, source, 0, sourceType) == 0)
+          .isPresent();
+    }
+    return ((Values.Longs) equals.kernel().run(new Values[] {value, source}, 1)).values[0] != 0;
+  }
+}
