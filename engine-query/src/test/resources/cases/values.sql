@@ -441,3 +441,16 @@ SELECT * FROM coded;
 -- CODEC(Delta(4), LZ4)
 -- CODEC(Delta, ZSTD)
 -- (1,2)	{3:4}
+
+-- case quoted_flag: a quoted '0' is off and a quoted '1' is on
+CREATE TABLE lean (id UInt32, v UInt32) ENGINE = MergeTree ORDER BY id SETTINGS add_minmax_index_for_numeric_columns = '0';
+SELECT count() FROM system.data_skipping_indices WHERE database = currentDatabase();
+CREATE TABLE odd (id LowCardinality(UInt8)) ENGINE = MergeTree ORDER BY id SETTINGS allow_suspicious_low_cardinality_types = '0';
+INSERT INTO lean VALUES (1, 1);
+ALTER TABLE lean DETACH PARTITION tuple();
+ALTER TABLE lean DROP DETACHED PARTITION tuple() SETTINGS allow_drop_detached = '1';
+SELECT count() FROM system.detached_parts WHERE database = currentDatabase();
+-- expect:
+-- 0
+-- error 455
+-- 0

@@ -20,6 +20,7 @@ import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.MergingKind;
+import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.EmptyPart;
 import java.io.IOException;
@@ -563,8 +564,7 @@ final class PartitionCommands {
 
   private void dropDetached(TableState table, PartitionId partition, Map<String, Literal> settings)
       throws IOException {
-    Literal allowed = settings.get("allow_drop_detached");
-    if (allowed == null || !allowed.text().equals("1") && !allowed.text().equals("true")) {
+    if (!SettingValue.isOn(settings, "allow_drop_detached")) {
       throw EngineException.of(
           ErrorCode.SUPPORT_IS_DISABLED,
           "DROP DETACHED deletes permanently; add SETTINGS allow_drop_detached = 1 to do so");
@@ -719,9 +719,8 @@ final class PartitionCommands {
   }
 
   private static boolean strict(TableState to) {
-    Literal value =
-        to.create().settings().get("enforce_index_structure_match_on_partition_manipulation");
-    return value != null && !value.text().equals("0") && !value.text().equals("false");
+    return SettingValue.isOn(
+        to.create().settings(), "enforce_index_structure_match_on_partition_manipulation");
   }
 
   private static Set<String> indexes(TableDefinition table) {

@@ -6,7 +6,6 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.Element;
-import io.coppice.language.type.DataType.EnumType;
 import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.TupleType;
@@ -16,6 +15,7 @@ import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.Kernel;
 import io.coppice.parts.expression.Function.Resolved;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -284,33 +284,67 @@ final class CollectionFunctions {
       return ofText.get();
     }
     Values filler = Defaults.of(map.value());
-    CommonType common = ofKey(call, map.key());
+    Optional<CommonType> common = ofKey(call, map.key());
     return new Resolved(
         map.value(),
         (args, rows) -> {
           int count = Families.rows(args, rows);
           Values.Lists lists = (Values.Lists) args[0];
           Values.Tuples pairs = (Values.Tuples) lists.elements;
-          Values keys = common.ofLeft(pairs.elements.get(0), map.key(), call);
+          Values keys = pairs.elements.get(0);
           int[] at =
-              find(lists, count, keys, common.ofRight(args[1], call.type(1), call), common.type());
+              common
+                  .map(
+                      both ->
+                          find(
+                              lists,
+                              count,
+                              both.ofLeft(keys, map.key(), call),
+                              both.ofRight(args[1], call.type(1), call),
+                              both.type()))
+                  .orElseGet(() -> findConverted(call, lists, count, keys, args[1]));
           Values found = orDefault(pairs.elements.get(1), at, filler, count);
           return Families.allConstant(args) ? found.asConstant() : found;
         });
   }
 
-  /** The type in which the keys of a map are compared with the wanted one. */
-  private static CommonType ofKey(Call call, DataType key) {
-    DataType given = Types.notNull(call.type(1));
-    // A text names a key of any type, and a number an element of an enum.
-    if (Types.string(given) && !Types.string(key.bare()) && !(key.bare() instanceof EnumType)) {
-      return new CommonType(
-          key, call.type(1), call.type(1).nullable() ? Types.nullable(key.bare()) : key);
+  /** As {@link #find}, for the key of the map's own type that equals the wanted one. */
+  private static int[] findConverted(
+      Call call, Values.Lists lists, int count, Values keys, Values wanted) {
+    DataType from = call.type(1).bare();
+    DataType type = ((MapType) call.type(0)).key().bare();
+    SetMembers members = SetMembers.ofQuery(call);
+    int[] at = new int[count];
+    Arrays.fill(at, -1);
+    for (int i = 0; i < wanted.size(); i++) {
+      Values key =
+          wanted.isNull(i)
+              ? null
+              : members.equal(wanted.constantAt(i).withNulls(null), from, type).orElse(null);
+      if (key != null && wanted.constant()) {
+        return find(lists, count, keys, key.asConstant(), type);
+      }
+      for (int j = lists.offsets[lists.at(i)];
+          key != null && at[i] < 0 && j < lists.offsets[lists.at(i) + 1];
+          j++) {
+        at[i] = equal(keys, j, key, 0, type) ? j : -1;
+      }
     }
-    return key.bare() instanceof EnumType && Types.number(given)
-        ? CommonType.of(
-            PlainType.INT16, call.type(1), (a, b) -> Types.common(List.of(a, b), call.name()))
-        : wanted(call, key);
+    return at;
+  }
+
+  /**
+   * The type in which the keys of a map are compared with the wanted one; empty if that is
+   * converted to theirs.
+   */
+  private static Optional<CommonType> ofKey(Call call, DataType key) {
+    DataType given = call.type(1).bare();
+    if (given == PlainType.STRING && key.bare() instanceof DataType.FixedStringType) {
+      return Optional.empty(); // it is filled up with zero bytes
+    }
+    return LeafTypes.isContainer(given)
+        ? Optional.of(wanted(call, key))
+        : CommonType.find(key, call.type(1));
   }
 
   /** The function for a constant text that is looked for among dates or times. */

@@ -149,7 +149,7 @@ final class SetMembers {
   }
 
   /** The value of a scalar type that equals one value of another, if there is one. */
-  private Optional<Values> equal(Values one, DataType from, DataType to) {
+  Optional<Values> equal(Values one, DataType from, DataType to) {
     if (Types.number(from) && Types.number(to)) {
       return equalNumber(one, from, to);
     }

@@ -62,7 +62,8 @@ final class ComparisonChecks {
     rows(Way.IN_SUBQUERY, "v IN (SELECT v FROM b)");
     rows(
         Way.IN_SUBQUERY,
-        "(v, 0) IN (SELECT v, number FROM b, numbers(130))"); // too large for a list of constants
+        "(v, 0) IN (SELECT v, number FROM b, numbers(130) AS n)"); // too large for a list of
+                                                                   // constants
     if (!shape.takesNull()) {
       rows(Way.HAS, "has((SELECT groupArray(v) FROM b), v)");
     }
@@ -242,7 +243,7 @@ final class ComparisonChecks {
           && (code == OUT_OF_RANGE
               || code == DECIMAL_OVERFLOW); // the merged column must hold both sides
     }
-    return set
+    return (set || way == Way.MAP_KEY)
         && code == TOO_LARGE_STRING_SIZE
         && a.type() instanceof DataType.FixedStringType
         && !a.equals(b);
