@@ -77,6 +77,9 @@ public record SettingValue(String name, Literal literal) {
   public boolean flag() {
     String text = text();
     return parseFlag(text)
+        .filter(
+            any ->
+                text.matches("(?i)[01]|true|false")) // the settings of tables take no other words
         .orElseThrow(
             () ->
                 EngineException.of(

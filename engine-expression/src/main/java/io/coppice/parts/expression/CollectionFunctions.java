@@ -316,7 +316,7 @@ final class CollectionFunctions {
     SetMembers members = SetMembers.ofQuery(call);
     int[] at = new int[count];
     Arrays.fill(at, -1);
-    for (int i = 0; i < wanted.size(); i++) {
+    for (int i = 0; i < Math.min(count, wanted.size()); i++) {
       Values key =
           wanted.isNull(i)
               ? null

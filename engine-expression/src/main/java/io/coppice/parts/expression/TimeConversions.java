@@ -253,9 +253,9 @@ final class TimeConversions {
     long perSecond = Numbers.power10(to.scale()).longValue();
     long least = Math.max(FIRST_SECOND, Long.MIN_VALUE / perSecond) * perSecond;
     long most = Math.min(LAST_OF_9999, Long.MAX_VALUE / perSecond) * perSecond;
-    long first = Math.max(FIRST_SECOND, Long.MIN_VALUE / perSecond - 1);
+
     long second = Math.floorDiv(ticks.longValue(), perSecond);
-    return fits && second >= first && second <= most / perSecond
+    return fits && second >= FIRST_SECOND && second <= most / perSecond
         ? ticks.longValue()
         : ticks.signum() < 0 ? least : most;
   }

@@ -63,7 +63,7 @@ final class ComparisonChecks {
     rows(
         Way.IN_SUBQUERY,
         "(v, 0) IN (SELECT v, number FROM b, numbers(130) AS n)"); // too large for a list of
-                                                                   // constants
+    // constants
     if (!shape.takesNull()) {
       rows(Way.HAS, "has((SELECT groupArray(v) FROM b), v)");
     }

@@ -89,6 +89,12 @@ final class StoreChecks {
     return checks;
   }
 
+  /** Whether one type is a plain number of the days or seconds of the other. */
+  private static boolean counts(Scalar number, Scalar time) {
+    return (number.kind() == Kind.INTEGER || number.kind() == Kind.FLOAT)
+        && (time.kind().time() || time.kind() == Kind.SPAN);
+  }
+
   private static String among(List<Integer> ids) {
     return "id IN (" + ids.stream().map(String::valueOf).collect(joining(", ")) + ")";
   }
@@ -169,6 +175,8 @@ final class StoreChecks {
                 // all.
                 boolean converts =
                     type.equals(a)
+                        || counts(a, b)
+                        || counts(b, a)
                         || (a.relatedTo(b) && (a.kind() != Kind.ENUM || way != Way.MODIFY_COLUMN));
                 return converts
                         && ids.stream()

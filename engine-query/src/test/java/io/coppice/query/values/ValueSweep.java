@@ -90,6 +90,9 @@ final class ValueSweep implements AutoCloseable {
       List<Scalar> others = new ArrayList<>(types);
       Collections.shuffle(others, random);
       others.sort((x, y) -> Boolean.compare(type.relatedTo(y), type.relatedTo(x)));
+      Collections.swap(
+          others, 1, 1 + random.nextInt(others.size() - 1)); // an early turn for any pair
+
       partners.add(others);
     }
     List<Round> rounds = new ArrayList<>();
