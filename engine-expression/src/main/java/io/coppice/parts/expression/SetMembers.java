@@ -180,10 +180,22 @@ final class SetMembers {
             .noneMatch(e -> Arrays.equals(ByteText.bytes(e.name()), text.get(0)))) {
       return Optional.empty();
     }
-    if (from != PlainType.STRING && Types.string(to)) {
-      return Optional.of(
-          Conversions.convert(
-              Conversions.toText(text, from, call.defaultZone()), PlainType.STRING, to, call, 1));
+    if (to instanceof FixedStringType || (from != PlainType.STRING && to == PlainType.STRING)) {
+      byte[] bytes = text.get(0);
+      int end = bytes.length;
+      while (end > 0 && bytes[end - 1] == 0) {
+        end--;
+      }
+      // In a list, a text that is too long is an error, as in ClickHouse.
+      return !written && to != PlainType.STRING && end > to.widthBytes()
+          ? Optional.empty()
+          : Optional.of(
+              Conversions.convert(
+                  Values.Strings.constant(Arrays.copyOf(bytes, end)),
+                  PlainType.STRING,
+                  to,
+                  call,
+                  1));
     }
     if (from == PlainType.STRING && TextConstants.readsBeside(to)) {
       Argument read = TextConstants.read(text, to, call);

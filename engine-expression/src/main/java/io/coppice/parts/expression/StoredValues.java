@@ -53,7 +53,7 @@ final class StoredValues {
     } else if (Types.string(from) && to instanceof PlainType plain && plain.integer()) {
       Values read = Conversions.integersOrNull((Values.Strings) values, from, to);
       kept = row -> !read.isNull(row);
-    } else if (Types.floating(to) && Types.number(from)) {
+    } else if (Types.floating(to) && counts(from)) {
       double[] given = Numbers.doubles(values, from).values;
       double[] made = ((Values.Doubles) converted).values;
       kept = row -> Double.isFinite(made[row]) || !Double.isFinite(given[row]);

@@ -243,7 +243,7 @@ final class ComparisonChecks {
           && (code == OUT_OF_RANGE
               || code == DECIMAL_OVERFLOW); // the merged column must hold both sides
     }
-    return (set || way == Way.MAP_KEY)
+    return set
         && code == TOO_LARGE_STRING_SIZE
         && a.type() instanceof DataType.FixedStringType
         && !a.equals(b);
