@@ -12,19 +12,20 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.ValueSet;
+import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.shard.Trees;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.IntStream;
 import org.apache.arrow.vector.FieldVector;
 
 /**
@@ -159,15 +160,18 @@ final class MutationSubqueries {
 
   /** The distinct rows without NULL, which is a member of no set. */
   private Expression set(Query.Body body, boolean besideDates) {
-    Set<Expression> members = new LinkedHashSet<>();
+    List<Expression> members = new ArrayList<>();
     try (Rows rows = planner.plan(body)) {
+      // The limit on the mutation's text bounds its memory.
+      ValueSet distinct =
+          new ValueSet(
+              "set", rows.columns().stream().map(OutputColumn::type).toList(), moreBytes -> {});
       while (rows.next()) {
         List<FieldVector> vectors = rows.batch().getFieldVectors();
-        IntStream.range(0, rows.batch().getRowCount())
-            .filter(row -> vectors.stream().noneMatch(vector -> Vectors.isNull(vector, row)))
+        Arrays.stream(distinct.add(vectors, rows.batch().getRowCount()))
             .mapToObj(Constants.members(rows.columns(), vectors, besideDates))
-            .filter(members::add)
-            .forEach(this::counted);
+            .map(this::counted)
+            .forEach(members::add);
         SizeLimit.SET.check(context.settings(), members.size(), bytes);
       }
     } catch (IOException e) {

@@ -288,7 +288,7 @@ final class Subqueries implements AutoCloseable {
       int[] fresh = members.add(batch.getFieldVectors(), batch.getRowCount());
       SizeLimit.SET.check(context.settings(), members.size(), members.heapBytes());
       small &= members.size() <= mostListed && members.heapBytes() <= MOST_CONSTANT_BYTES;
-      if (small) {
+      if (small && fresh.length > 0) {
         Arrays.stream(fresh)
             .mapToObj(Constants.members(columns, batch.getFieldVectors(), besideDates))
             .forEach(constants::add);
