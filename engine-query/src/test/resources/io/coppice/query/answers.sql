@@ -8,8 +8,12 @@ insert into dt values ('1960-01-01 00:00:00','1800-01-01 00:00:00','1960-01-01',
 -- ours: error 321
 insert into dt values ('2200-01-01 00:00:00','2400-01-01 00:00:00','2200-01-01','2400-01-01',-3000000000)
 ;
+-- unlike 26.7: a value outside its type is refused; 26.7 stores another
+-- ours: error 321
 insert into dt values (4294967296,4294967296,65536,130000,1)
 ;
+-- unlike 26.7: a value outside its type is refused; 26.7 stores another
+-- ours: error 321
 insert into dt values (-1,-1,-1,-130000,2)
 ;
 -- unlike 26.7: a value outside its type is refused; 26.7 stores another
