@@ -3,6 +3,7 @@ package io.coppice.spark;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.scan.ScanCatalog;
+import io.coppice.engine.scan.TableScan;
 import io.coppice.language.statement.TableName;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -111,7 +112,9 @@ public final class CoppiceCatalog implements TableCatalog, SupportsNamespaces {
       throw new NoSuchTableException(table);
     }
     Options own = options.with(Map.of("table", TableName.of(namespace[0], table.name()).text()));
-    return new SparkTable(own, SparkTypes.schema(own.scan().selectable()));
+    TableScan scan = own.scan();
+    return new SparkTable(
+        own, SparkTypes.schema(scan.selectable()), scan.definition().partitionKey());
   }
 
   private EngineException unchangeable() {

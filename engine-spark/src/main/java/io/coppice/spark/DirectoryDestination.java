@@ -22,7 +22,7 @@ import java.util.Optional;
  * A table of a data directory. The driver has the directory open for the time of the write, and
  * writes that run at once share that engine.
  */
-record DirectoryDestination(Options options, boolean replacing) implements Destination {
+record DirectoryDestination(Options options, Overwrite overwrite) implements Destination {
   private static final String STAGING = "coppice_staging";
 
   /** By real path; guards itself and its values. */
@@ -72,7 +72,14 @@ record DirectoryDestination(Options options, boolean replacing) implements Desti
     owned.add(staging);
     PartImport parts = table.importParts(InsertSettings.DEFAULT);
     owned.add(parts);
-    return new Opened(staging.directory(), parts, replacing ? parts::replaceAll : parts::commit);
+    return new Opened(
+        staging.directory(),
+        parts,
+        switch (overwrite) {
+          case NOTHING -> parts::commit;
+          case PARTITIONS -> parts::replacePartitions;
+          case ALL -> parts::replaceAll;
+        });
   }
 
   private static Engine engine(Path root, List<AutoCloseable> owned) throws IOException {

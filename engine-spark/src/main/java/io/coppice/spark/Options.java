@@ -129,7 +129,7 @@ record Options(Map<String, String> values) {
     return Path.of(text.replaceFirst("^file:/+", "/")).toAbsolutePath().normalize();
   }
 
-  private EngineException wrong(String name, String expected) {
+  EngineException wrong(String name, String expected) {
     return EngineException.of(
         ErrorCode.BAD_ARGUMENTS,
         "the option %s is '%s', expected %s",
@@ -157,12 +157,12 @@ record Options(Map<String, String> values) {
           : ScanCatalog.ofDirectoryWithoutLease(directory());
     }
     refuse(List.of("path"), "a backup");
-    return ScanCatalog.ofBackup(
-        location(backup.get()), (int) number("shard", 1, Integer.MAX_VALUE, 0));
+    return ScanCatalog.ofBackup(backupLocation(), (int) number("shard", 1, Integer.MAX_VALUE, 0));
   }
 
   /** Spark hides a setting in its logs only if its name has a word such as "secret". */
-  private BackupLocation location(String backup) {
+  BackupLocation backupLocation() {
+    String backup = required("backup", "a backup");
     if (!S3_CALL.matcher(backup).matches()) {
       refuse(List.of("accessKey", "secretKey"), "a backup that is not in S3");
       return BackupLocation.file(file("backup", "a backup").toString());

@@ -14,6 +14,7 @@ import java.util.List;
 import org.apache.spark.sql.connector.write.BatchWrite;
 import org.apache.spark.sql.connector.write.DataWriterFactory;
 import org.apache.spark.sql.connector.write.PhysicalWriteInfo;
+import org.apache.spark.sql.connector.write.SupportsDynamicOverwrite;
 import org.apache.spark.sql.connector.write.SupportsTruncate;
 import org.apache.spark.sql.connector.write.Write;
 import org.apache.spark.sql.connector.write.WriteBuilder;
@@ -31,11 +32,22 @@ final class PartsWrite implements BatchWrite {
   private Destination.Opened destination;
 
   /** What is to be written. Nothing is opened before the job starts. */
-  record Builder(Options options, StructType schema, boolean replacing)
-      implements SupportsTruncate {
+  record Builder(Options options, StructType schema, boolean partitioningKnown, Overwrite overwrite)
+      implements SupportsTruncate, SupportsDynamicOverwrite {
+    /** An append. */
+    Builder(Options options, StructType schema, boolean partitioningKnown) {
+      this(options, schema, partitioningKnown, Overwrite.NOTHING);
+    }
+
     @Override
     public WriteBuilder truncate() {
-      return new Builder(options, schema, true);
+      return new Builder(
+          options, schema, partitioningKnown, Overwrite.ofTruncate(options, partitioningKnown));
+    }
+
+    @Override
+    public WriteBuilder overwriteDynamicPartitions() {
+      return new Builder(options, schema, partitioningKnown, Overwrite.ofDynamic(options));
     }
 
     @Override
@@ -63,8 +75,8 @@ final class PartsWrite implements BatchWrite {
             "maxPartitionsPerBlock", 0, Integer.MAX_VALUE, PartitionLimit.DEFAULT.most());
     Destination target =
         options.text("tablePath").isPresent()
-            ? new ReplicatedDestination(options, request.replacing())
-            : new DirectoryDestination(options, request.replacing());
+            ? new ReplicatedDestination(options, request.overwrite())
+            : new DirectoryDestination(options, request.overwrite());
     boolean opened = false;
     try {
       destination = target.open(owned);

@@ -14,12 +14,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /** A replicated table, which the driver joins as a {@link BulkLoad} for the time of the write. */
-record ReplicatedDestination(Options options, boolean replacing) implements Destination {
+record ReplicatedDestination(Options options, Overwrite overwrite) implements Destination {
   private static final long QUORUM_TIMEOUT_MILLIS = 600_000;
 
   ReplicatedDestination {
     options.refuse(List.of("path", "table", "backup"), "a replicated table, which tablePath names");
-    if (replacing) {
+    if (overwrite != Overwrite.NOTHING) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
           "a replicated table can't be overwritten; truncate it on a server, and append");

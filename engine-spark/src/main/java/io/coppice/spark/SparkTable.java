@@ -3,6 +3,7 @@ package io.coppice.spark;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.scan.TableScan;
+import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.parts.table.ColumnDefinition;
 import java.util.Arrays;
@@ -16,6 +17,8 @@ import org.apache.spark.sql.connector.catalog.SupportsMetadataColumns;
 import org.apache.spark.sql.connector.catalog.SupportsRead;
 import org.apache.spark.sql.connector.catalog.SupportsWrite;
 import org.apache.spark.sql.connector.catalog.TableCapability;
+import org.apache.spark.sql.connector.expressions.Expressions;
+import org.apache.spark.sql.connector.expressions.Transform;
 import org.apache.spark.sql.connector.read.ScanBuilder;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.connector.write.WriteBuilder;
@@ -29,11 +32,27 @@ import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 final class SparkTable implements SupportsRead, SupportsWrite, SupportsMetadataColumns {
   private final Options options;
   private final StructType schema;
+  private final List<Transform> partitioning;
   private MetadataColumn[] computed;
 
+  /** A table of the data source, to which Spark may give no partitioning. */
   SparkTable(Options options, StructType schema) {
+    this(options, schema, List.of());
+  }
+
+  /** A table of a catalog. Spark only asks whether it has a partition key, and computes none. */
+  SparkTable(Options options, StructType schema, List<Expression> partitionKey) {
     this.options = options;
     this.schema = schema;
+    this.partitioning =
+        partitionKey.stream()
+            .map(element -> Expressions.apply("coppice", Expressions.literal(element.text())))
+            .toList();
+  }
+
+  @Override
+  public Transform[] partitioning() {
+    return partitioning.toArray(Transform[]::new);
   }
 
   @Override
@@ -77,7 +96,10 @@ final class SparkTable implements SupportsRead, SupportsWrite, SupportsMetadataC
   @Override
   public Set<TableCapability> capabilities() {
     return Set.of(
-        TableCapability.BATCH_READ, TableCapability.BATCH_WRITE, TableCapability.TRUNCATE);
+        TableCapability.BATCH_READ,
+        TableCapability.BATCH_WRITE,
+        TableCapability.TRUNCATE,
+        TableCapability.OVERWRITE_DYNAMIC);
   }
 
   @Override
@@ -113,6 +135,7 @@ final class SparkTable implements SupportsRead, SupportsWrite, SupportsMetadataC
 
   @Override
   public WriteBuilder newWriteBuilder(LogicalWriteInfo info) {
-    return new PartsWrite.Builder(options.with(info.options()), info.schema(), false);
+    return new PartsWrite.Builder(
+        options.with(info.options()), info.schema(), !partitioning.isEmpty());
   }
 }

@@ -11,13 +11,17 @@ import io.coppice.engine.Engine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.util.Utils;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import scala.jdk.javaapi.CollectionConverters;
 
 /** Spark reads data directories and backups. */
 @Tag("slow")
@@ -150,5 +154,32 @@ class SparkReadTest {
     assertThatThrownBy(before::collectAsList).hasMessageContaining("load the table again");
     assertThatThrownBy(() -> reader("t").schema("k BIGINT").load(data).collectAsList())
         .hasMessageContaining("expects the column k BIGINT");
+  }
+
+  /** Regression: keys could only be given inside the option backup, which Spark's logs show. */
+  @Test
+  void theKeysOfS3AreOptionsThatSparkHides() {
+    String backup = "S3('http://127.0.0.1:1/bucket/b')";
+    Map<String, String> given =
+        Map.of("backup", backup, "accessKey", "hush-1", "secretKey", "hush-2");
+    assertThat(Options.NONE.with(given).backupLocation().arguments())
+        .containsExactly("http://127.0.0.1:1/bucket/b", "hush-1", "hush-2");
+    SparkSession spark = Sparks.local();
+    Map<String, String> settings = new HashMap<>();
+    given.forEach((name, value) -> settings.put("spark.sql.catalog.old." + name, value));
+    assertThat(
+            Utils.redact(
+                    spark.sparkContext().conf(), CollectionConverters.asScala(settings).toSeq())
+                .toString())
+        .contains(backup)
+        .doesNotContain("hush");
+    for (String wrong :
+        List.of(
+            "S3('http://127.0.0.1:1/b', 'k' 'hush')",
+            " s3('http://127.0.0.1:1/b', 'k', 'hush')",
+            "s3a://k:hush@b/c")) {
+      assertThatThrownBy(() -> Sparks.reader("t").option("backup", wrong).load())
+          .hasMessageNotContaining("hush");
+    }
   }
 }

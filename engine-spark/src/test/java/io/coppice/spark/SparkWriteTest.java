@@ -5,6 +5,7 @@ import static io.coppice.spark.Sparks.read;
 import static io.coppice.spark.Sparks.writer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.spark.TaskContext;
+import org.apache.spark.sql.DataFrameWriter;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
@@ -38,6 +40,7 @@ import org.apache.spark.sql.functions;
 import org.apache.spark.sql.types.DataTypes;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Spark writes into data directories. */
@@ -202,5 +205,62 @@ class SparkWriteTest {
     }
     assertThat(printed.toString(StandardCharsets.UTF_8).lines())
         .containsExactly("2026-03-01\t29997.00", "2026-03-02\t33330.00");
+  }
+
+  private void overwrites(String expected, Executable write) throws IOException {
+    Sql.run(
+        directory,
+        "CREATE OR REPLACE TABLE pt (k Int32, v Int32) ENGINE = MergeTree PARTITION BY intDiv(k, 10) ORDER BY k",
+        "INSERT INTO pt VALUES (1, 1), (2, 2), (20, 2), (30, 3)");
+    assertDoesNotThrow(write);
+    assertThat(String.join(" ", Sql.run(directory, "SELECT k, v FROM pt ORDER BY k")))
+        .isEqualTo(expected);
+  }
+
+  /** Spark looks the catalog up in the thread's active session, not in that of the rows. */
+  private static void insertInto(SparkSession spark, DataFrameWriter<Row> writer, String table) {
+    SparkSession.setActiveSession(spark);
+    try {
+      writer.insertInto(table);
+    } finally {
+      SparkSession.setActiveSession(Sparks.local());
+    }
+  }
+
+  /** Regression: it deleted all other partitions. */
+  @Test
+  void aDynamicOverwriteReplacesOnlyTheWrittenPartitions() throws IOException {
+    String dynamic = "1|9 20|2 30|3";
+    String option = "partitionOverwriteMode";
+    String path = directory.toString();
+    SparkSession spark = Sparks.local().newSession();
+    spark.conf().set("spark.sql.catalog.live", CoppiceCatalog.class.getName());
+    spark.conf().set("spark.sql.catalog.live.path", path);
+    Dataset<Row> row = spark.sql("SELECT 1 k, 9 v");
+    overwrites("1|9", () -> writer(row, "pt").mode("overwrite").save(path));
+    overwrites(
+        dynamic, () -> writer(row, "pt").mode("overwrite").option(option, "DYNAMIC").save(path));
+    overwrites(
+        dynamic,
+        () ->
+            insertInto(
+                spark, row.write().mode("overwrite").option(option, "dynamic"), "live.default.pt"));
+    overwrites(dynamic, () -> row.writeTo("live.default.pt").overwritePartitions());
+    spark.conf().set("spark.sql.sources." + option, "dynamic");
+    overwrites(dynamic, () -> writer(row, "pt").mode("overwrite").save(path));
+    overwrites(dynamic, () -> insertInto(spark, row.write().mode("overwrite"), "live.default.pt"));
+    overwrites(dynamic, () -> spark.sql("INSERT OVERWRITE live.default.pt VALUES (1, 9)"));
+    overwrites("1|1 2|2 20|2 30|3", () -> writer(row.limit(0), "pt").mode("overwrite").save(path));
+    overwrites(
+        "1|9", () -> writer(row, "pt").mode("overwrite").option(option, "static").save(path));
+    overwrites("1|9", () -> row.writeTo("live.default.pt").overwrite(functions.lit(true)));
+    spark.sql("CREATE TABLE named_pt USING coppice OPTIONS (path '" + path + "', table 'pt')");
+    overwrites(dynamic, () -> insertInto(spark, row.write().mode("overwrite"), "named_pt"));
+    overwrites(dynamic, () -> spark.sql("INSERT OVERWRITE named_pt VALUES (1, 9)"));
+    spark.sql("DROP TABLE named_pt");
+    assertThat(lines(spark.sql("DESCRIBE TABLE live.default.pt")).toString())
+        .contains("intDiv(k, 10)");
+    assertThatThrownBy(() -> writer(row, "pt").mode("overwrite").option(option, "some").save(path))
+        .hasMessageContaining("static or dynamic");
   }
 }

@@ -28,6 +28,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * An insert whose parts other processes sort and compress.
@@ -208,7 +211,7 @@ public final class PartImport implements AutoCloseable {
    */
   public InsertResult commit() throws IOException {
     return storage instanceof MergeTreeStorage local
-        ? adopt(local, false)
+        ? adopt(local, partition -> false)
         : replicate(Optional.empty());
   }
 
@@ -227,8 +230,26 @@ public final class PartImport implements AutoCloseable {
    * @throws EngineException NOT_IMPLEMENTED for a replicated table
    */
   public InsertResult replaceAll() throws IOException {
+    return replace(partition -> true);
+  }
+
+  /**
+   * Replaces the partitions for which there are parts, in one step. A table without a partition key
+   * has all its rows replaced.
+   *
+   * @throws EngineException NOT_IMPLEMENTED for a replicated table
+   */
+  public InsertResult replacePartitions() throws IOException {
+    Set<String> written =
+        parts.stream().map(part -> part.name().partition()).collect(Collectors.toSet());
+    return begun.definition().partitionKey().isEmpty() ? replaceAll() : replace(written::contains);
+  }
+
+  private InsertResult replace(Predicate<String> partitions) throws IOException {
     if (storage instanceof MergeTreeStorage local) {
-      return adopt(local, true);
+      InsertResult result = adopt(local, partitions);
+      local.deleteDropped();
+      return result;
     }
     throw EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
@@ -248,18 +269,16 @@ public final class PartImport implements AutoCloseable {
     }
   }
 
-  private InsertResult adopt(MergeTreeStorage local, boolean replacing) throws IOException {
+  private InsertResult adopt(MergeTreeStorage local, Predicate<String> replaced)
+      throws IOException {
     Map<PartName, String> directories = new LinkedHashMap<>();
     parts.forEach(part -> directories.put(part.name(), path(part.name())));
     List<PartName> names = new ArrayList<>();
     table.exclusively(
         () -> {
           end();
-          names.addAll(local.partitionCommands.adopt(table, directories, replacing));
+          names.addAll(local.partitionCommands.adoptInPlaceOf(table, directories, replaced));
         });
-    if (replacing) {
-      local.deleteDropped();
-    }
     local.start();
     return result(new TableInsert.Committed(names, List.of(), 0));
   }

@@ -541,16 +541,15 @@ final class PartitionCommands {
         });
   }
 
-  /**
-   * As the other {@link #adopt}, beside the table's rows or in their place; gives the new names.
-   */
-  List<PartName> adopt(TableState table, Map<PartName, String> parts, boolean replacing)
+  /** As {@link #adopt}, in the place of some partitions; gives the new names. */
+  List<PartName> adoptInPlaceOf(
+      TableState table, Map<PartName, String> parts, Predicate<String> replaced)
       throws IOException {
     List<PartName> names = new ArrayList<>();
     change(
         List.of(table),
         change -> {
-          for (Part part : withRows(table, name -> replacing)) {
+          for (Part part : withRows(table, name -> replaced.test(name.partition()))) {
             change.drop(table, part);
           }
           PartAdaptation adaptation = new PartAdaptation(table);
