@@ -3,6 +3,7 @@ package io.coppice.query;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.sim.SimKeeper;
@@ -13,6 +14,8 @@ import io.coppice.engine.EngineConfig;
 import io.coppice.engine.FirstRows;
 import io.coppice.engine.InsertResult;
 import io.coppice.engine.InsertRoute;
+import io.coppice.engine.InsertSettings;
+import io.coppice.engine.StorageInsert;
 import io.coppice.engine.TableInsert;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.CreateTable;
@@ -323,6 +326,24 @@ class InsertsDuringDdlTest {
         "REPLACE TABLE log CLONE AS log");
     assertThat(a.tsv("SELECT (SELECT sum(k) FROM other), (SELECT sum(k) FROM log)"))
         .isEqualTo("1\t2");
+  }
+
+  @Test
+  void anInsertIsToldThatItsDistributedTableWasReplaced() throws IOException {
+    String create = "CREATE OR REPLACE TABLE d AS t ENGINE = Distributed(c, default, t)";
+    a.run(create, "INSERT INTO d VALUES (1)");
+    try (BigIntVector k = new BigIntVector("k", a.engine.allocator());
+        StorageInsert insert = a.engine.storage(TableName.of("d")).insert(InsertSettings.DEFAULT)) {
+      k.setSafe(0, 7);
+      k.setValueCount(1);
+      insert.add(VectorSchemaRoot.of(k));
+      a.run(create);
+      assertThatThrownBy(insert::finish)
+          .isInstanceOfSatisfying(
+              EngineException.class,
+              e -> assertThat(e.code()).as("%s", e).isEqualTo(ErrorCode.UNKNOWN_TABLE));
+    }
+    assertThat(a.tsv("SELECT k FROM t")).isEqualTo("1");
   }
 
   @Test

@@ -214,6 +214,7 @@ final class DistributedStorage implements ManagedStorage, DistributedTable {
             config.profile() == Profile.CLASSIC);
     return new SpooledInsert(
         name(),
+        () -> retirement.map(Retirement::why),
         options,
         last -> new DistributedInsert(spool, target, last, surroundings, allocator));
   }

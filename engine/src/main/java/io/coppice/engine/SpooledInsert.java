@@ -1,6 +1,7 @@
 package io.coppice.engine;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.insert.DistributedInsert;
 import io.coppice.distributed.insert.InsertOptions;
 import io.coppice.distributed.send.RemoteSettings;
@@ -8,22 +9,32 @@ import io.coppice.distributed.send.SendErrors;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.TableName;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** An insert into a Distributed table. It begins with its first batch, when all options are set. */
 final class SpooledInsert implements StorageInsert {
   private final TableName table;
   private final Function<InsertOptions, DistributedInsert> begin;
+  private final Supplier<Optional<String>> gone;
   private InsertOptions options;
   private List<String> columns = List.of();
   private Optional<DistributedInsert> begun = Optional.empty();
 
+  /**
+   * @param gone says what became of the table, if it was dropped or detached
+   */
   SpooledInsert(
-      TableName table, InsertOptions options, Function<InsertOptions, DistributedInsert> begin) {
+      TableName table,
+      Supplier<Optional<String>> gone,
+      InsertOptions options,
+      Function<InsertOptions, DistributedInsert> begin) {
     this.table = table;
+    this.gone = gone;
     this.options = options;
     this.begin = begin;
   }
@@ -37,6 +48,15 @@ final class SpooledInsert implements StorageInsert {
   }
 
   private EngineException failed(Exception cause) {
+    Optional<String> why = gone.get();
+    for (Throwable one = cause; one != null && why.isPresent(); one = one.getCause()) {
+      if (one instanceof NoSuchFileException) { // its directory has gone with it
+        return new EngineException(
+            ErrorCode.UNKNOWN_TABLE,
+            "table %s %s during the insert".formatted(table.text(), why.get()),
+            cause);
+      }
+    }
     return SendErrors.typed(cause).within("insert into " + table.text());
   }
 
