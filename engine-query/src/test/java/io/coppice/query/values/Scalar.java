@@ -132,15 +132,13 @@ record Scalar(DataType type, Kind kind, BigDecimal min, BigDecimal max, int scal
     }
     if (type instanceof DataType.DateTime64Type time) {
       int scale = time.scale();
-      return new Scalar(
-          type,
-          Kind.INSTANT,
+      BigDecimal min =
           BigDecimal.valueOf(Long.MIN_VALUE, scale)
-              .max(BigDecimal.valueOf(LocalDate.of(0, 1, 1).toEpochDay() * 86_400)),
+              .max(BigDecimal.valueOf(LocalDate.of(0, 1, 1).toEpochDay() * 86_400));
+      BigDecimal max =
           BigDecimal.valueOf(Long.MAX_VALUE, scale)
-              .min(below(LocalDate.of(10_000, 1, 1).toEpochDay() * 86_400, scale)),
-          scale,
-          ZoneId.of(time.zone().orElse("UTC")));
+              .min(below(LocalDate.of(10_000, 1, 1).toEpochDay() * 86_400, scale));
+      return new Scalar(type, Kind.INSTANT, min, max, scale, ZoneId.of(time.zone().orElse("UTC")));
     }
     if (type instanceof DataType.Time64Type time) {
       BigDecimal most = below(3_600_000, time.scale());
