@@ -8,6 +8,8 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.sim.SimKeeper;
 import io.coppice.distributed.cluster.Cluster;
+import io.coppice.distributed.insert.InsertOptions;
+import io.coppice.distributed.link.BlockIds;
 import io.coppice.engine.Appender;
 import io.coppice.engine.AppenderSettings;
 import io.coppice.engine.EngineConfig;
@@ -17,6 +19,7 @@ import io.coppice.engine.InsertRoute;
 import io.coppice.engine.InsertSettings;
 import io.coppice.engine.StorageInsert;
 import io.coppice.engine.TableInsert;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
@@ -344,6 +347,27 @@ class InsertsDuringDdlTest {
               e -> assertThat(e.code()).as("%s", e).isEqualTo(ErrorCode.UNKNOWN_TABLE));
     }
     assertThat(a.tsv("SELECT k FROM t")).isEqualTo("1");
+  }
+
+  /** The sender repeats the whole batch, perhaps into a table that has replaced this one. */
+  @Test
+  void aBatchOfSpoolFilesIsAdmittedBeforeAnyOfThemCommits() throws IOException {
+    a.run(
+        "ALTER TABLE t MODIFY SETTING non_replicated_deduplication_window = 100",
+        "ALTER TABLE log ADD CONSTRAINT small CHECK k < 2");
+    Literal ids = new Literal.StringLiteral(new BlockIds(List.of("a", "b")).text());
+    InsertOptions options = InsertOptions.of(Map.of(BlockIds.SETTING, ids));
+    try (BigIntVector k = new BigIntVector("k", a.engine.allocator());
+        StorageInsert insert =
+            a.engine.distribution().receive(TableName.of("t"), InsertSettings.DEFAULT, options)) {
+      for (long value = 1; value <= 2; value++) {
+        k.setSafe(0, value);
+        k.setValueCount(1);
+        insert.add(VectorSchemaRoot.of(k));
+      }
+      assertThatThrownBy(insert::finish).hasMessageContaining("small");
+    }
+    assertThat(a.tsv("SELECT count() FROM t")).isEqualTo("0");
   }
 
   @Test

@@ -131,22 +131,31 @@ final class BlockwiseInsert implements StorageInsert {
     heldBytes = 0;
   }
 
-  /** Views are deduplicated by the blocks of their source, so these share no parts. */
+  /**
+   * Views are deduplicated by the blocks of their source, so these share no parts. All are prepared
+   * before one commits: a table that is replaced in between would not know the first ones again.
+   */
   private void insertEach() throws IOException {
+    List<FeedingInsert> inserts = new ArrayList<>();
     try {
       for (AsyncInsertBatch.Entry entry : blocks) {
-        try (StorageInsert insert = route.begin(settings).withOptions(options).ofColumns(columns)) {
-          entry.token().ifPresent(insert::withToken);
-          for (VectorSchemaRoot batch : entry.batches()) {
-            insert.add(batch, false);
-          }
-          InsertResult result = insert.finish();
-          rows += result.rows();
-          duplicateRows += result.duplicateRows();
+        FeedingInsert insert = route.begin(settings);
+        inserts.add(insert);
+        insert.withOptions(options).ofColumns(columns);
+        entry.token().ifPresent(insert::withToken);
+        for (VectorSchemaRoot batch : entry.batches()) {
+          insert.add(batch, false);
         }
+        insert.prepare();
+      }
+      for (FeedingInsert insert : inserts) {
+        InsertResult result = insert.finish();
+        rows += result.rows();
+        duplicateRows += result.duplicateRows();
       }
     } finally {
       close();
+      Closing.all(inserts);
     }
   }
 
