@@ -3,6 +3,7 @@ package io.coppice.parts.set;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.disk.Disk;
 import java.io.IOException;
+import java.nio.channels.ClosedByInterruptException;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -70,8 +71,11 @@ final class SharedSync {
   private void end(Round round, Throwable failure) {
     lock.lock();
     try {
-      round.over = true;
-      round.failure = failure;
+      // An interrupt closes only the channel of its own thread, and the others sync by themselves.
+      if (!(failure instanceof ClosedByInterruptException)) {
+        round.over = true;
+        round.failure = failure;
+      }
       running = false;
       ended.signalAll();
     } finally {
