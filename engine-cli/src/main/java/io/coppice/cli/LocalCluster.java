@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Servers of several shards and replicas in this process, on loopback, with an embedded keeper.
@@ -82,13 +83,24 @@ final class LocalCluster implements AutoCloseable {
     return directory.resolve("shard" + shard + "-replica" + replica);
   }
 
+  /** A server whose first start has failed leaves a directory without tables. */
+  private static boolean hasTables(Path server) throws IOException {
+    if (!Files.exists(server.resolve("store"))) {
+      return false;
+    }
+    try (Stream<Path> files = Files.walk(server.resolve("store"), 3)) {
+      return files.anyMatch(file -> file.toString().endsWith(".sql"));
+    }
+  }
+
   /** A smaller cluster would leave rows out. */
-  private static void requireAllServers(Path directory, int shards, int replicas) {
+  private static void requireAllServers(Path directory, int shards, int replicas)
+      throws IOException {
     for (Path beyond :
         List.of(
             serverDirectory(directory, shards + 1, 1),
             serverDirectory(directory, 1, replicas + 1))) {
-      if (Files.exists(beyond)) {
+      if (hasTables(beyond)) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
             "%s belongs to a larger cluster; give its --shards and --replicas, or another --path",

@@ -17,6 +17,7 @@ import io.coppice.engine.InsertResult;
 import io.coppice.engine.InsertSettings;
 import io.coppice.engine.ReplicationConfig;
 import io.coppice.engine.Table;
+import io.coppice.engine.TableInsert;
 import io.coppice.replicated.exchange.InProcessTransport;
 import io.coppice.replicated.table.SyncMode;
 import java.io.IOException;
@@ -216,6 +217,29 @@ class ReplicasOnThreadsTest {
       sql(engine, "INSERT INTO u VALUES (0, 1, 1)");
       assertThat(other.children("/01/default/t/replicas/r/parts")).containsExactly("0_0_0_0");
       assertThat(keeper.get("/01")).isEmpty();
+    }
+  }
+
+  /** The rows were committed, and every read of the column failed. */
+  @Test
+  void anInsertFailsIfItsValuesCannotFollowAnAlterThatCameMeanwhile() throws IOException {
+    try (SimEnsemble ensemble = keeper.connect();
+        Engine engine = open("a", ensemble)) {
+      sql(
+          engine,
+          "CREATE TABLE t (y String) ENGINE = ReplicatedMergeTree('/t', 'a') ORDER BY tuple()");
+      try (TableInsert bad = engine.table("t").insert();
+          TableInsert good = engine.table("t").insert();
+          QueryResult text = new Session(engine).execute("SELECT 'abc' AS y");
+          QueryResult number = new Session(engine).execute("SELECT '12' AS y")) {
+        assertThat(text.next() && number.next()).isTrue();
+        bad.add(text.batch());
+        good.add(number.batch());
+        sql(engine, "ALTER TABLE t MODIFY COLUMN y Int32");
+        assertThatThrownBy(bad::finish).hasMessageContaining("altered during the insert");
+        good.finish();
+      }
+      assertThat(sql(engine, "SELECT y + 1 FROM t")).isEqualTo("13");
     }
   }
 }

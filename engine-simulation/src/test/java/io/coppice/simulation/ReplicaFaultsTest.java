@@ -32,13 +32,13 @@ class ReplicaFaultsTest {
   private static final class Shard implements AutoCloseable {
     final SimWorld world;
     final SimReplica a;
-    final SimReplica b;
+
     FaultyDisk disk;
 
     Shard(long seed, List<String> statements) {
       world = new SimWorld(seed);
       a = world.add("a", this::faulty, coordinator -> coordinator);
-      b = world.add("b");
+      world.add("b");
       world.everywhere(CREATE.formatted("t"));
       world.everywhere(CREATE.formatted("u"));
       a.sql("INSERT INTO t VALUES (1, 1, 10), (2, 2, 20)");

@@ -1,5 +1,6 @@
 package io.coppice.engine;
 
+import io.coppice.base.disk.Disk;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -15,11 +16,13 @@ import io.coppice.language.type.PlainType;
 import io.coppice.merge.mutate.MutationOptions;
 import io.coppice.merge.mutate.MutationTask;
 import io.coppice.parts.expression.ColumnExpression;
+import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.scan.StoredColumns;
 import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartSetSettings;
 import io.coppice.parts.set.PartSnapshot;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
@@ -61,6 +64,22 @@ final class AlterPreflight {
           requireSupported(seen(part, List.of(), before), concerning(commands, part), before);
         }
       }
+    }
+  }
+
+  /** Refuses a new part of a replica whose values cannot follow an ALTER that came meanwhile. */
+  void checkInserted(Disk files, PartName name) throws IOException {
+    LoadedPart written =
+        LoadedPart.open(files, name.text(), PartSetSettings.of(before).hints(), table.allocator());
+    LoadedPart seen = table.present().shape().seen(written);
+    try {
+      requireConvertible(
+          seen,
+          seen.columns().keySet().stream()
+              .filter(column -> !seen.columns().get(column).equals(written.columns().get(column)))
+              .toList());
+    } catch (EngineException e) {
+      throw e.within("table " + table.name().text() + " was altered during the insert");
     }
   }
 

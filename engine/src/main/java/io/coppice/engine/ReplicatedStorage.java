@@ -294,6 +294,9 @@ final class ReplicatedStorage extends AbstractMergeTreeStorage implements Replic
     if (history.version() > 0) {
       history.stamp(files);
     }
+    if (table.present().history().orElseThrow().version() != history.version()) {
+      new AlterPreflight(table).checkInserted(files, part.name());
+    }
     PartHeader header = PartHeader.of(files);
     return new NewPart(directory, part.name(), part.compact(), header, ids.apply(header), false);
   }

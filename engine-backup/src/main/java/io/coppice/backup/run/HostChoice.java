@@ -78,17 +78,15 @@ final class HostChoice {
     List<Participant> chosen = new ArrayList<>(wanted);
     for (Participant one : asked) {
       EngineException failure = failures.get(one.id());
-      if (failure == null) {
-        continue;
+      boolean offline = failure != null && failure.code() == ErrorCode.NO_ACTIVE_REPLICAS;
+      if (failure == null || !offline && wanted.contains(one)) {
+        continue; // a host that takes part sends again, and reports that itself
       }
-      boolean offline = failure.code() == ErrorCode.NO_ACTIVE_REPLICAS;
       if (offline) {
         chosen.remove(one);
         operation.warn(
             failure.getMessage()
                 + ", so the backup lacks its spools and the rows that only it has");
-      } else if (wanted.contains(one)) {
-        continue; // it sends again, and says so itself
       } else if (settings.allowIncomplete() || failure.code() == ErrorCode.UNKNOWN_SETTING) {
         operation.warn("the backup may lack rows of a spool: " + failure.getMessage());
       } else {
