@@ -1,8 +1,10 @@
 package io.coppice.query;
 
+import io.coppice.base.error.IoFailures;
 import io.coppice.engine.AsyncInserts;
 import io.coppice.engine.InsertResult;
 import io.coppice.engine.InsertRoute;
+import io.coppice.engine.Storage;
 import io.coppice.language.statement.Insert;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.text.BatchReader;
@@ -15,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
@@ -22,6 +25,8 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  * with the text is known at once, and then wait for others to be written with.
  */
 final class QueuedInsert {
+  private static final System.Logger LOG = System.getLogger(QueuedInsert.class.getName());
+
   private final Context context;
 
   QueuedInsert(Context context) {
@@ -86,11 +91,28 @@ final class QueuedInsert {
             InsertSetting.insert(context.settings()),
             InsertSetting.async(context.settings()));
     if (taken.queued() && InsertSetting.ASYNC_WAIT.of(context.settings()) == 0) {
+      logFailure(taken.result(), table.table(), rows);
       return new InsertResult(rows, List.of(), 0, 0, 0);
     }
     return queue.await(
         taken.result(),
         Duration.ofSeconds(InsertSetting.ASYNC_WAIT_SECONDS.of(context.settings())));
+  }
+
+  /** Only the log can tell of an insert whose client has its answer. */
+  private static void logFailure(CompletableFuture<InsertResult> result, Storage table, long rows) {
+    CompletableFuture<InsertResult> unused =
+        result.whenComplete(
+            (done, failure) -> {
+              if (failure != null) {
+                LOG.log(
+                    System.Logger.Level.ERROR,
+                    "an acknowledged asynchronous insert of {0} rows into {1} has failed: {2}",
+                    Long.toString(rows),
+                    table.name().text(),
+                    IoFailures.describe(failure));
+              }
+            });
   }
 
   /** The rows, in memory of the engine, as they outlast the statement. */

@@ -3,6 +3,9 @@ package io.coppice.query;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.LocalDisk;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
@@ -17,10 +20,12 @@ import io.coppice.engine.FirstRows;
 import io.coppice.engine.InsertResult;
 import io.coppice.engine.InsertRoute;
 import io.coppice.engine.InsertSettings;
+import io.coppice.engine.PartImport;
 import io.coppice.engine.StorageInsert;
 import io.coppice.engine.TableInsert;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.parse.QueryTables;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.text.DataFormat;
@@ -33,6 +38,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.logging.Logger;
+import java.util.logging.SimpleFormatter;
 import org.apache.arrow.vector.BigIntVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.junit.jupiter.api.AfterEach;
@@ -41,6 +49,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Statements that come between the beginning of an insert and its end. */
@@ -179,6 +188,240 @@ class InsertsDuringDdlTest {
     a.run("INSERT INTO t VALUES (10)");
     assertThat(a.tsv("SELECT (SELECT sum(k) FROM t), (SELECT sum(k) FROM log)"))
         .isEqualTo("18\t11");
+  }
+
+  private static final String REPLACE_FROM_ITSELF =
+      "CREATE OR REPLACE TABLE t (k Int64) ENGINE = MergeTree ORDER BY tuple() AS SELECT k FROM t UNION ALL SELECT k FROM seven";
+
+  private void fillTwoTables() throws IOException {
+    a.run("CREATE TABLE u AS t", "INSERT INTO t VALUES (1)", "INSERT INTO u VALUES (20)");
+  }
+
+  @Test
+  void aTableThatIsReplacedFromItselfTakesNoOtherChangeMeanwhile() throws IOException {
+    fillTwoTables();
+    a.run("INSERT INTO t VALUES (300)", "ALTER TABLE t DETACH PART 'all_2_2_0'");
+    Disk backup = new LocalDisk(directory.resolve("backup"));
+    a.engine.backupTable(TableName.of("u"), TableName.of("u"), backup);
+    createWithSeven(
+        REPLACE_FROM_ITSELF,
+        () -> {
+          for (String statement :
+              List.of(
+                  "ALTER TABLE u MOVE PARTITION tuple() TO TABLE t",
+                  "ALTER TABLE t MOVE PARTITION tuple() TO TABLE u",
+                  "ALTER TABLE t ATTACH PARTITION tuple() FROM u",
+                  "ALTER TABLE t REPLACE PARTITION tuple() FROM u",
+                  "ALTER TABLE t ATTACH PART 'all_2_2_0'",
+                  "ALTER TABLE t DROP PARTITION tuple()",
+                  "ALTER TABLE t UPDATE k = 2 WHERE 1",
+                  "DELETE FROM t WHERE 1",
+                  "TRUNCATE TABLE t")) {
+            a.refuses(ErrorCode.TABLE_IS_READ_ONLY, statement);
+          }
+          assertThatThrownBy(
+                  () -> a.engine.restoreTable(backup, TableName.of("u"), TableName.of("t"), true))
+              .hasMessageContaining("is being replaced");
+          try (PartImport parts =
+              a.engine.table("t").importParts(InsertSettings.DEFAULT.withoutViews(true))) {
+            assertThatThrownBy(parts::commit).hasMessageContaining("is being replaced");
+          }
+        });
+    assertThat(a.tsv("SELECT (SELECT sum(k) FROM t), (SELECT sum(k) FROM u)")).isEqualTo("8\t20");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "EXCHANGE TABLES t AND u|20",
+        "RENAME TABLE t TO away, u TO t|20",
+        "EXCHANGE TABLES t AND u; EXCHANGE TABLES t AND u|1",
+        "DETACH TABLE t; ATTACH TABLE t; INSERT INTO t VALUES (9)|10",
+        "DROP TABLE t; CREATE TABLE t AS u; INSERT INTO t VALUES (9)|9",
+        "CREATE OR REPLACE TABLE t AS u; INSERT INTO t VALUES (9)|9"
+      })
+  void aTableIsNotReplacedFromItselfIfItsNameHasHadAnother(String meanwhile, String sum)
+      throws IOException {
+    fillTwoTables();
+    assertThatThrownBy(
+            () -> createWithSeven(REPLACE_FROM_ITSELF, () -> a.run(meanwhile.split(";"))))
+        .hasMessageContaining("while the query ran");
+    assertThat(a.tsv("SELECT sum(k) FROM t")).isEqualTo(sum);
+  }
+
+  @Test
+  void aTableThatTheQueryHasReadUnderAnotherNameIsNotReplaced() throws IOException {
+    fillTwoTables();
+    assertThatThrownBy(
+            () ->
+                createWithSeven(
+                    REPLACE_FROM_ITSELF.replace("FROM t", "FROM u"),
+                    () -> a.run("EXCHANGE TABLES t AND u", "INSERT INTO t VALUES (9)")))
+        .hasMessageContaining("while the query ran");
+    assertThat(a.tsv("SELECT sum(k) FROM t")).isEqualTo("29");
+  }
+
+  private void populate(String query, Step meanwhile) throws IOException {
+    CreateTable view =
+        Parser.createTable("CREATE MATERIALIZED VIEW v ENGINE = MergeTree ORDER BY k AS " + query);
+    a.engine.createStorage(
+        view,
+        Map.of(),
+        new FirstRows() {
+          @Override
+          public Set<TableName> sources() {
+            return QueryTables.of(view.view().orElseThrow().body()).all();
+          }
+
+          @Override
+          public InsertResult insert(InsertRoute table) throws IOException {
+            meanwhile.run();
+            return new InsertResult(0, List.of(), 0, 0, 0);
+          }
+        });
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "RENAME TABLE t TO away",
+        "RENAME TABLE t TO away; INSERT INTO away VALUES (9); RENAME TABLE away TO t",
+        "RENAME TABLE u TO away"
+      })
+  void aViewIsNotCreatedIfItsTablesAreRenamedWhileItIsPopulated(String meanwhile)
+      throws IOException {
+    fillTwoTables();
+    assertThatThrownBy(
+            () ->
+                populate(
+                    "SELECT k FROM default.t LEFT JOIN default.u USING k",
+                    () -> a.run(meanwhile.split(";"))))
+        .hasMessageContaining("while the query ran");
+    assertThat(a.tsv("EXISTS v")).isEqualTo("0");
+  }
+
+  @Test
+  void aCancelledCreateDoesNotSayThatItsWorkContinues() {
+    Cancellation cancelled = new Cancellation();
+    cancelled.cancel("it was stopped");
+    assertThatThrownBy(() -> populate("SELECT k FROM default.t", cancelled::checkWaiting))
+        .hasMessage("it was stopped");
+  }
+
+  private static String replicated(String path) {
+    return " ENGINE = ReplicatedMergeTree('/" + path + "', '{replica}') ORDER BY tuple()";
+  }
+
+  @Test
+  void aReplicaThatIsAddedWithIfNotExistsAddsNoRows() throws IOException {
+    String source = "CREATE TABLE r (k Int64)" + replicated("r");
+    String view =
+        "CREATE MATERIALIZED VIEW IF NOT EXISTS v"
+            + replicated("v")
+            + " POPULATE AS SELECT k FROM r";
+    String copy = "CREATE TABLE IF NOT EXISTS n" + replicated("n") + " AS SELECT k FROM ";
+    a.run(source, "INSERT INTO r VALUES (1), (2)", view, copy + "r");
+    try (TestReplica b = open("b")) {
+      b.run(source, "SYSTEM SYNC REPLICA r", "CREATE TABLE own ENGINE = Memory AS SELECT k FROM r");
+      b.refuses(ErrorCode.TABLE_ALREADY_EXISTS, copy + "own");
+      b.run(view, copy + "r", "SYSTEM SYNC REPLICA n", "INSERT INTO r VALUES (10)");
+      assertThat(b.tsv("SELECT sum(k) FROM n")).isEqualTo("3");
+      b.awaits("SELECT sum(k) FROM v", "13");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "DETACH TABLE u",
+        "DROP TABLE u",
+        "ALTER TABLE u RENAME COLUMN k TO j",
+        "ALTER TABLE behind MODIFY SETTING table_readonly = 1",
+        "ALTER TABLE behind RENAME COLUMN k TO j",
+        "DETACH TABLE behind"
+      })
+  void anInsertThatAViewWouldFailIsNotAcknowledged(String damage) throws IOException {
+    fillTwoTables();
+    a.run(
+        "CREATE TABLE behind AS t",
+        "CREATE TABLE d AS t ENGINE = Distributed(c, default, behind)",
+        "CREATE MATERIALIZED VIEW joining TO d AS SELECT k FROM t LEFT JOIN u USING k",
+        QUEUED,
+        "INSERT INTO t VALUES (2)");
+    assertThat(a.tsv("SELECT count() FROM system.asynchronous_inserts")).isEqualTo("1");
+    a.run(damage);
+    assertThatThrownBy(() -> a.run("INSERT INTO t VALUES (4)")).isInstanceOf(EngineException.class);
+    assertThat(a.tsv("SELECT sum(k) FROM t")).isEqualTo("3");
+  }
+
+  @Test
+  void insertsBehindADistributedTableOrAJoinAreWrittenBeforeAnotherReplicasAlter()
+      throws IOException {
+    String create = "CREATE TABLE r (k Int64)" + replicated("r");
+    try (TestReplica b = open("b")) {
+      b.run(create);
+      a.run(
+          create,
+          "CREATE TABLE u AS t",
+          "CREATE TABLE d AS t ENGINE = Distributed(c, default, r)",
+          "CREATE MATERIALIZED VIEW sending TO d AS SELECT k FROM t",
+          "CREATE MATERIALIZED VIEW joining TO log AS SELECT k FROM u LEFT JOIN r USING k",
+          QUEUED,
+          "INSERT INTO t VALUES (1)",
+          "INSERT INTO u VALUES (2)");
+      b.run("ALTER TABLE r RENAME COLUMN k TO j SETTINGS alter_sync = 2");
+      a.run("SYSTEM FLUSH ASYNC INSERT QUEUE");
+      assertThat(a.tsv("SELECT (SELECT sum(k) FROM log), (SELECT sum(j) FROM r)"))
+          .isEqualTo("3\t1");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"RENAME COLUMN y TO z", "DROP COLUMN y"})
+  void aStarThatHasLostAColumnOnAnotherReplicaStoresNoDefaults(String command) throws IOException {
+    String create = "CREATE TABLE r (k Int64, y Int64)" + replicated("r");
+    try (TestReplica b = open("b")) {
+      b.run(create);
+      a.run(
+          create,
+          "CREATE TABLE wide (k Int64, y Int64) ENGINE = MergeTree ORDER BY k",
+          "CREATE MATERIALIZED VIEW star TO wide AS SELECT * FROM r");
+      b.run("ALTER TABLE r " + command + " SETTINGS alter_sync = 2");
+      a.refuses(ErrorCode.THERE_IS_NO_COLUMN, "INSERT INTO r (k) VALUES (1)");
+      a.run(QUEUED);
+      a.refuses(ErrorCode.THERE_IS_NO_COLUMN, "INSERT INTO r (k) VALUES (1)");
+      a.run(
+          "ALTER TABLE wide " + command,
+          "INSERT INTO r (k) VALUES (2)",
+          "SYSTEM FLUSH ASYNC INSERT QUEUE");
+      assertThat(a.tsv("SELECT k FROM wide")).isEqualTo("2");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void aWaitingValueThatDoesNotFitAnotherReplicasTypeIsLoggedAndNotStored(int deduplicate)
+      throws IOException {
+    String create = "CREATE TABLE r (y String)" + replicated("r");
+    List<String> logged = new CopyOnWriteArrayList<>();
+    Logger log = Logger.getLogger(QueuedInsert.class.getName());
+    log.setFilter(record -> !logged.add(new SimpleFormatter().formatMessage(record)));
+    try (TestReplica b = open("b")) {
+      b.run(create);
+      a.run(
+          create,
+          QUEUED,
+          "SET async_insert_deduplicate = " + deduplicate,
+          "INSERT INTO r VALUES ('abc')",
+          "INSERT INTO r VALUES ('5')");
+      b.run("ALTER TABLE r MODIFY COLUMN y Int32 SETTINGS alter_sync = 2");
+      a.run("SYSTEM FLUSH ASYNC INSERT QUEUE");
+      assertThat(a.tsv("SELECT y FROM r")).isEqualTo("5");
+      assertThat(logged).singleElement().asString().contains("1 rows into default.r", "abc");
+    } finally {
+      log.setFilter(null);
+    }
   }
 
   @Test

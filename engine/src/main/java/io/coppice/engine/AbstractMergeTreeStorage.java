@@ -290,7 +290,9 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
       }
     }
     for (List<Alter.Command> together : groups(parts)) {
-      steps.add(together, () -> alterParts(together, alter.settings()));
+      steps.add(
+          together,
+          () -> withTarget(together.get(0), () -> alterParts(together, alter.settings())));
     }
     if (!definition.isEmpty() && !rows.isEmpty()) {
       addDefinitionAndRows(steps, definition, rows, alter.settings());
@@ -300,6 +302,16 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
       steps.add(rows, () -> mutate(rows, alter.settings(), "mutations_sync"));
     }
     steps.run();
+  }
+
+  /** Runs a command about parts. MOVE PARTITION counts as an insert into its target. */
+  private void withTarget(Alter.Command command, IoAction step) throws IOException {
+    if (command instanceof Alter.MovePartitionToTable move) {
+      PartitionCommands.refuseAll(move.partition(), "MOVE");
+      context.tables().running().changing(context.tables().mergeTree(move.to()), step);
+    } else {
+      step.run();
+    }
   }
 
   /** Divides commands about parts into the groups that {@link #changeParts} commits at once. */

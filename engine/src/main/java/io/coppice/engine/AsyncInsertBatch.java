@@ -110,12 +110,21 @@ final class AsyncInsertBatch {
   void write() {
     try {
       Optional<ReplicatedStorage> replica = key.table().storage().replicated();
+      // A value that does not fit a new type is to fail only its own insert.
+      boolean converted =
+          replica.isPresent()
+              && replica
+                  .get()
+                  .convertsSince(route.version().present().orElseThrow().history().orElseThrow());
       if (key.deduplicate()
           && replica.isPresent()
           && replica.get().deduplicationWindow() > 0
           && !route.feedsViews()) {
-        writeWithOwnIds(replica.get());
-      } else if (key.deduplicate()) {
+        for (List<Entry> together :
+            converted ? entries.stream().map(List::of).toList() : List.of(entries)) {
+          writeWithOwnIds(replica.get(), together);
+        }
+      } else if (key.deduplicate() || converted) {
         entries.forEach(entry -> write(List.of(entry)));
       } else {
         write(entries);
@@ -135,8 +144,8 @@ final class AsyncInsertBatch {
   }
 
   @SuppressWarnings("try") // the entry only has to be there
-  private void writeWithOwnIds(ReplicatedStorage replica) {
-    List<Entry> left = new ArrayList<>(entries);
+  private void writeWithOwnIds(ReplicatedStorage replica, List<Entry> together) {
+    List<Entry> left = new ArrayList<>(together);
     RunningInserts running = route.context().tables().running();
     try (RunningInserts.Entry counted = running.enter(replica)) {
       replica.inserts().waitForParts(key.settings());
@@ -147,7 +156,7 @@ final class AsyncInsertBatch {
                 ReplicatedInsertBatch gathering =
                     new ReplicatedInsertBatch(
                         key, replica, route.version().present().orElseThrow());
-                for (Entry entry : entries) {
+                for (Entry entry : together) {
                   try {
                     gathering.add(entry);
                   } catch (EngineException e) {

@@ -8,9 +8,9 @@ import io.coppice.base.error.IoFailures;
 import io.coppice.base.time.TimeSource;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -51,7 +51,7 @@ public final class AsyncInserts {
   private final Map<AsyncInsertBatch.Key, AsyncInsertBatch> gathering = new LinkedHashMap<>();
 
   @GuardedBy("lock")
-  private final Set<AsyncInsertBatch> writing = new HashSet<>();
+  private final Set<AsyncInsertBatch> writing = new LinkedHashSet<>();
 
   @GuardedBy("lock")
   private final Map<AsyncInsertBatch.Key, Pace> paces =
@@ -149,7 +149,7 @@ public final class AsyncInserts {
     AsyncInsertBatch.Entry entry =
         new AsyncInsertBatch.Entry(List.copyOf(rows), sizeBytes, token, new CompletableFuture<>());
     List<AsyncInsertBatch> due = new ArrayList<>();
-    boolean admitted = takesInserts(table, settings);
+    boolean admitted = takesInserts(table, settings) && route.viewsWork(settings);
     boolean queued;
     lock.lock();
     try {
@@ -161,7 +161,9 @@ public final class AsyncInserts {
             table.name().text());
       }
       queued =
-          admitted && route.usable() && paused.stream().noneMatch(changing -> changing.test(route));
+          admitted
+              && route.current()
+              && paused.stream().noneMatch(changing -> changing.test(route));
       if (queued) {
         gather(key, route, entry, when, due);
       } else {
@@ -367,28 +369,45 @@ public final class AsyncInserts {
     flushWhere(one -> routes.test(one.route()));
   }
 
-  private void flushWhere(Predicate<AsyncInsertBatch> wanted) {
-    List<AsyncInsertBatch> taken = new ArrayList<>();
-    List<AsyncInsertBatch> meant = new ArrayList<>();
+  /** As {@link #flushRoutes(Predicate)}; false if some are not written within a time. */
+  boolean flushRoutes(Predicate<InsertRoute> routes, Duration most) {
+    List<AsyncInsertBatch> meant = take(one -> routes.test(one.route()));
+    meant.forEach(this::begin);
+    CompletableFuture<?> all =
+        CompletableFuture.allOf(
+            meant.stream().map(AsyncInsertBatch::stored).toArray(CompletableFuture<?>[]::new));
+    try (Cancellation.Binding shielded = Cancellation.shield()) {
+      return all.isDone() || awaitDone(all, most);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return all.isDone();
+    }
+  }
+
+  /** Ends the gathering of some batches, and returns them with such as are being written. */
+  private List<AsyncInsertBatch> take(Predicate<AsyncInsertBatch> wanted) {
     lock.lock();
     try {
       for (AsyncInsertBatch one : List.copyOf(gathering.values())) {
         if (wanted.test(one)) {
-          taken.add(one);
+          writing.add(one);
           gathering.remove(one.key());
         }
       }
-      writing.addAll(taken);
-      writing.stream().filter(wanted).forEach(meant::add);
+      return writing.stream().filter(wanted).toList();
     } finally {
       lock.unlock();
     }
+  }
+
+  private void flushWhere(Predicate<AsyncInsertBatch> wanted) {
+    List<AsyncInsertBatch> meant = take(wanted);
     if (writers.contains(Thread.currentThread())) {
       // An action that depends on an insert runs a statement. No other worker may be free.
       meant.forEach(this::write);
       meant.forEach(one -> one.stored().join());
     } else {
-      taken.forEach(this::begin);
+      meant.forEach(this::begin);
       meant.forEach(one -> one.written().join());
     }
   }
@@ -400,9 +419,26 @@ public final class AsyncInserts {
    *     the rows may still be written
    */
   public InsertResult await(CompletableFuture<InsertResult> result, Duration most) {
+    try (Cancellation.Binding finishing = Cancellation.finishing()) {
+      if (!awaitDone(result, most)) {
+        throw EngineException.of(
+            ErrorCode.TIMEOUT_EXCEEDED,
+            "an asynchronous insert is not written after %d ms, as wait_for_async_insert_timeout"
+                + " says; its rows may be there later",
+            most.toMillis());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      flush(Optional.empty());
+    }
+    return outcome(result);
+  }
+
+  private boolean awaitDone(CompletableFuture<?> result, Duration most)
+      throws InterruptedException {
     ReentrantLock own = new ReentrantLock();
     Condition done = own.newCondition();
-    CompletableFuture<InsertResult> unused =
+    CompletableFuture<?> unused =
         result.whenComplete(
             (value, failure) -> {
               own.lock();
@@ -413,29 +449,18 @@ public final class AsyncInserts {
               }
             });
     long until = time.monotonicNanos() + most.toNanos();
-    boolean interrupted = false;
     own.lock();
-    try (Cancellation.Binding finishing = Cancellation.finishing()) {
+    try {
       while (!result.isDone()) {
         if (until - time.monotonicNanos() <= 0) {
-          throw EngineException.of(
-              ErrorCode.TIMEOUT_EXCEEDED,
-              "an asynchronous insert is not written after %d ms, as wait_for_async_insert_timeout"
-                  + " says; its rows may be there later",
-              most.toMillis());
+          return false;
         }
         Cancellation.current().await(time, own, done, until);
       }
-    } catch (InterruptedException e) {
-      interrupted = true;
+      return true;
     } finally {
       own.unlock();
     }
-    if (interrupted) {
-      Thread.currentThread().interrupt();
-      flush(Optional.empty());
-    }
-    return outcome(result);
   }
 
   private static InsertResult outcome(CompletableFuture<InsertResult> result) {

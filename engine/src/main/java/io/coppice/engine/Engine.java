@@ -707,7 +707,10 @@ public final class Engine implements AutoCloseable {
     // What a replica has written to the log cannot be taken back.
     boolean replicated = Replication.of(TableRegistry.holder(table).create());
     try (Cancellation.Binding finishing = replicated ? Cancellation.finishing() : () -> {}) {
-      onDisk(what, () -> statement.run(table));
+      onDisk(
+          what,
+          () ->
+              registry.running().changing(TableRegistry.holder(table), () -> statement.run(table)));
     }
   }
 

@@ -4,6 +4,9 @@ import io.coppice.distributed.insert.InsertOptions;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.table.TableDefinition;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import org.apache.arrow.memory.BufferAllocator;
 
@@ -86,9 +89,57 @@ public final class InsertRoute {
     return routes.touches(version, tables);
   }
 
-  /** Whether the catalog is unchanged since this route was taken, and no view lacks its target. */
-  boolean usable() {
-    return context.tables().isCurrent(routes) && routes.complete(version);
+  /** Whether the catalog is unchanged since this route was taken. */
+  boolean current() {
+    return context.tables().isCurrent(routes);
+  }
+
+  /** Whether the views of the table can be planned, and the tables behind them take rows now. */
+  boolean viewsWork(InsertSettings settings) {
+    if (!feedsViews()) {
+      return true;
+    }
+    try {
+      return takesRows(settings, new HashSet<>());
+    } catch (RuntimeException refusedOrClosed) {
+      return false; // writing the rows tells their client why
+    }
+  }
+
+  private boolean takesRows(InsertSettings settings, Set<ManagedStorage> seen) {
+    for (TableVersion one : routes.reached(version)) {
+      if (seen.add(one.storage()) && !to(one).takesOwnRows(settings, seen)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private boolean takesOwnRows(InsertSettings settings, Set<ManagedStorage> seen) {
+    ManagedStorage storage = version.storage();
+    if (storage instanceof AbstractMergeTreeStorage table) {
+      table.inserts().admit(settings);
+    } else if (!settings.withoutViews()) {
+      InsertPipeline.refuseViews(version.name(), storage.uuid(), context.tables());
+    }
+    if (version.view().isPresent() || storage instanceof MergeStorage) {
+      return routes.passes(version, view -> context.tables().views().works(view, routes));
+    }
+    if (storage instanceof DistributedStorage distributed && hasLocalShard(distributed)) {
+      Optional<TableVersion> local =
+          routes.find(TableRegistry.inDefault(distributed.remoteTable()));
+      return local.isPresent()
+          && definition().storedColumns().stream()
+              .allMatch(column -> local.get().definition().column(column.name()).isPresent())
+          && to(local.get()).takesRows(settings, seen);
+    }
+    return context.tables().running().admits(storage);
+  }
+
+  private static boolean hasLocalShard(DistributedTable table) {
+    return table.cluster().shards().stream()
+        .flatMap(shard -> shard.replicas().stream())
+        .anyMatch(replica -> replica.local());
   }
 
   /** The route of a table that this one leads to. */

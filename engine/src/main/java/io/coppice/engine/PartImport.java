@@ -274,15 +274,17 @@ public final class PartImport implements AutoCloseable {
     Map<PartName, String> directories = new LinkedHashMap<>();
     parts.forEach(part -> directories.put(part.name(), path(part.name())));
     List<PartName> names = new ArrayList<>();
-    table.exclusively(
+    IoAction adopting =
         () -> {
           end();
           names.addAll(local.partitionCommands.adoptInPlaceOf(table, directories, replaced));
-        });
+        };
+    storage.context.tables().running().changing(storage, () -> table.exclusively(adopting));
     local.start();
     return result(new TableInsert.Committed(names, List.of(), 0));
   }
 
+  @SuppressWarnings("try") // the entry only has to be there
   private InsertResult replicate(Optional<String> token) throws IOException {
     List<PartBuilder.Block> blocks = new ArrayList<>();
     List<String> ids = new ArrayList<>();
@@ -292,7 +294,7 @@ public final class PartImport implements AutoCloseable {
       ids.add(TableInsert.blockId(part.name().partition(), block, token));
     }
     table.begin();
-    try {
+    try (RunningInserts.Entry counted = storage.context.tables().running().enter(storage)) {
       end();
       return result(
           storage

@@ -7,6 +7,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
 import io.coppice.base.time.SimTime;
 import io.coppice.base.time.TimeSource;
+import io.coppice.engine.alter.ViewRules;
 import io.coppice.engine.background.BackgroundTask;
 import io.coppice.engine.store.ReplicaSchema;
 import io.coppice.language.expression.Literal;
@@ -104,6 +105,16 @@ final class ReplicaStore implements LocalTable {
 
   @Override
   public synchronized void adopt(UnaryOperator<CreateTable> change, SchemaHistory history) {
+    if (history.since(history().version()).stream()
+        .anyMatch(command -> ViewRules.removed(command).isPresent())) {
+      new WaitingRows(engine, storage.context.tables())
+          .follow(table.name(), () -> store(change, history));
+    } else {
+      store(change, history);
+    }
+  }
+
+  private void store(UnaryOperator<CreateTable> change, SchemaHistory history) {
     CreateTable after = change.apply(create());
     // Either refuses what could not be opened again.
     TableState.definition(after, Durability.FAST, profile());

@@ -206,6 +206,23 @@ final class ReplicatedStorage extends AbstractMergeTreeStorage implements Replic
     return !ReplicaWaits.during(protocol, Tenure::others).isEmpty();
   }
 
+  /** Whether ZooKeeper lists parts for another replica. */
+  boolean othersHaveParts() {
+    return ReplicaWaits.during(
+        protocol,
+        tenure -> {
+          tenure.session().sync();
+          return tenure.others().stream()
+              .anyMatch(peer -> !tenure.session().children(peer.paths().parts()).isEmpty());
+        });
+  }
+
+  /** Whether an ALTER has changed the type of a column since a version of the definition. */
+  boolean convertsSince(SchemaHistory begun) {
+    return store.history().since(begun.version()).stream()
+        .anyMatch(Alter.ModifyColumn.class::isInstance);
+  }
+
   @Override
   public String explainMerges() {
     return protocol.explainMerges();

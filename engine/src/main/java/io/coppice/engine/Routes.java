@@ -12,17 +12,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
  * The tables and views of one moment, and the ways that rows take through them. An insert keeps the
- * routes that it began with, so no statement shows it half a change. Immutable.
+ * routes that it began with, so no statement shows it half a change. Thread-safe.
  */
 final class Routes {
   private final Map<TableName, TableVersion> byName = new HashMap<>();
   private final IdentityHashMap<ManagedStorage, TableVersion> byStorage = new IdentityHashMap<>();
   private final Map<TableName, List<TableVersion>> bySource = new HashMap<>();
+  private final Set<ManagedStorage> passed = ConcurrentHashMap.newKeySet();
 
   /**
    * @param staged views that are being populated, each with its inner table. They get the new rows
@@ -73,7 +75,7 @@ final class Routes {
   }
 
   /** The table and the views and tables that its new rows reach. */
-  private List<TableVersion> reached(TableVersion table) {
+  List<TableVersion> reached(TableVersion table) {
     List<TableVersion> all = new ArrayList<>(List.of(table));
     Set<ManagedStorage> seen = new HashSet<>(List.of(table.storage()));
     for (int i = 0; i < all.size(); i++) {
@@ -85,12 +87,35 @@ final class Routes {
     return all;
   }
 
-  /** Whether every view that an insert into a table reaches has its target. */
-  boolean complete(TableVersion table) {
-    return viewsOf(table).isEmpty()
-        || reached(table).stream()
-            .flatMap(one -> one.target().stream())
-            .allMatch(byName::containsKey);
+  /** Whether a view passes a test that depends only on the definitions. A pass is remembered. */
+  boolean passes(TableVersion view, Predicate<TableVersion> test) {
+    if (!passed.contains(view.storage()) && test.test(view)) {
+      passed.add(view.storage());
+    }
+    return passed.contains(view.storage());
+  }
+
+  /**
+   * Whether an insert into a table takes one of some tables as it is when the rows are written:
+   * behind a Distributed table, or in the query of a view.
+   */
+  boolean looksUp(TableVersion table, Predicate<TableName> tables) {
+    for (TableVersion one : reached(table)) {
+      for (TableName name : named(one)) {
+        Optional<TableName> read = Optional.of(name);
+        boolean fixed =
+            one.view()
+                .filter(view -> read.equals(view.source()) || read.equals(view.target()))
+                .isPresent();
+        if (!fixed
+            && (reads(List.of(name), tables)
+                || (one.view().isEmpty()
+                    && find(name).filter(next -> touches(next, tables)).isPresent()))) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   /** Whether an insert into a table writes, passes or reads one of some tables. */

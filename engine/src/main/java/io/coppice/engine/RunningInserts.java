@@ -12,7 +12,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Counts the inserts that are begun and not closed, for statements that wait. Thread-safe. */
+/**
+ * Counts the running inserts and other changes of tables, for statements that wait. Thread-safe.
+ */
 final class RunningInserts {
   /** How long a statement waits for inserts. Their thread may be its own. */
   private static final Duration PATIENCE = Duration.ofSeconds(10);
@@ -40,11 +42,19 @@ final class RunningInserts {
     if (closed.contains(table)) {
       throw EngineException.of(
           ErrorCode.TABLE_IS_READ_ONLY,
-          "table %s is being replaced by a query that reads it, and would lose these rows; insert them again when that has ended",
+          "table %s is being replaced by a query that reads it, and would lose this change; repeat it when that has ended",
           table.name().text());
     }
     counts.merge(table, 1, Integer::sum);
     return () -> leave(table);
+  }
+
+  /** Runs a statement that changes a table, and counts it as an insert. */
+  @SuppressWarnings("try") // the entry only has to be there
+  void changing(ManagedStorage table, IoAction statement) throws IOException {
+    try (Entry counted = enter(table)) {
+      statement.run();
+    }
   }
 
   private void leave(ManagedStorage table) {
@@ -68,7 +78,7 @@ final class RunningInserts {
       if (!Cancellation.current().await(ended, PATIENCE, () -> idle(table))) {
         throw EngineException.of(
             ErrorCode.TIMEOUT_EXCEEDED,
-            "table %s still has a running insert after %d s, whose rows would be lost; try again when it has ended",
+            "table %s still has a running insert or other change after %d s, which would be lost; try again when it has ended",
             table.name().text(),
             PATIENCE.toSeconds());
       }
@@ -78,6 +88,10 @@ final class RunningInserts {
         closed.remove(table);
       }
     }
+  }
+
+  synchronized boolean admits(ManagedStorage table) {
+    return !closed.contains(table);
   }
 
   private synchronized boolean idle(ManagedStorage table) {

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.Predicate;
 
 /**
@@ -25,6 +26,7 @@ import java.util.function.Predicate;
  * no name, and then takes its name in one change of the catalog. Thread-safe.
  */
 record TableCreation(TableRegistry registry, WaitingRows waiting) {
+  private static final System.Logger LOG = System.getLogger(TableCreation.class.getName());
 
   /** Creates a table or view; with IF NOT EXISTS it returns the one that exists. */
   ManagedStorage create(CreateTable create, Map<String, Literal> allowing) {
@@ -75,13 +77,31 @@ record TableCreation(TableRegistry registry, WaitingRows waiting) {
   /** Creates a table or view with rows; empty if it exists and IF NOT EXISTS allows that. */
   Optional<InsertResult> create(CreateTable create, Map<String, Literal> allowing, FirstRows rows)
       throws IOException {
-    CreateTable complete = complete(create);
+    try (NameWatches.Watch names = registry.watchNames()) {
+      try {
+        return create(complete(create), allowing, rows, names);
+      } catch (EngineException e) {
+        // Work can only continue if the new table has got its name.
+        throw names.changed(TableRegistry.inDefault(create.name())) ? e : Cancellation.undone(e);
+      }
+    }
+  }
+
+  private Optional<InsertResult> create(
+      CreateTable complete, Map<String, Literal> allowing, FirstRows rows, NameWatches.Watch names)
+      throws IOException {
+    Routes begun = registry.routes();
+    Runnable check =
+        () -> {
+          requireSameReplaced(complete, rows.sources(), begun, names);
+          requireSameSources(complete, rows.sources(), names);
+        };
     waiting.flush(name -> registry.routes().reads(rows.sources(), name::equals));
     Optional<ManagedStorage> read =
         replaced(complete)
             .filter(old -> registry.routes().reads(rows.sources(), old.name()::equals));
     if (read.isEmpty()) {
-      return staged(complete, allowing, rows);
+      return staged(complete, allowing, rows, check);
     }
     // A row that came after the query has read the table would be in neither of the two.
     ManagedStorage old = read.get();
@@ -94,12 +114,55 @@ record TableCreation(TableRegistry registry, WaitingRows waiting) {
     waiting.sendTo(old.name()::equals);
     return waiting.during(
         old.name()::equals,
-        () -> registry.running().without(old, () -> staged(complete, allowing, rows)));
+        () -> registry.running().without(old, () -> staged(complete, allowing, rows, check)));
+  }
+
+  /**
+   * Only the table that the query reads under the replaced name is closed to changes. No other may
+   * be replaced in its stead, and no table that the query has read under another name.
+   */
+  private void requireSameReplaced(
+      CreateTable create, Set<TableName> sources, Routes begun, NameWatches.Watch names) {
+    TableName name = TableRegistry.inDefault(create.name());
+    if (!create.orReplace() || !names.changed(name)) {
+      return;
+    }
+    Optional<UUID> now = replaced(create).map(Storage::uuid);
+    Predicate<TableName> replaced =
+        read ->
+            read.equals(name)
+                || (now.isPresent()
+                    && begun.find(read).map(one -> one.storage().uuid()).equals(now));
+    if (begun.reads(sources, replaced)) {
+      throw changedMeanwhile(name, name);
+    }
+  }
+
+  /** A view follows no table before it has its name, and has missed rows if its source was away. */
+  private void requireSameSources(
+      CreateTable create, Set<TableName> sources, NameWatches.Watch names) {
+    TableName name = TableRegistry.inDefault(create.name());
+    Optional<TableName> first = ViewStorage.sourceOf(name, create);
+    for (TableName read : first.isPresent() ? sources : Set.<TableName>of()) {
+      if (names.changed(read)
+          && (first.get().equals(read) || registry.findAnywhere(read).isEmpty())) {
+        throw changedMeanwhile(name, read);
+      }
+    }
+  }
+
+  private static EngineException changedMeanwhile(TableName created, TableName changed) {
+    return EngineException.of(
+        ErrorCode.ABORTED,
+        "can't create %s: table %s was renamed, replaced, detached or dropped while the query ran, so rows could be lost; run the statement again",
+        created.text(),
+        changed.text());
   }
 
   @SuppressWarnings("try") // discarding only has to happen
   private Optional<InsertResult> staged(
-      CreateTable create, Map<String, Literal> allowing, FirstRows rows) throws IOException {
+      CreateTable create, Map<String, Literal> allowing, FirstRows rows, Runnable check)
+      throws IOException {
     Optional<List<TableEntry>> entries = registry.registered(create, allowing);
     if (entries.isEmpty()) {
       return Optional.empty();
@@ -107,18 +170,51 @@ record TableCreation(TableRegistry registry, WaitingRows waiting) {
     List<ManagedStorage> made = new ArrayList<>();
     try (Closeable discarding = () -> discard(made)) {
       registry.stage(entries.get(), made);
-      rows.open();
-      registry.feed(made);
-      InsertResult result = rows.insert(registry.route(made.get(0)));
+      Optional<InsertResult> result = fill(create, made, rows);
       boolean named =
           waiting.changed(
               concerned(create),
               () -> {
                 sendSpool(create);
                 Cancellation.current().check();
-                return registry.commit(create, made);
+                return registry.commit(create, made, check);
               });
-      return Optional.of(result).filter(any -> named);
+      return result.filter(any -> named);
+    }
+  }
+
+  /** Writes the first rows; empty if the new table is a replica that gets them from others. */
+  private Optional<InsertResult> fill(CreateTable create, List<ManagedStorage> made, FirstRows rows)
+      throws IOException {
+    if (create.ifNotExists()
+        && made.get(0) instanceof ReplicatedStorage replica
+        && replica.othersHaveParts()) {
+      requireNoOwnRows(create, rows.sources());
+      LOG.log(
+          System.Logger.Level.INFO,
+          "{0} gets the rows of its other replicas; with IF NOT EXISTS, its query is not run",
+          TableRegistry.inDefault(create.name()).text());
+      return Optional.empty();
+    }
+    rows.open();
+    registry.feed(made);
+    return Optional.of(rows.insert(registry.route(made.get(0))));
+  }
+
+  /** Whether other replicas have the rows of a table that only this server has is not known. */
+  private void requireNoOwnRows(CreateTable create, Set<TableName> sources) {
+    TableName name = TableRegistry.inDefault(create.name());
+    Set<TableName> read = ViewStorage.sourceOf(name, create).map(Set::of).orElse(sources);
+    for (ManagedStorage table : registry.open()) {
+      if ((table instanceof MergeTreeStorage || table instanceof MemoryStorage)
+          && registry.routes().reads(read, table.name()::equals)
+          && table.rowCount() > 0) {
+        throw EngineException.of(
+            ErrorCode.TABLE_ALREADY_EXISTS,
+            "table %s already has rows on other replicas, and may have those of %s, which is not replicated; create it without rows, and add what it lacks with INSERT SELECT",
+            name.text(),
+            table.name().text());
+      }
     }
   }
 

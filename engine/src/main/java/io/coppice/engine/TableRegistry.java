@@ -48,6 +48,7 @@ final class TableRegistry {
   private final RunningInserts running;
   private final DetachingTables detaching;
   private final AbandonedReplicas abandoned;
+  private final NameWatches watches = new NameWatches();
   private final Set<MemoryStorage> temporary = ConcurrentHashMap.newKeySet();
 
   /** The first one that supports an engine is used. */
@@ -266,12 +267,19 @@ final class TableRegistry {
     }
     List<Unserved> unserved = new ArrayList<>(catalog.unserved());
     broken.forEach((name, reason) -> unserved.add(broken(name, reason)));
+    View before = view;
     view =
         new View(
             databases,
             Collections.unmodifiableMap(served),
             Collections.unmodifiableList(unserved),
             new Routes(served.values(), populating));
+    watches.published(before == null ? Map.of() : before.tables(), served);
+  }
+
+  /** Begins to collect the names whose tables change. The caller closes it. */
+  NameWatches.Watch watchNames() {
+    return watches.watch();
   }
 
   /** The routes of now; none when the engine is closed. */
@@ -570,8 +578,12 @@ final class TableRegistry {
     }
   }
 
-  /** Gives staged tables their names; false if IF NOT EXISTS finds that another has been faster. */
-  boolean commit(CreateTable create, List<ManagedStorage> made) {
+  /**
+   * Gives staged tables their names; false if IF NOT EXISTS finds that another has been faster.
+   *
+   * @param check runs under the lock, and throws to refuse
+   */
+  boolean commit(CreateTable create, List<ManagedStorage> made, Runnable check) {
     TableName name = inDefault(create.name());
     return lock.changed(
         "create table " + name.text(),
@@ -579,6 +591,7 @@ final class TableRegistry {
           if (!wanted(create, name)) {
             return false;
           }
+          check.run();
           serveInstead(made, store(name, made));
           made.forEach(ManagedStorage::start);
           return true;

@@ -255,6 +255,12 @@ record TableRestores(Engine engine, TableRegistry registry) implements RestoreTa
   @Override
   public void fill(Wanted wanted, List<StagedPart> parts, Scratch scratch) throws IOException {
     AbstractMergeTreeStorage storage = registry.mergeTree(wanted.create().name());
+    registry.running().changing(storage, () -> fill(storage, wanted, parts, scratch));
+  }
+
+  private static void fill(
+      AbstractMergeTreeStorage storage, Wanted wanted, List<StagedPart> parts, Scratch scratch)
+      throws IOException {
     TableState table = storage.state();
     table.refuseIfReadOnly("restore");
     table.using(

@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Completes and checks the definitions of views. It plans their queries, so it runs without the
@@ -66,6 +67,71 @@ final class ViewDefinitions {
           union.operands().get(0); // only ClickHouse creates such a view, and runs no more of it
     }
     queries().run(engine, query, rows, insertable(target.columns()), to);
+  }
+
+  /** Whether a view has its target, and could run over new rows of its source. */
+  boolean works(TableVersion view, Routes routes) {
+    Optional<TableVersion> target = view.target().flatMap(routes::find);
+    Optional<TableVersion> source =
+        view.view().flatMap(ViewStorage.Links::source).flatMap(routes::find);
+    if (target.isEmpty() || source.isEmpty() || !runnable()) {
+      return target.isPresent();
+    }
+    try {
+      requireColumnsKept(view, source.get(), target.get().definition());
+      columns(
+          view.view().orElseThrow().query(),
+          Optional.of(noRows(source.get().name(), source.get().definition().columns())),
+          insertable(target.get().definition().columns()));
+      return true;
+    } catch (EngineException e) {
+      return false;
+    }
+  }
+
+  /**
+   * Refuses to run a view whose star has lost a column, so that its target would get defaults. This
+   * server refuses such an ALTER, but another replica of the source does not know the view.
+   */
+  void requireColumnsKept(TableVersion view, TableVersion source, TableDefinition target) {
+    List<ColumnDefinition> lost =
+        source.present().flatMap(TableState.Present::history).stream()
+            .flatMap(history -> history.since(0).stream())
+            .flatMap(command -> ViewRules.removed(command).stream())
+            .flatMap(
+                name ->
+                    view.definition().columns().stream()
+                        .filter(
+                            one -> one.name().equals(name) || one.name().startsWith(name + ".")))
+            .filter(one -> source.definition().column(one.name()).isEmpty())
+            .filter(one -> target.column(one.name()).isPresent())
+            .distinct()
+            .toList();
+    if (lost.isEmpty()) {
+      return;
+    }
+    Query.Body query = view.view().orElseThrow().query();
+    List<ColumnDefinition> now = source.definition().columns();
+    List<String> given = resultNames(query, source.name(), now);
+    for (ColumnDefinition column : lost) {
+      if (!given.contains(column.name())
+          && resultNames(
+                  query, source.name(), Stream.concat(now.stream(), Stream.of(column)).toList())
+              .contains(column.name())) {
+        throw EngineException.of(
+            ErrorCode.THERE_IS_NO_COLUMN,
+            "column %s of its source %s was renamed or dropped on another replica, so its target would get defaults; change the target likewise, or the view with MODIFY QUERY",
+            column.name(),
+            source.name().text());
+      }
+    }
+  }
+
+  private List<String> resultNames(
+      Query.Body query, TableName source, List<ColumnDefinition> columns) {
+    return columns(query, Optional.of(noRows(source, columns)), List.of()).stream()
+        .map(ColumnDefinition::name)
+        .toList();
   }
 
   private static List<ColumnDefinition> insertable(List<ColumnDefinition> columns) {

@@ -260,24 +260,23 @@ final class ViewFeed implements GatheredBlock.Observer {
 
   private void run(Branch branch, Block block) throws IOException {
     int before = deliveries.size();
-    table
-        .context()
-        .tables()
-        .views()
-        .run(
-            branch.links().query(),
-            new ViewQueries.NewRows(
-                branch.named.name(),
-                branch.named.definition().columns(),
-                table.definition().columns(),
-                List.of(block.rows())),
-            branch.view.target().definition(),
-            batch -> {
-              if (branch.shared.isEmpty() && deliveries.size() == before) {
-                deliver(branch, block);
-              }
-              branch.shared.orElseGet(() -> deliveries.get(before).insert()).add(batch);
-            });
+    ViewDefinitions views = table.context().tables().views();
+    views.requireColumnsKept(
+        branch.view.version(), branch.named, branch.view.target().definition());
+    views.run(
+        branch.links().query(),
+        new ViewQueries.NewRows(
+            branch.named.name(),
+            branch.named.definition().columns(),
+            table.definition().columns(),
+            List.of(block.rows())),
+        branch.view.target().definition(),
+        batch -> {
+          if (branch.shared.isEmpty() && deliveries.size() == before) {
+            deliver(branch, block);
+          }
+          branch.shared.orElseGet(() -> deliveries.get(before).insert()).add(batch);
+        });
     if (branch.shared.isEmpty() && deliveries.size() > before) {
       deliveries.get(before).insert().prepare();
     }

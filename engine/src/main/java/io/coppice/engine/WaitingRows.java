@@ -7,6 +7,7 @@ import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.TableName;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -17,6 +18,7 @@ import java.util.function.Supplier;
  */
 record WaitingRows(EngineResources resources, TableRegistry tables) {
   private static final System.Logger LOG = System.getLogger(WaitingRows.class.getName());
+  private static final Duration PATIENCE = Duration.ofSeconds(10);
 
   /** Writes the rows of appenders and asynchronous inserts that touch some tables. */
   void flush(Predicate<TableName> concerned) {
@@ -105,6 +107,26 @@ record WaitingRows(EngineResources resources, TableRegistry tables) {
           table.alter(alter);
           return Optional.empty();
         });
+  }
+
+  /**
+   * Lets a replica drop or rename columns as its table has. Asynchronous inserts that would look
+   * for the old columns are written first. The wait is limited, because they may need the replica.
+   */
+  void follow(TableName table, Runnable change) {
+    Predicate<InsertRoute> routes = route -> route.routes().looksUp(route.version(), table::equals);
+    resources.asyncInserts().pause(routes);
+    try {
+      if (!resources.asyncInserts().flushRoutes(routes, PATIENCE)) {
+        LOG.log(
+            System.Logger.Level.WARNING,
+            "table {0} follows an ALTER while asynchronous inserts that need it are still being written",
+            table.text());
+      }
+      change.run();
+    } finally {
+      resources.asyncInserts().resume(routes);
+    }
   }
 
   /**

@@ -30,6 +30,9 @@ public final class Cancellation {
   /** Stands for any longer time, so that sums of nanoseconds do not overflow. */
   private static final Duration FOR_EVER = Duration.ofDays(36_500);
 
+  private static final String CONTINUES =
+      "; the statement stops waiting, and the work it started continues in the background";
+
   private final AtomicReference<String> reason = new AtomicReference<>();
   private volatile Optional<Limit> limit = Optional.empty();
   private volatile Runnable wake = () -> {};
@@ -150,7 +153,15 @@ public final class Cancellation {
 
   /** As {@link #check}, for a statement whose changes do not end with it. */
   public void checkWaiting() {
-    check("; the statement stops waiting, and the work it started continues in the background");
+    check(CONTINUES);
+  }
+
+  /** The error of a statement that takes its work back, even if it ended in a wait. */
+  public static EngineException undone(EngineException failure) {
+    String message = failure.getMessage();
+    return message != null && message.contains(CONTINUES)
+        ? new EngineException(failure.code(), message.replace(CONTINUES, ""), failure.getCause())
+        : failure;
   }
 
   private void check(String more) {

@@ -1,0 +1,43 @@
+package io.coppice.engine;
+
+import io.coppice.language.statement.TableName;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+
+/** Tells running statements which names have lost or changed their tables. Thread-safe. */
+final class NameWatches {
+  private final Set<Watch> open = ConcurrentHashMap.newKeySet();
+
+  /** Collects such names until it is closed. */
+  final class Watch implements AutoCloseable {
+    private final Set<TableName> changed = ConcurrentHashMap.newKeySet();
+
+    /** Whether the name has had another table or none, even if only for a while. */
+    boolean changed(TableName name) {
+      return changed.contains(name);
+    }
+
+    @Override
+    public void close() {
+      open.remove(this);
+    }
+  }
+
+  Watch watch() {
+    Watch watch = new Watch();
+    open.add(watch);
+    return watch;
+  }
+
+  /** Notes a change of the catalog, once lookups see it. */
+  void published(Map<TableName, ManagedStorage> before, Map<TableName, ManagedStorage> after) {
+    for (Watch watch : open) {
+      Stream.concat(before.keySet().stream(), after.keySet().stream())
+          .filter(name -> !Objects.equals(before.get(name), after.get(name)))
+          .forEach(watch.changed::add);
+    }
+  }
+}
