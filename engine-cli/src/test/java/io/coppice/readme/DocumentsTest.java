@@ -133,7 +133,9 @@ class DocumentsTest {
           try (Stream<Path> files = Files.walk(tests)) {
             for (Path file : files.filter(f -> f.toString().endsWith("Test.java")).toList()) {
               String name = file.getFileName().toString().replace(".java", "");
-              sources.merge(name, Files.readString(file), String::concat);
+              // Without string literals, whose semicolons would end an annotation.
+              sources.merge(
+                  name, Files.readString(file).replaceAll("\"[^\"\\n]*\"", ""), String::concat);
             }
           }
         }
@@ -146,7 +148,10 @@ class DocumentsTest {
             .matcher(Files.readString(ROOT.resolve("docs/reliability.md")));
     while (named.find()) {
       Pattern method =
-          Pattern.compile("@(Parameterized)?Test\\s[^;]*\\bvoid " + named.group(2) + "\\(");
+          Pattern.compile(
+              "@(Parameterized)?Test(Factory)?\\s[^;]*(\\bvoid|DynamicTest>) "
+                  + named.group(2)
+                  + "\\(");
       if (method.matcher(sources.getOrDefault(named.group(1), "")).find()) {
         found++;
       } else {

@@ -310,7 +310,7 @@ class BackupStatementsTest {
                 ErrorCode.BACKUP_DAMAGED,
                 "BACKUP DATABASE d TO Disk('sim', '4') SETTINGS base_backup = Disk('sim', '3')"))
         .contains("1/data/d/t/0_1_1_0/data.bin", "no such file");
-    assertThat(files("4")).isEmpty();
+    assertThat(disk.exists("4")).isFalse();
     refused(
         ErrorCode.WRONG_BASE_BACKUP,
         "RESTORE DATABASE d AS e FROM Disk('sim', '3') SETTINGS base_backup = Disk('sim', '1')");
