@@ -381,7 +381,7 @@ public final class Engine implements AutoCloseable {
    */
   public void createDatabase(CreateDatabase create) {
     refuseIfReadOnly("create database " + create.database());
-    registry.createDatabase(create);
+    registry.databases().create(create);
   }
 
   /**
@@ -391,14 +391,14 @@ public final class Engine implements AutoCloseable {
    */
   public void detachDatabase(String name, boolean ifExists) {
     refuseIfReadOnly("detach database " + name);
-    waiting.change(TableRegistry.in(name), () -> registry.detachDatabase(name, ifExists));
+    waiting.change(TableRegistry.in(name), () -> registry.databases().detach(name, ifExists));
   }
 
   /** Drops a database with all its tables; fine if it is absent and {@code ifExists} says so. */
   public void dropDatabase(String name, boolean ifExists) {
     refuseIfReadOnly("drop database " + name);
     try (DiskSpace.Loan room = resources.space().lendIfFull()) {
-      waiting.drop(TableRegistry.in(name), () -> registry.dropDatabase(name, ifExists));
+      waiting.drop(TableRegistry.in(name), () -> registry.databases().drop(name, ifExists));
     }
   }
 
@@ -406,7 +406,8 @@ public final class Engine implements AutoCloseable {
   public void renameDatabase(String from, String to) {
     refuseIfReadOnly("rename database " + from);
     rename(
-        TableRegistry.in(from).or(TableRegistry.in(to)), () -> registry.renameDatabase(from, to));
+        TableRegistry.in(from).or(TableRegistry.in(to)),
+        () -> registry.databases().rename(from, to));
   }
 
   // Tables
@@ -511,7 +512,7 @@ public final class Engine implements AutoCloseable {
       if (ifEmpty) {
         waiting.flush(full::contains);
       }
-      waiting.drop(full::contains, () -> registry.dropTables(what, full, ifExists, ifEmpty));
+      waiting.drop(full::contains, () -> registry.drops().drop(what, full, ifExists, ifEmpty));
     }
   }
 
@@ -526,19 +527,19 @@ public final class Engine implements AutoCloseable {
   public void detachTable(TableName name, boolean ifExists, boolean permanently) {
     refuseIfReadOnly("detach table " + inDefault(name).text());
     waiting.change(
-        inDefault(name)::equals, () -> registry.detachTable(name, ifExists, permanently));
+        inDefault(name)::equals, () -> registry.drops().detach(name, ifExists, permanently));
   }
 
   /** Brings a detached table of any engine back. */
   public Storage attachStorage(TableName name, boolean ifNotExists) {
     refuseIfReadOnly("attach table " + inDefault(name).text());
-    return registry.attachTable(name, ifNotExists);
+    return registry.drops().attach(name, ifNotExists);
   }
 
   /** Brings a detached MergeTree table back. */
   public Table attachTable(TableName name, boolean ifNotExists) {
     refuseIfReadOnly("attach table " + inDefault(name).text());
-    return table(registry.attachTable(name, ifNotExists));
+    return table(registry.drops().attach(name, ifNotExists));
   }
 
   /** Gives a table another name, in this database or another. */
@@ -559,7 +560,7 @@ public final class Engine implements AutoCloseable {
       rename(
           name ->
               full.stream().anyMatch(pair -> pair.from().equals(name) || pair.to().equals(name)),
-          () -> registry.rename(full));
+          () -> registry.renames().rename(full));
     }
   }
 
@@ -568,7 +569,7 @@ public final class Engine implements AutoCloseable {
     TableName a = inDefault(first);
     TableName b = inDefault(second);
     refuseIfReadOnly("rename tables");
-    rename(List.of(a, b)::contains, () -> registry.exchange(a, b));
+    rename(List.of(a, b)::contains, () -> registry.renames().exchange(a, b));
   }
 
   private void rename(Predicate<TableName> names, Runnable statement) {
@@ -590,7 +591,7 @@ public final class Engine implements AutoCloseable {
   /** Deletes all rows of a table; {@code alter_sync} says which replicas are waited for. */
   public void truncateTable(TableName name, boolean ifExists, Map<String, Literal> settings) {
     if (registry.find(name).isEmpty()) {
-      registry.requireKnown("truncate table " + inDefault(name).text(), name, ifExists);
+      registry.drops().requireKnown("truncate table " + inDefault(name).text(), name, ifExists);
       return;
     }
     write("truncate table", name, table -> table.truncate(settings));

@@ -39,7 +39,7 @@ record TableCreation(TableRegistry registry, WaitingRows waiting) {
         concerned(complete),
         () -> {
           sendSpool(complete);
-          return registry.create(complete, allowing);
+          return registry.newTables().create(complete, allowing);
         });
   }
 
@@ -163,13 +163,13 @@ record TableCreation(TableRegistry registry, WaitingRows waiting) {
   private Optional<InsertResult> staged(
       CreateTable create, Map<String, Literal> allowing, FirstRows rows, Runnable check)
       throws IOException {
-    Optional<List<TableEntry>> entries = registry.registered(create, allowing);
+    Optional<List<TableEntry>> entries = registry.newTables().registered(create, allowing);
     if (entries.isEmpty()) {
       return Optional.empty();
     }
     List<ManagedStorage> made = new ArrayList<>();
     try (Closeable discarding = () -> discard(made)) {
-      registry.stage(entries.get(), made);
+      registry.newTables().stage(entries.get(), made);
       Optional<InsertResult> result = fill(create, made, rows);
       boolean named =
           waiting.changed(
@@ -177,7 +177,7 @@ record TableCreation(TableRegistry registry, WaitingRows waiting) {
               () -> {
                 sendSpool(create);
                 Cancellation.current().check();
-                return registry.commit(create, made, check);
+                return registry.newTables().commit(create, made, check);
               });
       return result.filter(any -> named);
     }
@@ -197,7 +197,7 @@ record TableCreation(TableRegistry registry, WaitingRows waiting) {
       return Optional.empty();
     }
     rows.open();
-    registry.feed(made);
+    registry.newTables().feed(made);
     return Optional.of(rows.insert(registry.route(made.get(0))));
   }
 
@@ -221,7 +221,7 @@ record TableCreation(TableRegistry registry, WaitingRows waiting) {
   @SuppressWarnings("try") // the binding only has to be there
   private void discard(List<ManagedStorage> made) {
     try (Cancellation.Binding shielded = Cancellation.shield()) {
-      registry.discard(made);
+      registry.newTables().discard(made);
     }
   }
 
@@ -231,7 +231,7 @@ record TableCreation(TableRegistry registry, WaitingRows waiting) {
       throw new EngineException(ErrorCode.NOT_IMPLEMENTED, "ATTACH takes no CLONE AS; use CREATE");
     }
     if (registry.find(create.name()).isPresent() && (create.ifNotExists() || !create.orReplace())) {
-      registry.create(create, allowing); // refuses, unless it says IF NOT EXISTS
+      registry.newTables().create(create, allowing); // refuses, unless it says IF NOT EXISTS
       return;
     }
     if (registry.storage(from).table().isEmpty()

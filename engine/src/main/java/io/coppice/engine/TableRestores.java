@@ -126,7 +126,7 @@ record TableRestores(Engine engine, TableRegistry registry) implements RestoreTa
       }
       return replicated(create.name()).map(one -> place(one.state().entry()).id());
     }
-    TableEntry planned = registry.plan(create, ALLOWING);
+    TableEntry planned = registry.newTables().plan(create, ALLOWING);
     if (!Replication.of(create)) {
       return Optional.empty();
     }
@@ -229,7 +229,9 @@ record TableRestores(Engine engine, TableRegistry registry) implements RestoreTa
   public void createTable(CreateTable create) {
     for (int attempt = 1; find(create.name()).isEmpty(); attempt++) {
       try {
-        registry.create(create, ALLOWING); // the tables of a view may come later, or never
+        registry
+            .newTables()
+            .create(create, ALLOWING); // the tables of a view may come later, or never
       } catch (SessionLostException e) {
         if (attempt == CREATE_ATTEMPTS) {
           throw e;

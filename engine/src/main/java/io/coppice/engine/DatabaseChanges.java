@@ -1,0 +1,105 @@
+package io.coppice.engine;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.catalog.Catalog;
+import io.coppice.engine.catalog.TableEntry;
+import io.coppice.language.statement.CreateDatabase;
+import io.coppice.language.statement.TableName;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Creates, attaches, detaches, drops and renames databases. Thread-safe. */
+record DatabaseChanges(
+    CatalogLock lock,
+    Catalog catalog,
+    OpenTables open,
+    ViewFollowing following,
+    DetachingTables detaching) {
+
+  void create(CreateDatabase create) {
+    String engine = create.engine().map(e -> e.name()).orElse("Atomic");
+    if (!engine.equals("Atomic")) {
+      throw EngineException.of(
+          ErrorCode.UNKNOWN_DATABASE_ENGINE,
+          "database %s: engine %s is not supported, only Atomic",
+          create.database(),
+          engine);
+    }
+    if (create.attach()) {
+      detaching.await(TableRegistry.in(create.database()));
+    }
+    lock.change(
+        "create database " + create.database(),
+        () -> {
+          if (catalog.database(create.database()).isPresent()) {
+            if (create.ifNotExists()) {
+              return;
+            }
+            throw EngineException.of(
+                ErrorCode.DATABASE_ALREADY_EXISTS, "database %s already exists", create.database());
+          }
+          if (create.attach()) {
+            detaching.requireNone(table -> TableRegistry.in(create.database()).test(table.name()));
+            catalog.attachDatabase(create);
+            open.openTables(catalog.requireDatabase(create.database()));
+          } else {
+            catalog.createDatabase(create);
+          }
+        });
+  }
+
+  void detach(String name, boolean ifExists) {
+    lock.change(
+        "detach database " + name,
+        () -> {
+          if (catalog.database(name).isEmpty() && ifExists) {
+            return;
+          }
+          catalog.requireDatabase(name);
+          for (TableEntry entry : catalog.tables(name)) {
+            Optional.ofNullable(open.remove(entry.name()))
+                .ifPresent(table -> open.detach(table, "was detached with its database"));
+          }
+          catalog.detachDatabase(name);
+        });
+  }
+
+  void drop(String name, boolean ifExists) {
+    lock.change(
+        "drop database " + name,
+        () -> {
+          if (catalog.database(name).isEmpty() && ifExists) {
+            return;
+          }
+          catalog.requireDatabase(name);
+          List<TableEntry> dropped = catalog.tables(name);
+          catalog.dropDatabase(name);
+          for (TableEntry table : dropped) {
+            open.forget(table);
+          }
+        });
+  }
+
+  void rename(String from, String to) {
+    lock.change(
+        "rename database " + from,
+        () -> {
+          catalog.requireDatabase(from);
+          if (catalog.database(to).isPresent()) {
+            throw EngineException.of(
+                ErrorCode.DATABASE_ALREADY_EXISTS, "database %s already exists", to);
+          }
+          List<ViewFollowing.Change> followers = following.databaseRenamed(from, to);
+          List<TableEntry> moved = catalog.tables(from);
+          catalog.renameDatabase(from, to, ViewFollowing.rewrites(followers));
+          following.stored(followers);
+          Map<TableName, TableName> names = new LinkedHashMap<>();
+          moved.forEach(entry -> names.put(entry.name(), TableName.of(to, entry.name().table())));
+          open.rename(names);
+          open.adoptEntries();
+        });
+  }
+}

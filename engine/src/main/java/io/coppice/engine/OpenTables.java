@@ -1,0 +1,226 @@
+package io.coppice.engine;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
+import io.coppice.engine.catalog.Catalog;
+import io.coppice.engine.catalog.DatabaseEntry;
+import io.coppice.engine.catalog.Layout;
+import io.coppice.engine.catalog.TableEntry;
+import io.coppice.language.statement.TableName;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Opens the tables of the catalog, holds them by name, and retires them. Guarded by the {@link
+ * CatalogLock}; lookups use {@link TableRegistry}.
+ */
+final class OpenTables {
+  private static final System.Logger LOG = System.getLogger(Engine.class.getName());
+
+  private final StorageContext context;
+  private final CatalogLock lock;
+  private final Catalog catalog;
+  private final Disk disk;
+  private final ViewFollowing following;
+  private final DetachingTables detaching;
+  private final AbandonedReplicas abandoned;
+  private final Map<TableName, ManagedStorage> tables = new LinkedHashMap<>();
+  private final Map<TableName, String> broken = new LinkedHashMap<>();
+
+  /** The tables and views that are being filled and have no name yet. */
+  private final List<ManagedStorage> staged = new ArrayList<>();
+
+  /** The staged views that get new rows, with their inner tables. */
+  private final List<ManagedStorage> populating = new ArrayList<>();
+
+  OpenTables(
+      StorageContext context,
+      ViewFollowing following,
+      DetachingTables detaching,
+      AbandonedReplicas abandoned) {
+    this.context = context;
+    this.lock = context.catalog();
+    this.catalog = lock.get();
+    this.disk = context.resources().disk();
+    this.following = following;
+    this.detaching = detaching;
+    this.abandoned = abandoned;
+  }
+
+  /** The open table of a name; null if there is none. */
+  ManagedStorage get(TableName name) {
+    return tables.get(name);
+  }
+
+  boolean has(TableName name) {
+    return tables.containsKey(name);
+  }
+
+  /** The tables that have names. */
+  Collection<ManagedStorage> named() {
+    return Collections.unmodifiableCollection(tables.values());
+  }
+
+  /** Why tables could not be opened. */
+  Map<TableName, String> broken() {
+    return Collections.unmodifiableMap(broken);
+  }
+
+  /** The tables without names, which {@link NewTables} adds and removes. */
+  List<ManagedStorage> staged() {
+    return staged;
+  }
+
+  /** Those of the {@link #staged} tables that get new rows. */
+  List<ManagedStorage> populating() {
+    return populating;
+  }
+
+  /** Frees a name, and returns its open table; null if there is none. */
+  ManagedStorage remove(TableName name) {
+    broken.remove(name);
+    return tables.remove(name);
+  }
+
+  /** Gives tables other names, all at once. */
+  void rename(Map<TableName, TableName> names) {
+    rename(broken, names);
+    rename(tables, names);
+  }
+
+  private static <T> void rename(Map<TableName, T> byName, Map<TableName, TableName> names) {
+    Map<TableName, T> moved = new LinkedHashMap<>();
+    names.forEach(
+        (from, to) ->
+            Optional.ofNullable(byName.remove(from)).ifPresent(one -> moved.put(to, one)));
+    byName.putAll(moved);
+  }
+
+  /** Frees all names, when the engine closes. */
+  void clear() {
+    tables.clear();
+  }
+
+  void openTables(DatabaseEntry database) {
+    for (TableEntry entry : catalog.tables(database.name())) {
+      if (!entry.detached()) {
+        openTable(entry);
+      }
+    }
+  }
+
+  private void openTable(TableEntry entry) {
+    try {
+      serve(entry.name(), opened(entry));
+    } catch (EngineException | IOException e) {
+      LOG.log(
+          System.Logger.Level.ERROR,
+          "table {0} is not available: {1}",
+          entry.name().text(),
+          e.getMessage());
+      LOG.log(System.Logger.Level.DEBUG, "table " + entry.name().text(), e);
+      broken.put(entry.name(), String.valueOf(e.getMessage()));
+    }
+  }
+
+  ManagedStorage opened(TableEntry entry) throws IOException {
+    detaching.requireNone(table -> table.uuid().equals(entry.uuid()));
+    return context
+        .tables()
+        .factory(entry.create())
+        .open(entry, disk.within(Layout.store(entry.uuid())), context);
+  }
+
+  /** Registers an open table. */
+  void serve(TableName name, ManagedStorage table) {
+    lock.afterwards(table::awaitStart);
+    tables.put(name, table);
+    broken.remove(name);
+  }
+
+  /** Closes a table whose files stay. */
+  void detach(ManagedStorage table, String why) {
+    table.retire(why, () -> {});
+    detaching.add(table);
+    lock.afterwards(
+        () -> {
+          try {
+            table.shutdown();
+          } finally {
+            table.whenUnwritten(() -> detaching.remove(table));
+          }
+        });
+  }
+
+  /** Gives each open table the name and the definition that the catalog has for it. */
+  void adoptEntries() {
+    tables.forEach(
+        (name, table) -> {
+          TableEntry entry = catalog.table(name).orElseThrow();
+          if (!entry.equals(table.entry())) {
+            table.become(entry);
+          }
+        });
+  }
+
+  /** A table, or a view and its inner table. */
+  List<TableEntry> withInner(TableEntry entry) {
+    return Stream.concat(
+            Stream.of(entry), ViewStorage.innerName(entry).flatMap(catalog::table).stream())
+        .toList();
+  }
+
+  /** The entry of a name. Throws if there is none, unless {@code ifExists}. */
+  Optional<TableEntry> known(TableName full, boolean ifExists) {
+    catalog.requireDatabase(full.database().orElseThrow());
+    Optional<TableEntry> entry = catalog.table(full);
+    if (entry.isEmpty() && !ifExists) {
+      context.tables().storage(full); // says why
+    }
+    return entry;
+  }
+
+  /** Retires a table that the catalog has dropped. */
+  void forget(TableEntry entry) throws IOException {
+    retire(remove(entry.name()), entry, "was dropped");
+  }
+
+  /** Deletes a table's files when nothing uses them any more. */
+  void retire(ManagedStorage table, TableEntry entry, String why) throws IOException {
+    following.forget(entry);
+    if (table == null) {
+      catalog.finishDrop(entry);
+      lock.afterwards(() -> context.tables().factory(entry.create()).unregister(entry, context));
+      return;
+    }
+    Runnable ending = table.beginDrop();
+    lock.afterwards(
+        () -> {
+          try {
+            ending.run();
+          } catch (EngineException e) {
+            if (table instanceof ReplicatedStorage) {
+              abandoned.add(entry);
+            }
+            throw e;
+          }
+        });
+    table.retire(
+        why,
+        () -> {
+          try {
+            catalog.finishDrop(entry);
+          } catch (IOException e) {
+            // The next start deletes what is left.
+            LOG.log(System.Logger.Level.WARNING, "files of dropped " + entry.name().text(), e);
+          }
+        });
+  }
+}

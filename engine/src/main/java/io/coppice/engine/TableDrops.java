@@ -1,0 +1,105 @@
+package io.coppice.engine;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.catalog.Catalog;
+import io.coppice.engine.catalog.TableEntry;
+import io.coppice.language.statement.TableName;
+import java.io.IOException;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Drops tables, detaches them, and attaches them again. Thread-safe. */
+record TableDrops(
+    TableRegistry registry,
+    CatalogLock lock,
+    Catalog catalog,
+    OpenTables open,
+    DetachingTables detaching) {
+
+  void drop(String what, List<TableName> names, boolean ifExists, boolean ifEmpty) {
+    names.forEach(name -> registry.findAnywhere(name).ifPresent(ManagedStorage::checkDrop));
+    lock.change(
+        what,
+        () -> {
+          Set<TableEntry> dropped = new LinkedHashSet<>();
+          for (TableName name : names) {
+            open.known(name, ifExists).ifPresent(entry -> dropped.addAll(open.withInner(entry)));
+            ManagedStorage table = open.get(name);
+            if (ifEmpty && table != null && table.rowCount() > 0) {
+              throw EngineException.of(
+                  ErrorCode.TABLE_NOT_EMPTY,
+                  "table %s has %s and IF EMPTY was given",
+                  name.text(),
+                  table.contents());
+            }
+          }
+          if (!dropped.isEmpty()) {
+            drop(List.copyOf(dropped));
+          }
+        });
+  }
+
+  private void drop(List<TableEntry> all) throws IOException {
+    catalog.change(all, List.of());
+    for (TableEntry one : all) {
+      open.forget(one);
+    }
+  }
+
+  void detach(TableName name, boolean ifExists, boolean permanently) {
+    TableName full = TableRegistry.inDefault(name);
+    lock.change(
+        "detach table " + full.text(),
+        () -> {
+          Optional<TableEntry> entry = open.known(full, ifExists);
+          if (entry.isEmpty() || !open.has(full)) {
+            if (entry.isPresent() && !ifExists) {
+              throw EngineException.of(
+                  ErrorCode.UNKNOWN_TABLE, "table %s is already detached", full.text());
+            }
+            return;
+          }
+          if (permanently) {
+            catalog.markDetached(entry.get(), true);
+          }
+          open.detach(open.remove(full), "was detached");
+        });
+  }
+
+  ManagedStorage attach(TableName name, boolean ifNotExists) {
+    TableName full = TableRegistry.inDefault(name);
+    detaching.await(full::equals);
+    return lock.changed(
+        "attach table " + full.text(),
+        () -> {
+          ManagedStorage there = open.get(full);
+          if (there != null) {
+            if (ifNotExists) {
+              return there;
+            }
+            throw EngineException.of(
+                ErrorCode.TABLE_ALREADY_EXISTS, "table %s is already attached", full.text());
+          }
+          TableEntry entry = open.known(full, false).orElseThrow();
+          ManagedStorage opened = open.opened(entry);
+          try {
+            if (entry.detached()) {
+              opened.become(catalog.markDetached(entry, false));
+            }
+          } catch (IOException e) {
+            open.detach(opened, "could not be attached");
+            throw e;
+          }
+          open.serve(full, opened);
+          return opened;
+        });
+  }
+
+  /** Throws unless the name is that of a table, open or not, or {@code ifExists} is set. */
+  void requireKnown(String what, TableName name, boolean ifExists) {
+    lock.change(what, () -> open.known(TableRegistry.inDefault(name), ifExists));
+  }
+}
