@@ -186,7 +186,9 @@ final class FaultTrial {
       assertThat(machine.state()).as("after the retry").isEqualTo(after);
     }
     machine.engine.runBackgroundWork();
-    machine.restart(random.nextBoolean());
+    // The error of an open outcome says that a power cut can still undo the statement.
+    machine.restart(
+        random.nextBoolean() && !(done && open.isPresent() && fault == Fault.DEAD_DISK));
     assertThat(machine.state()).as("in the end").isEqualTo(after);
   }
 

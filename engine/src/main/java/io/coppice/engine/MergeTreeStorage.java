@@ -41,7 +41,7 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
         new LocalInserts(table, context.tables().jointCommits(), this::lookAfterInsert);
     table.beforeMerges(localInserts::saveForgotten);
     this.origins = new BlockOrigins(table);
-    table.onRetire(localInserts::close);
+    table.onUnused(localInserts::close);
     if (!table.readOnly()) {
       // The power failed between the record and its part, or the part was dropped.
       localInserts.forgetDropped();

@@ -61,6 +61,7 @@ final class TableState {
 
   private final List<DroppedParts> dropLists = new CopyOnWriteArrayList<>();
   private final List<Runnable> onRetire = new CopyOnWriteArrayList<>();
+  private volatile Runnable closing = () -> {};
   private volatile IoAction beforeMerge = () -> {};
   private volatile ReplicaHooks hooks = new ReplicaHooks() {};
 
@@ -654,14 +655,27 @@ final class TableState {
     }
   }
 
+  /**
+   * Sets a step that closes files once the retired table has no user. It cannot run earlier: the
+   * catalog is locked when a table retires, and a user may be waiting for that lock.
+   */
+  void onUnused(Runnable step) {
+    closing = step;
+  }
+
   /** Adds a step that stops background work. Steps added later run first. */
   void onRetire(Runnable step) {
     onRetire.add(0, step);
   }
 
   /** See {@link ManagedStorage#retire}. */
-  void retire(String why, Runnable then) {
+  void retire(String why, Runnable after) {
     onRetire.forEach(Runnable::run);
+    Runnable then =
+        () -> {
+          closing.run();
+          after.run();
+        };
     boolean unused;
     lock.lock();
     try {
