@@ -36,8 +36,9 @@ class LockOrderTest {
           new FutureTask<>(() -> engine.detachTable(TableName.of("t"), false, false), true);
       commits.writeLock().lock(); // as an ALTER does before it asks for the catalog
       try {
-        new Thread(insert).start();
-        while (!commits.hasQueuedThreads() && !insert.isDone()) {
+        Thread inserter = new Thread(insert);
+        inserter.start();
+        while (!commits.hasQueuedThread(inserter) && !insert.isDone()) {
           Thread.onSpinWait();
         }
         new Thread(detach).start();
