@@ -116,7 +116,7 @@ class ClusterBackupProcessTest {
           await(first, "SELECT status = 'BACKUP_FAILED' FROM system.backups WHERE id = 'k'");
           assertThat(first.sql("SELECT error FROM system.backups WHERE id = 'k'"))
               .contains("127.0.0.1:" + servers.get(3).tcpPort);
-          assertThat(directory.resolve("backups/killed")).isEmptyDirectory();
+          assertThat(directory.resolve("backups/killed")).doesNotExist();
         });
     onNewCluster(
         "new",

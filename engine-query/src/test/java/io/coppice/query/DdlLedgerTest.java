@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.coppice.fixtures.Sweep;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.logging.Level;
@@ -40,16 +41,21 @@ class DdlLedgerTest {
     long end = System.nanoTime() + Duration.ofMinutes(Long.getLong("coppice.minutes", 0)).toNanos();
     long seed = SEED;
     long rows = 0;
+    List<AssertionError> failures = new ArrayList<>();
     while (seed < SEED + Sweep.size(6, 24) || System.nanoTime() < end) {
       try (LedgerWorld world = new LedgerWorld(seed)) {
         world.run(Sweep.size(20, 30));
         rows += world.check();
       } catch (RuntimeException | AssertionError | ExecutionException e) {
-        throw new AssertionError("-Dcoppice.seed=" + seed + ": " + e, e);
+        failures.add(new AssertionError("-Dcoppice.seed=" + seed + ": " + e, e));
+        System.out.println(failures.get(failures.size() - 1).getMessage());
       }
       seed++;
     }
     System.out.println((seed - SEED) + " seeds, " + rows + " acknowledged rows");
+    if (!failures.isEmpty()) {
+      throw failures.get(0);
+    }
     assertThat(rows).isPositive();
   }
 

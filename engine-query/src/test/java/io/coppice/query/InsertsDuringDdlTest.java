@@ -575,6 +575,19 @@ class InsertsDuringDdlTest {
   }
 
   @Test
+  void spoolsAreSentBeforeAViewReturnsToTheFormerNameOfItsTarget() throws IOException {
+    a.run(
+        "CREATE TABLE d AS t ENGINE = Distributed(c, default, t)",
+        "SET prefer_localhost_replica = 0",
+        "SYSTEM STOP DISTRIBUTED SENDS d",
+        "RENAME TABLE log TO other",
+        "INSERT INTO d VALUES (1)",
+        "CREATE TABLE log AS other");
+    assertThat(a.tsv("SELECT (SELECT count() FROM other), (SELECT count() FROM log)"))
+        .isEqualTo("1\t0");
+  }
+
+  @Test
   void anInsertIsToldThatItsDistributedTableWasReplaced() throws IOException {
     String create = "CREATE OR REPLACE TABLE d AS t ENGINE = Distributed(c, default, t)";
     a.run(create, "INSERT INTO d VALUES (1)");

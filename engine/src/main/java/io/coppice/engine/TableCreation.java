@@ -61,8 +61,19 @@ record TableCreation(TableRegistry registry, WaitingRows waiting) {
         .map(TableRegistry::holder);
   }
 
-  /** The files of a replaced Distributed table would be deleted. */
+  /**
+   * Sends the spools that lead to a table whose place the new one takes. The files of a replaced
+   * Distributed table would be deleted, so those must be sent.
+   */
   private void sendSpool(CreateTable create) {
+    TableName name = TableRegistry.inDefault(create.name());
+    Set<TableName> left = registry.formerlyNamed(name);
+    if (replaced(create).isPresent()) {
+      left.add(name);
+    }
+    if (!left.isEmpty()) {
+      waiting.sendTo(left::contains);
+    }
     if (replaced(create).orElse(null) instanceof DistributedStorage old) {
       old.requireSent("replace");
       if (old.queues().stream().anyMatch(queue -> queue.broken().files() > 0)) {

@@ -410,6 +410,15 @@ final class TableRegistry {
     return altered;
   }
 
+  /** See {@link ViewFollowing#formerlyNamed}. */
+  Set<TableName> formerlyNamed(TableName name) {
+    try {
+      return lock.reading(() -> following.formerlyNamed(name));
+    } catch (IOException e) {
+      throw IoFailures.ofWrite("create table " + name.text(), e);
+    }
+  }
+
   /** What a view remembers of renames. Under the lock. */
   FormerNames formerNames(TableEntry view) {
     try {

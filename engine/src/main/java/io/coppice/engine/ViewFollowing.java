@@ -105,6 +105,22 @@ final class ViewFollowing {
     return entry.create().view().filter(CreateTable.Source.View::materialized).isPresent();
   }
 
+  /** The renamed tables that materialized views would leave for a new table with this name. */
+  Set<TableName> formerlyNamed(TableName name) throws IOException {
+    Set<TableName> renamed = new HashSet<>();
+    for (TableEntry view : materialized()) {
+      ofAny(view)
+          .tables()
+          .forEach(
+              (now, former) -> {
+                if (former.contains(name)) {
+                  renamed.add(now);
+                }
+              });
+    }
+    return renamed;
+  }
+
   /** The changes for a new table or view, which may replace one. */
   List<Change> created(TableEntry made) throws IOException {
     List<Change> changes = new ArrayList<>();
