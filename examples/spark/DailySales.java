@@ -4,7 +4,7 @@ import org.apache.spark.sql.SparkSession;
 
 /**
  * A Spark job that writes a million sales into a data directory and queries them. It is compiled
- * against Spark alone; docs/query-layers.md has the commands.
+ * against Spark alone; docs/java/spark.md has the commands.
  */
 public final class DailySales {
   private DailySales() {}

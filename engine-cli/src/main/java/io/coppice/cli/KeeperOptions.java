@@ -32,7 +32,10 @@ final class KeeperOptions {
           "Holds the text by which the members know each other. Needed unless all are on loopback.")
   private Path secretFile;
 
-  @Option(names = "--set", paramLabel = "KEY=VALUE", description = "Any setting of docs/keeper.md.")
+  @Option(
+      names = "--set",
+      paramLabel = "KEY=VALUE",
+      description = "Any setting of docs/cluster/keeper.md.")
   private Map<String, String> set = new LinkedHashMap<>();
 
   /**

@@ -16,7 +16,7 @@ final class ReplicaOptions {
   @Option(
       names = "--config",
       paramLabel = "FILE",
-      description = "YAML with ClickHouse's keys; see docs/operations.md.")
+      description = "YAML with ClickHouse's keys; see docs/operations/server.md.")
   Path config;
 
   @Option(

@@ -66,7 +66,7 @@ class DocumentsTest {
 
   @Test
   void formatsAndTheirSettingsAreAllDescribed() throws IOException {
-    List<String> lines = Files.readAllLines(ROOT.resolve("docs/formats.md"));
+    List<String> lines = Files.readAllLines(ROOT.resolve("docs/reference/formats.md"));
     List<String> rows = new ArrayList<>();
     for (DataFormat format : DataFormat.values()) {
       rows.add(
@@ -97,14 +97,14 @@ class DocumentsTest {
       }
     }
     assertThat(rows).hasSizeGreaterThan(10);
-    assertThat(Files.readAllLines(ROOT.resolve("docs/merges.md"))).containsAll(rows);
+    assertThat(Files.readAllLines(ROOT.resolve("docs/sql/merges.md"))).containsAll(rows);
   }
 
   @Test
   void theStatementsOfThePageAboutMergesPrintWhatItSays() throws IOException {
     Matcher blocks =
         Pattern.compile("```sql\n(.*?)```.*?```\n(.*?)```", Pattern.DOTALL)
-            .matcher(Files.readString(ROOT.resolve("docs/merges.md")));
+            .matcher(Files.readString(ROOT.resolve("docs/sql/merges.md")));
     assertThat(blocks.find()).isTrue();
     ByteArrayOutputStream printed = new ByteArrayOutputStream();
     try (Engine engine = Engine.open(directory.resolve("merges"))) {
@@ -145,7 +145,7 @@ class DocumentsTest {
     int found = 0;
     Matcher named =
         Pattern.compile("`(\\w+Test)#(\\w+)`")
-            .matcher(Files.readString(ROOT.resolve("docs/reliability.md")));
+            .matcher(Files.readString(ROOT.resolve("docs/testing/reliability.md")));
     while (named.find()) {
       Pattern method =
           Pattern.compile(
@@ -159,7 +159,7 @@ class DocumentsTest {
       }
     }
     System.out.printf("docs: %d tests are named and there%n", found);
-    assertThat(missing).as("tests that docs/reliability.md names").isEmpty();
+    assertThat(missing).as("tests that docs/testing/reliability.md names").isEmpty();
     assertThat(found).isGreaterThan(20);
   }
 

@@ -9,8 +9,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The settings of a {@link Keeper}, by the keys that docs/keeper.md lists. Values are text, and are
- * checked when the keeper starts. Immutable.
+ * The settings of a {@link Keeper}, by the keys that docs/cluster/keeper.md lists. Values are text,
+ * and are checked when the keeper starts. Immutable.
  */
 public record KeeperSettings(SortedMap<String, String> values) {
   private static final Set<String> KEYS =
@@ -51,7 +51,7 @@ public record KeeperSettings(SortedMap<String, String> values) {
       if (!KEYS.contains(key)) {
         throw EngineException.of(
             ErrorCode.UNKNOWN_ELEMENT_IN_CONFIG,
-            "the keeper has no setting %s; docs/keeper.md lists the settings",
+            "the keeper has no setting %s; docs/cluster/keeper.md lists the settings",
             key);
       }
     }

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * docs/keeper.md states the heap of a znode, and the memory limit relies on the tree's own
+ * docs/cluster/keeper.md states the heap of a znode, and the memory limit relies on the tree's own
  * estimate.
  */
 @Tag("slow")

@@ -149,7 +149,7 @@ class SettingsRegistryTest {
   /** With {@code -Dcoppice.write=true} it writes the page first. */
   @Test
   void theReferencePageIsUpToDate() throws IOException {
-    Path page = ROOT.resolve("docs/settings.md");
+    Path page = ROOT.resolve("docs/reference/settings.md");
     String text = Files.readString(page);
     String expected =
         text.substring(0, text.indexOf(GENERATED))
@@ -160,7 +160,7 @@ class SettingsRegistryTest {
       Files.writeString(page, expected);
     }
     assertThat(Files.readString(page).equals(expected))
-        .as("docs/settings.md is current; run this test with -Dcoppice.write=true")
+        .as("docs/reference/settings.md is current; run this test with -Dcoppice.write=true")
         .isTrue();
   }
 

@@ -29,9 +29,9 @@ import org.snakeyaml.engine.v2.nodes.ScalarNode;
 import org.snakeyaml.engine.v2.nodes.SequenceNode;
 
 /**
- * What a server is told, by the keys of ClickHouse's configuration; docs/operations.md has them. A
- * key is its path with slashes, as {@code zookeeper/node/0/host}. Values are text, so that a shard
- * {@code 01} stays that. Immutable.
+ * What a server is told, by the keys of ClickHouse's configuration; docs/operations/server.md has
+ * them. A key is its path with slashes, as {@code zookeeper/node/0/host}. Values are text, so that
+ * a shard {@code 01} stays that. Immutable.
  */
 public record ServerConfig(SortedMap<String, String> values) {
   private static final String ENSEMBLE = "(zookeeper|auxiliary_zookeepers/[^/]+)/";
@@ -86,7 +86,7 @@ public record ServerConfig(SortedMap<String, String> values) {
       if (!KEYS.matcher(key).matches()) {
         throw EngineException.of(
             ErrorCode.UNKNOWN_ELEMENT_IN_CONFIG,
-            "the configuration has %s, which is not supported; docs/operations.md has the keys",
+            "the configuration has %s, which is not supported; docs/operations/server.md has the keys",
             key);
       }
     }
@@ -110,7 +110,7 @@ public record ServerConfig(SortedMap<String, String> values) {
     if (text.stripLeading().startsWith("<")) {
       throw EngineException.of(
           ErrorCode.INVALID_CONFIG_PARAMETER,
-          "%s is XML, which is not supported; write the same keys as YAML, as in docs/operations.md",
+          "%s is XML, which is not supported; write the same keys as YAML, as in docs/operations/server.md",
           file);
     }
     try {

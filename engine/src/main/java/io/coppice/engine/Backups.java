@@ -19,8 +19,8 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * BACKUP and RESTORE of an engine's tables, or of a cluster's. {@code docs/backups.md} describes
- * the statements and their settings.
+ * BACKUP and RESTORE of an engine's tables, or of a cluster's. {@code docs/operations/backups.md}
+ * describes the statements and their settings.
  *
  * <pre>{@code
  * BackupLocation monday = BackupLocation.file("backups/monday");

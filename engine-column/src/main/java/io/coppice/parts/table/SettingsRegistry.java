@@ -15,7 +15,8 @@ import java.util.Optional;
 
 /**
  * Every query setting and table setting of ClickHouse 26.7, each honoured, ignored or refused. The
- * checks of statements, the system tables and docs/settings.md all come from here. Thread-safe.
+ * checks of statements, the system tables and docs/reference/settings.md all come from here.
+ * Thread-safe.
  *
  * <p>The data is in resources beside this class. {@code query-settings.tsv} and {@code
  * table-settings.tsv} have a line a setting: name, type, default, alias, status, group. {@code

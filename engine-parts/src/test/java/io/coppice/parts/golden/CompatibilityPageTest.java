@@ -10,8 +10,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /**
- * {@code docs/compatibility.md} says what the golden tests hold. {@code -Dcoppice.pages=write}
- * writes it anew.
+ * {@code docs/testing/compatibility.md} says what the golden tests hold. {@code
+ * -Dcoppice.pages=write} writes it anew.
  */
 class CompatibilityPageTest {
   @Test
@@ -56,13 +56,13 @@ class CompatibilityPageTest {
           "%s: %d goldens, %d read, %d rebuilt to equal bytes%n",
           engine.version(), Golden.all(engine).size(), read, rebuilt);
     }
-    Path file = root().resolve("docs/compatibility.md");
+    Path file = root().resolve("docs/testing/compatibility.md");
     if ("write".equals(System.getProperty("coppice.pages"))) {
       Files.createDirectories(file.getParent());
       Files.writeString(file, page);
     }
     assertThat(Files.readString(file, StandardCharsets.UTF_8))
-        .as("docs/compatibility.md is stale; run this test with -Dcoppice.pages=write")
+        .as("docs/testing/compatibility.md is stale; run this test with -Dcoppice.pages=write")
         .isEqualTo(page.toString());
   }
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Rows that were doubled or dropped elsewhere; see docs/reliability.md. */
+/** Rows that were doubled or dropped elsewhere; see docs/testing/reliability.md. */
 class DedupStoriesTest extends TwoReplicas {
   private static final String TOKEN = "insert_deduplication_token = 'one'";
 

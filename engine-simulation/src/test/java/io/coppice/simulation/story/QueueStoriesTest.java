@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Queues that got stuck and parts that got lost elsewhere; see docs/reliability.md. */
+/** Queues that got stuck and parts that got lost elsewhere; see docs/testing/reliability.md. */
 class QueueStoriesTest extends TwoReplicas {
   private static final String PLAN_MERGE =
       "OPTIMIZE TABLE t FINAL SETTINGS alter_sync = 0, optimize_throw_if_noop = 1";
