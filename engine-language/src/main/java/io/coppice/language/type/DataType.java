@@ -5,13 +5,20 @@ import io.coppice.language.text.Identifiers;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * A ClickHouse data type. Immutable; equal when the canonical texts are equal.
  *
  * <p>Text and tree go both ways: {@link #text()} prints ClickHouse's canonical form, {@code
  * io.coppice.language.parse.Parser#type} reads any form ClickHouse accepts.
+ *
+ * <p>To decide something for each type, switch on {@link #kind()} or {@link #structure()}. To
+ * descend, use {@link #children()}, {@link #contains} or {@link #rewrite}. The methods {@code is…}
+ * test this type itself: they do not look through Nullable, LowCardinality or an alias.
  */
 public sealed interface DataType
     permits PlainType,
@@ -36,6 +43,14 @@ public sealed interface DataType
   /** ClickHouse's canonical text of this type, as in columns.txt. */
   String text();
 
+  /** This type without its parameters. */
+  TypeKind kind();
+
+  /** How this type is built from other types. */
+  default TypeStructure structure() {
+    return kind().structure();
+  }
+
   /** Bytes of one value when all values have the same width, else 0. */
   default int widthBytes() {
     return 0;
@@ -46,18 +61,202 @@ public sealed interface DataType
     return this;
   }
 
-  /** The type of the values that are there: without other names, LowCardinality and Nullable. */
+  /** The type of the values that are there: without aliases, LowCardinality and Nullable. */
   default DataType bare() {
-    DataType storage = storage();
-    if (storage instanceof LowCardinalityType low) {
-      return low.inner().bare();
-    }
-    return storage instanceof NullableType nullable ? nullable.inner().bare() : storage;
+    return withoutLowCardinality().withoutNullable();
   }
 
+  /** Whether this is {@code Nullable(T)} or {@code LowCardinality(Nullable(T))}. */
   default boolean nullable() {
-    return this instanceof NullableType
-        || (this instanceof LowCardinalityType low && low.inner() instanceof NullableType);
+    return kind() == TypeKind.NULLABLE
+        || (this instanceof LowCardinalityType low && low.inner().nullable());
+  }
+
+  /**
+   * T for {@code Nullable(T)}, {@code LowCardinality(T)} for {@code LowCardinality(Nullable(T))},
+   * else this type.
+   */
+  default DataType withoutNullable() {
+    if (this instanceof NullableType nullable) {
+      return nullable.inner();
+    }
+    return nullable() ? mapChildren(DataType::withoutNullable) : this;
+  }
+
+  /**
+   * This type without the aliases and LowCardinality around it. Nullable stays, and so do the types
+   * inside an Array, Tuple or Map.
+   */
+  default DataType withoutLowCardinality() {
+    DataType storage = storage();
+    if (storage instanceof LowCardinalityType low) {
+      return low.inner().withoutLowCardinality();
+    }
+    if (storage instanceof NullableType nullable) {
+      DataType inner = nullable.inner().withoutLowCardinality();
+      return inner.equals(nullable.inner()) ? storage : new NullableType(inner);
+    }
+    return storage;
+  }
+
+  /**
+   * The types of the values inside a value, in the order of the text. A geometry has none, though
+   * its {@link #storage()} has. The arguments of an AggregateFunction are not children.
+   */
+  default List<DataType> children() {
+    return List.of();
+  }
+
+  /** This type with as many other children. Elements keep their names. */
+  default DataType withChildren(List<DataType> children) {
+    checkCount(this, children);
+    return this;
+  }
+
+  private static void checkCount(DataType type, List<DataType> children) {
+    Check.argument(
+        children.size() == type.children().size(), "%d children for %s", children.size(), type);
+  }
+
+  /** This type with {@code change} applied to each child, but not to their children. */
+  default DataType mapChildren(UnaryOperator<DataType> change) {
+    return withChildren(children().stream().map(change).toList());
+  }
+
+  /** Applies {@code change} at every depth: to the children first, then to the rebuilt type. */
+  default DataType rewrite(UnaryOperator<DataType> change) {
+    return change.apply(mapChildren(child -> child.rewrite(change)));
+  }
+
+  /**
+   * Whether this type or one at any depth inside it passes the test. An alias is tested, and so is
+   * its {@link #storage()}.
+   */
+  default boolean contains(Predicate<DataType> test) {
+    if (test.test(this)) {
+      return true;
+    }
+    for (DataType inner : kind() == TypeKind.ALIAS ? List.of(storage()) : children()) {
+      if (inner.contains(test)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Digits after the point of a Decimal, DateTime64 or Time64; 0 for other types. */
+  default int scale() {
+    return 0;
+  }
+
+  /** The time zone that a DateTime or DateTime64 names; empty for other types. */
+  default Optional<String> zone() {
+    return Optional.empty();
+  }
+
+  /** Whether this is an integer of 8 to 256 bits. Bool is not. */
+  default boolean isInteger() {
+    return this instanceof PlainType plain && plain.integer();
+  }
+
+  default boolean isIntegerOrBool() {
+    return isInteger() || kind() == TypeKind.BOOL;
+  }
+
+  /** Whether this is one of Int8 to Int256. */
+  default boolean isSignedInteger() {
+    return this instanceof PlainType plain && plain.signed();
+  }
+
+  /** Whether this is an integer of 128 or 256 bits. */
+  default boolean isWideInteger() {
+    return isInteger() && widthBytes() > 8;
+  }
+
+  /** Whether this is Float32, Float64 or BFloat16. */
+  default boolean isFloat() {
+    return this instanceof PlainType plain && plain.floating();
+  }
+
+  default boolean isDecimal() {
+    return kind() == TypeKind.DECIMAL;
+  }
+
+  /** Whether this is an integer, Bool, a floating-point number or a Decimal. */
+  default boolean isNumber() {
+    return isIntegerOrBool() || isFloat() || isDecimal();
+  }
+
+  default boolean isFixedString() {
+    return kind() == TypeKind.FIXED_STRING;
+  }
+
+  default boolean isStringOrFixedString() {
+    return kind() == TypeKind.STRING || isFixedString();
+  }
+
+  default boolean isDateOrDate32() {
+    return kind() == TypeKind.DATE || kind() == TypeKind.DATE32;
+  }
+
+  /** Whether this is DateTime. DateTime64 is not. */
+  default boolean isDateTime() {
+    return kind() == TypeKind.DATE_TIME;
+  }
+
+  default boolean isDateTime64() {
+    return kind() == TypeKind.DATE_TIME64;
+  }
+
+  /** Whether this is DateTime or DateTime64. */
+  default boolean isInstant() {
+    return isDateTime() || isDateTime64();
+  }
+
+  /** Whether this is Date, Date32, DateTime or DateTime64. */
+  default boolean isDateOrInstant() {
+    return isDateOrDate32() || isInstant();
+  }
+
+  default boolean isTimeOrTime64() {
+    return kind() == TypeKind.TIME || kind() == TypeKind.TIME64;
+  }
+
+  default boolean isEnum() {
+    return kind() == TypeKind.ENUM;
+  }
+
+  default boolean isInterval() {
+    return kind() == TypeKind.INTERVAL;
+  }
+
+  /** Whether this is AggregateFunction. SimpleAggregateFunction is an alias. */
+  default boolean isAggregate() {
+    return kind() == TypeKind.AGGREGATE;
+  }
+
+  default boolean isLowCardinality() {
+    return kind() == TypeKind.LOW_CARDINALITY;
+  }
+
+  default boolean isArray() {
+    return kind() == TypeKind.ARRAY;
+  }
+
+  default boolean isTuple() {
+    return kind() == TypeKind.TUPLE;
+  }
+
+  default boolean isMap() {
+    return kind() == TypeKind.MAP;
+  }
+
+  /** Whether a value is made of other values: this is an Array, a Tuple or a Map. */
+  default boolean isContainer() {
+    return switch (structure()) {
+      case ARRAY, TUPLE, MAP -> true;
+      case SCALAR, AGGREGATE, NULLABLE, LOW_CARDINALITY, ALIAS, OPAQUE -> false;
+    };
   }
 
   /** {@code Decimal(P, S)}: an integer of 4, 8, 16 or 32 bytes, times 10^-scale. */
@@ -65,6 +264,11 @@ public sealed interface DataType
     public DecimalType {
       Check.argument(1 <= precision && precision <= 76, "precision %d of a Decimal", precision);
       Check.argument(0 <= scale && scale <= precision, "scale %d of Decimal(%d)", scale, precision);
+    }
+
+    @Override
+    public TypeKind kind() {
+      return TypeKind.DECIMAL;
     }
 
     @Override
@@ -85,6 +289,11 @@ public sealed interface DataType
     }
 
     @Override
+    public TypeKind kind() {
+      return TypeKind.FIXED_STRING;
+    }
+
+    @Override
     public String text() {
       return "FixedString(" + sizeBytes + ")";
     }
@@ -97,6 +306,11 @@ public sealed interface DataType
 
   /** {@code DateTime} or {@code DateTime('zone')}: UInt32 seconds since 1970-01-01 UTC. */
   record DateTimeType(Optional<String> zone) implements DataType {
+    @Override
+    public TypeKind kind() {
+      return TypeKind.DATE_TIME;
+    }
+
     @Override
     public String text() {
       return zone.map(z -> "DateTime(" + Identifiers.quoteString(z) + ")").orElse("DateTime");
@@ -112,6 +326,11 @@ public sealed interface DataType
   record DateTime64Type(int scale, Optional<String> zone) implements DataType {
     public DateTime64Type {
       Check.argument(0 <= scale && scale <= 9, "scale %d of a DateTime64", scale);
+    }
+
+    @Override
+    public TypeKind kind() {
+      return TypeKind.DATE_TIME64;
     }
 
     @Override
@@ -132,6 +351,11 @@ public sealed interface DataType
   record Time64Type(int scale) implements DataType {
     public Time64Type {
       Check.argument(0 <= scale && scale <= 9, "scale %d of a Time64", scale);
+    }
+
+    @Override
+    public TypeKind kind() {
+      return TypeKind.TIME64;
     }
 
     @Override
@@ -156,6 +380,11 @@ public sealed interface DataType
           entries.stream()
               .sorted(java.util.Comparator.comparingInt(Entry::value))
               .collect(Collectors.toUnmodifiableList());
+    }
+
+    @Override
+    public TypeKind kind() {
+      return TypeKind.ENUM;
     }
 
     @Override
@@ -194,6 +423,11 @@ public sealed interface DataType
     }
 
     @Override
+    public TypeKind kind() {
+      return TypeKind.INTERVAL;
+    }
+
+    @Override
     public String text() {
       return "Interval" + unit.text();
     }
@@ -207,6 +441,22 @@ public sealed interface DataType
   /** {@code Nullable(T)}; T is neither Nullable nor a container. */
   record NullableType(DataType inner) implements DataType {
     @Override
+    public TypeKind kind() {
+      return TypeKind.NULLABLE;
+    }
+
+    @Override
+    public List<DataType> children() {
+      return List.of(inner);
+    }
+
+    @Override
+    public DataType withChildren(List<DataType> children) {
+      checkCount(this, children);
+      return new NullableType(children.get(0));
+    }
+
+    @Override
     public String text() {
       return "Nullable(" + inner.text() + ")";
     }
@@ -215,12 +465,44 @@ public sealed interface DataType
   /** {@code LowCardinality(T)}: T or Nullable(T), stored by dictionary. */
   record LowCardinalityType(DataType inner) implements DataType {
     @Override
+    public TypeKind kind() {
+      return TypeKind.LOW_CARDINALITY;
+    }
+
+    @Override
+    public List<DataType> children() {
+      return List.of(inner);
+    }
+
+    @Override
+    public DataType withChildren(List<DataType> children) {
+      checkCount(this, children);
+      return new LowCardinalityType(children.get(0));
+    }
+
+    @Override
     public String text() {
       return "LowCardinality(" + inner.text() + ")";
     }
   }
 
   record ArrayType(DataType element) implements DataType {
+    @Override
+    public TypeKind kind() {
+      return TypeKind.ARRAY;
+    }
+
+    @Override
+    public List<DataType> children() {
+      return List.of(element);
+    }
+
+    @Override
+    public DataType withChildren(List<DataType> children) {
+      checkCount(this, children);
+      return new ArrayType(children.get(0));
+    }
+
     @Override
     public String text() {
       return "Array(" + element.text() + ")";
@@ -232,6 +514,16 @@ public sealed interface DataType
     String text() {
       return name.map(n -> Identifiers.backQuoteIfNeeded(n) + " ").orElse("") + type.text();
     }
+
+    private static List<DataType> types(List<Element> elements) {
+      return elements.stream().map(Element::type).toList();
+    }
+
+    private static List<Element> withTypes(List<Element> elements, List<DataType> types) {
+      return IntStream.range(0, types.size())
+          .mapToObj(i -> new Element(elements.get(i).name(), types.get(i)))
+          .toList();
+    }
   }
 
   record TupleType(List<Element> elements) implements DataType {
@@ -242,6 +534,22 @@ public sealed interface DataType
     /** Name of element {@code index}, from 0: its own or its number from 1. */
     public String elementName(int index) {
       return elements.get(index).name().orElseGet(() -> Integer.toString(index + 1));
+    }
+
+    @Override
+    public TypeKind kind() {
+      return TypeKind.TUPLE;
+    }
+
+    @Override
+    public List<DataType> children() {
+      return Element.types(elements);
+    }
+
+    @Override
+    public DataType withChildren(List<DataType> children) {
+      checkCount(this, children);
+      return new TupleType(Element.withTypes(elements, children));
     }
 
     @Override
@@ -257,6 +565,22 @@ public sealed interface DataType
     }
 
     @Override
+    public TypeKind kind() {
+      return TypeKind.ALIAS;
+    }
+
+    @Override
+    public List<DataType> children() {
+      return Element.types(elements);
+    }
+
+    @Override
+    public DataType withChildren(List<DataType> children) {
+      checkCount(this, children);
+      return new NestedType(Element.withTypes(elements, children));
+    }
+
+    @Override
     public String text() {
       return elements.stream().map(Element::text).collect(Collectors.joining(", ", "Nested(", ")"));
     }
@@ -268,6 +592,22 @@ public sealed interface DataType
   }
 
   record MapType(DataType key, DataType value) implements DataType {
+    @Override
+    public TypeKind kind() {
+      return TypeKind.MAP;
+    }
+
+    @Override
+    public List<DataType> children() {
+      return List.of(key, value);
+    }
+
+    @Override
+    public DataType withChildren(List<DataType> children) {
+      checkCount(this, children);
+      return new MapType(children.get(0), children.get(1));
+    }
+
     @Override
     public String text() {
       return "Map(" + key.text() + ", " + value.text() + ")";
@@ -299,6 +639,11 @@ public sealed interface DataType
     }
 
     @Override
+    public TypeKind kind() {
+      return TypeKind.ALIAS;
+    }
+
+    @Override
     public String text() {
       return shape.text();
     }
@@ -319,6 +664,22 @@ public sealed interface DataType
 
   /** {@code SimpleAggregateFunction(f, T)}: stored as T, folded by f when rows are merged. */
   record SimpleAggregateType(String function, DataType inner) implements DataType {
+    @Override
+    public TypeKind kind() {
+      return TypeKind.ALIAS;
+    }
+
+    @Override
+    public List<DataType> children() {
+      return List.of(inner);
+    }
+
+    @Override
+    public DataType withChildren(List<DataType> children) {
+      checkCount(this, children);
+      return new SimpleAggregateType(function, children.get(0));
+    }
+
     @Override
     public String text() {
       return "SimpleAggregateFunction(" + function + ", " + inner.text() + ")";
@@ -362,6 +723,11 @@ public sealed interface DataType
     }
 
     @Override
+    public TypeKind kind() {
+      return TypeKind.AGGREGATE;
+    }
+
+    @Override
     public String text() {
       return arguments.stream()
           .map(type -> ", " + type.text())
@@ -379,5 +745,10 @@ public sealed interface DataType
   /**
    * A type that is known by name only: its columns are carried in metadata, not read or written.
    */
-  record OpaqueType(String family, String text) implements DataType {}
+  record OpaqueType(String family, String text) implements DataType {
+    @Override
+    public TypeKind kind() {
+      return TypeKind.OPAQUE;
+    }
+  }
 }
