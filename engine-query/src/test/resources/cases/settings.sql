@@ -385,3 +385,43 @@ SELECT 2 SETTINGS max_threads = 1;
 -- 6
 -- error 70
 -- 2
+
+-- case quoted_deduplication_window: a quoted window deduplicates as a number does
+CREATE TABLE t (k UInt8) ENGINE = MergeTree ORDER BY k SETTINGS non_replicated_deduplication_window = '1K';
+INSERT INTO t VALUES (4);
+INSERT INTO t VALUES (4);
+SELECT count() FROM t;
+-- expect:
+-- 1
+
+-- case false_forbids_update: false turns a setting off as 0 does, under either name
+CREATE TABLE t (k UInt8, v UInt8) ENGINE = MergeTree ORDER BY k SETTINGS enable_block_number_column = 'TRUE', enable_block_offset_column = 1.0;
+INSERT INTO t VALUES (4, 1);
+UPDATE t SET v = 2 WHERE 1 SETTINGS enable_lightweight_update = false;
+SET enable_lightweight_update = 0;
+SET allow_experimental_lightweight_update = 'True';
+UPDATE t SET v = v + 2 WHERE 1;
+SELECT v FROM t;
+SELECT name, value, changed FROM system.settings WHERE name LIKE '%\_lightweight\_update' ORDER BY name;
+-- expect:
+-- error 344
+-- 3
+-- allow_experimental_lightweight_update	1	1
+-- enable_lightweight_update	1	1
+
+-- case spelled_limits: a limit holds however its number is written
+SELECT sum(number) FROM numbers(1001) SETTINGS max_rows_to_read = '1K';
+SELECT sum(number) FROM numbers(1001) SETTINGS max_rows_to_read = '1Ki';
+SELECT sum(number) FROM numbers(1001) SETTINGS max_rows_to_read = 1e3;
+SELECT 1 SETTINGS max_memory_usage = '1Gi', max_result_rows = true, max_execution_time = '1e2';
+SELECT 1 SETTINGS max_execution_time = '1d';
+SELECT 1 SETTINGS totals_mode = 'afterwards';
+SELECT 1 SETTINGS join_use_nulls = 0.5;
+-- expect:
+-- error 158
+-- 500500
+-- error 158
+-- 1
+-- error 27
+-- error 213
+-- error 70

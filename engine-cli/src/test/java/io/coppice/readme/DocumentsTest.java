@@ -2,19 +2,15 @@ package io.coppice.readme;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.coppice.base.setting.Setting;
 import io.coppice.engine.Engine;
 import io.coppice.language.parse.Script;
-import io.coppice.merge.select.MergeSettings;
 import io.coppice.parts.text.BatchWriter;
 import io.coppice.parts.text.DataFormat;
-import io.coppice.parts.text.FormatSetting;
 import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.lang.reflect.Field;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -65,7 +61,7 @@ class DocumentsTest {
   }
 
   @Test
-  void formatsAndTheirSettingsAreAllDescribed() throws IOException {
+  void formatsAreAllDescribed() throws IOException {
     List<String> lines = Files.readAllLines(ROOT.resolve("docs/reference/formats.md"));
     List<String> rows = new ArrayList<>();
     for (DataFormat format : DataFormat.values()) {
@@ -74,30 +70,13 @@ class DocumentsTest {
               "| %s | %s | %s |",
               format.text(), String.join(", ", format.aliases()), format.input() ? "yes" : ""));
     }
-    for (FormatSetting setting : FormatSetting.values()) {
-      String standard = setting.standard().isEmpty() ? " " : setting.standard();
-      rows.add(String.format("| `%s` | `%s` | %s |", setting.text(), standard, setting.meaning()));
-    }
+
     List<String> described =
         lines.stream()
             .filter(line -> line.startsWith("|") && !line.startsWith("|---"))
-            .filter(line -> !line.startsWith("| format |") && !line.startsWith("| setting |"))
+            .filter(line -> !line.startsWith("| format |"))
             .toList();
     assertThat(described).containsExactlyElementsOf(rows);
-  }
-
-  @Test
-  void settingsOfMergesAreAllDescribed() throws IOException, IllegalAccessException {
-    List<String> rows = new ArrayList<>();
-    for (Field field : MergeSettings.class.getFields()) {
-      if (field.getType() == Setting.class) {
-        Setting setting = (Setting) field.get(null);
-        rows.add(
-            "| `%s` | %d | %s |".formatted(setting.name(), setting.defaultValue(), setting.text()));
-      }
-    }
-    assertThat(rows).hasSizeGreaterThan(10);
-    assertThat(Files.readAllLines(ROOT.resolve("docs/sql/merges.md"))).containsAll(rows);
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.coppice.jdbc;
 import io.coppice.base.check.Check;
 import io.coppice.engine.Durability;
 import io.coppice.engine.EngineConfig;
+import io.coppice.language.setting.QueryKeys;
 import java.time.ZoneId;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -52,7 +53,7 @@ record ConnectionUrl(
     Optional<String> database = Optional.ofNullable(options.remove("database"));
     if (takeFlag(options, "jvm_timezone")) {
       Check.argument(
-          options.put("session_timezone", ZoneId.systemDefault().getId()) == null,
+          options.put(QueryKeys.SESSION_TIMEZONE.name(), ZoneId.systemDefault().getId()) == null,
           "give either jvm_timezone or session_timezone");
     }
     boolean keep = takeFlag(options, "keep");

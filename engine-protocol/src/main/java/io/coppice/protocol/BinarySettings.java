@@ -3,6 +3,7 @@ package io.coppice.protocol;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.setting.SettingType;
 import io.coppice.language.text.ByteText;
 import io.coppice.parts.table.RegisteredSetting;
 import io.coppice.parts.table.SettingsRegistry;
@@ -54,7 +55,7 @@ final class BinarySettings {
       out.string(name).string(ByteText.bytes(value));
       return true;
     }
-    String digits = value.equalsIgnoreCase("true") ? "1" : value.replaceFirst("(?i)^false$", "0");
+    String digits = SettingType.flag(value).map(on -> on ? "1" : "0").orElse(value);
     if (!digits.matches((form == Form.SIGNED ? "-?" : "") + "[0-9]{1,18}(\\.[0-9]*)?")) {
       return false;
     }

@@ -3,6 +3,7 @@ package io.coppice.protocol;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.setting.ServerKeys;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.text.Identifiers;
 import io.coppice.language.text.Quoted;
@@ -88,7 +89,7 @@ public record QueryPacket(
 
   /** The codec for the blocks that a side sends: {@code network_compression_method}. */
   public Optional<CodecChain> codec() {
-    String method = settings.values().getOrDefault("network_compression_method", "LZ4");
+    String method = ServerKeys.NETWORK_COMPRESSION_METHOD.inTexts(settings.values());
     return Optional.of(
             switch (method.toUpperCase(Locale.ROOT)) {
               case "ZSTD" -> CodecChain.of(new Codec.Zstd(1));

@@ -3,6 +3,7 @@ package io.coppice.query;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.LimitKeys;
 import io.coppice.query.exec.LimitRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
@@ -16,7 +17,6 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** The result of a query, within {@code max_result_rows} and {@code max_result_bytes}. */
 final class BoundedRows implements Rows {
-  private static final String MAX_BYTES = "max_result_bytes";
 
   private final Rows from;
 
@@ -39,7 +39,7 @@ final class BoundedRows implements Rows {
 
   /** Whether settings limit a result. */
   static boolean isSetBy(Map<String, Literal> settings) {
-    return Settings.resultRows(settings) > 0 || Settings.number(settings, MAX_BYTES) > 0;
+    return Settings.resultRows(settings) > 0 || LimitKeys.MAX_RESULT_BYTES.in(settings) > 0;
   }
 
   /** Rows, which are taken over, as far as the settings let them go. */
@@ -55,7 +55,7 @@ final class BoundedRows implements Rows {
             : from,
         from,
         most,
-        Settings.number(context.settings(), MAX_BYTES),
+        LimitKeys.MAX_RESULT_BYTES.in(context.settings()),
         breaks);
   }
 
@@ -75,7 +75,7 @@ final class BoundedRows implements Rows {
       throw tooLarge("max_result_rows, " + mostRows + " rows");
     }
     if (!breaks && sizeBytes > mostBytes) {
-      throw tooLarge(MAX_BYTES + ", " + mostBytes + " bytes");
+      throw tooLarge(LimitKeys.MAX_RESULT_BYTES + ", " + mostBytes + " bytes");
     }
     return true;
   }

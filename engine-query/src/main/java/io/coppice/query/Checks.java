@@ -2,6 +2,7 @@ package io.coppice.query;
 
 import io.coppice.engine.Table;
 import io.coppice.engine.TableCheck;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.CheckTable;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.PlainType;
@@ -9,7 +10,6 @@ import io.coppice.query.exec.Batches;
 import io.coppice.query.exec.FixedRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
-import io.coppice.query.settings.Settings;
 import java.io.IOException;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
@@ -29,7 +29,7 @@ final class Checks {
   static Rows check(Context context, CheckTable check) throws IOException {
     Table table = context.engine().table(check.table().in(context.database()));
     List<TableCheck.Result> results = TableCheck.of(table, check.partition());
-    if (Settings.flag(context.settings(), "check_query_single_value_result")) {
+    if (QueryKeys.CHECK_QUERY_SINGLE_VALUE_RESULT.in(context.settings())) {
       boolean passed = results.stream().allMatch(TableCheck.Result::passed);
       return FixedRows.number("result", passed ? 1 : 0, context.allocator());
     }

@@ -11,6 +11,8 @@ import io.coppice.distributed.ddl.HostId;
 import io.coppice.distributed.ddl.HostResult;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ClusterKeys;
+import io.coppice.language.setting.LimitKeys;
 import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
@@ -18,7 +20,6 @@ import io.coppice.language.statement.OnCluster;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.SystemCommand;
 import io.coppice.language.statement.TableName;
-import io.coppice.parts.table.SettingValue;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.settings.Settings;
 import java.time.Duration;
@@ -37,8 +38,6 @@ final class ClusterStatements {
   /** The SYSTEM command that waits again for an entry. */
   private static final String WAIT = "WAIT DDL";
 
-  private static final String ALLOWED = "allow_distributed_ddl";
-  private static final String TRY_FIRST = "coppice_ddl_first_shard_first";
   private static final Duration FOR_EVER = Duration.ofDays(36_500);
 
   /** Settings about the initiator's own waiting, or that ClickHouse does not know. */
@@ -55,12 +54,7 @@ final class ClusterStatements {
     this.context = context;
     this.settings = context.settings();
     this.output = DdlOutput.of(settings);
-    long seconds =
-        new SettingValue(
-                "distributed_ddl_task_timeout",
-                settings.getOrDefault(
-                    "distributed_ddl_task_timeout", Literal.IntegerLiteral.of(180)))
-            .signed();
+    long seconds = ClusterKeys.DISTRIBUTED_DDL_TASK_TIMEOUT.in(settings);
     this.timeout =
         seconds < 0 || seconds > FOR_EVER.toSeconds() ? FOR_EVER : Duration.ofSeconds(seconds);
   }
@@ -80,7 +74,7 @@ final class ClusterStatements {
   }
 
   private void requireAllowed() {
-    if (settings.containsKey(ALLOWED) && !Settings.flag(settings, ALLOWED)) {
+    if (!LimitKeys.ALLOW_DISTRIBUTED_DDL.in(settings)) {
       throw new EngineException(
           ErrorCode.QUERY_IS_PROHIBITED, "ON CLUSTER is forbidden by allow_distributed_ddl = 0");
     }
@@ -101,11 +95,10 @@ final class ClusterStatements {
     int version =
         (int)
             Math.min(
-                Settings.number(settings, "distributed_ddl_entry_format_version", 5),
-                Integer.MAX_VALUE);
+                ClusterKeys.DISTRIBUTED_DDL_ENTRY_FORMAT_VERSION.in(settings), Integer.MAX_VALUE);
     String query = new OnCluster(on.cluster(), normalized(on.statement(), cluster, version)).text();
     List<HostResult> results = new ArrayList<>();
-    if (Settings.flag(settings, TRY_FIRST) && cluster.shards().size() > 1) {
+    if (ClusterKeys.COPPICE_DDL_FIRST_SHARD_FIRST.in(settings) && cluster.shards().size() > 1) {
       List<HostId> first = firstShard(cluster, node.self());
       results.addAll(tryOn(first, submit(node, version, query, first)));
       hosts = hosts.stream().filter(host -> !first.contains(host)).toList();

@@ -6,6 +6,8 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.Storage;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.LimitKeys;
+import io.coppice.language.setting.SettingType;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
@@ -21,7 +23,6 @@ import io.coppice.query.settings.InsertSetting;
 import io.coppice.query.settings.Settings;
 import io.coppice.query.system.SystemTables;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
@@ -85,12 +86,10 @@ record Context(
   /**
    * The context of a subquery that has a SETTINGS clause.
    *
-   * @throws EngineException as {@link SettingChanges#checkNested}
+   * @throws EngineException as {@link SettingChanges#applyNested}
    */
   Context nested(Map<String, Literal> own) {
-    SettingChanges.checkNested(settings, own);
-    Map<String, Literal> all = new LinkedHashMap<>(settings);
-    all.putAll(own);
+    Map<String, Literal> all = SettingChanges.applyNested(settings, own);
     return new Context(
         engine,
         database,
@@ -126,17 +125,14 @@ record Context(
    * may be read at all, so that a small LIMIT stays within {@code max_rows_to_read}.
    */
   int blockRows() {
-    long most = Settings.number(settings, ReadProgress.MAX_ROWS);
+    long most = LimitKeys.MAX_ROWS_TO_READ.in(settings);
     return (int) Math.min(InsertSetting.blockRows(settings), most > 0 ? most : Long.MAX_VALUE);
   }
 
   /** What a table of the database {@code system} needs to know. */
   SystemTables.Asked asked(Optional<Expression> filter) {
     Map<String, String> values = new HashMap<>();
-    settings.forEach(
-        (name, value) ->
-            values.put(
-                name, value instanceof Literal.StringLiteral text ? text.value() : value.text()));
+    settings.forEach((name, value) -> values.put(name, SettingType.text(value)));
     return new SystemTables.Asked(
         engine,
         client.map(Caller::server),

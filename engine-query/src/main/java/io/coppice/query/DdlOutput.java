@@ -6,13 +6,13 @@ import io.coppice.distributed.ddl.HostResult;
 import io.coppice.distributed.ddl.HostStatus;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.setting.ClusterKeys;
 import io.coppice.language.text.ByteText;
 import io.coppice.protocol.ServerException;
 import io.coppice.query.exec.Batches;
 import io.coppice.query.exec.FixedRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
-import io.coppice.query.settings.Settings;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -20,7 +20,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.BigIntVector;
 import org.apache.arrow.vector.FieldVector;
@@ -38,18 +37,10 @@ enum DdlOutput {
   NONE_ONLY_ACTIVE,
   NULL_STATUS_ON_TIMEOUT_ONLY_ACTIVE;
 
-  private static final String SETTING = "distributed_ddl_output_mode";
   private static final int MOST_NAMED_HOSTS = 50;
 
   static DdlOutput of(Map<String, Literal> settings) {
-    String value = settings.containsKey(SETTING) ? Settings.text(settings.get(SETTING)) : "throw";
-    List<String> names =
-        Stream.of(values()).map(mode -> mode.name().toLowerCase(Locale.ROOT)).toList();
-    if (!names.contains(value)) {
-      throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "setting %s is '%s', expected one of %s", SETTING, value, names);
-    }
-    return values()[names.indexOf(value)];
+    return valueOf(ClusterKeys.DISTRIBUTED_DDL_OUTPUT_MODE.in(settings).toUpperCase(Locale.ROOT));
   }
 
   /** Whether the initiator stops waiting when only inactive hosts remain. */

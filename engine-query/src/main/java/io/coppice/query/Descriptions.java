@@ -9,6 +9,7 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.CreateTemporaryTable;
 import io.coppice.language.statement.Definition;
@@ -27,7 +28,6 @@ import io.coppice.query.exec.LimitRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.plan.Relation;
-import io.coppice.query.settings.Settings;
 import io.coppice.query.system.InformationSchema;
 import io.coppice.query.system.Secrets;
 import io.coppice.query.system.SystemTables;
@@ -132,7 +132,7 @@ final class Descriptions {
     return table.name().database().isEmpty()
         ? new CreateTemporaryTable(table.create()).text()
         : Secrets.maskDefinition(
-            (Settings.flag(context.settings(), "show_table_uuid_in_table_create_query_if_not_nil")
+            (QueryKeys.SHOW_TABLE_UUID_IN_TABLE_CREATE_QUERY_IF_NOT_NIL.in(context.settings())
                     ? table.create().withUuid(table.uuid())
                     : table.create())
                 .text());

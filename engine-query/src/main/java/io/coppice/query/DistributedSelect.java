@@ -4,6 +4,7 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ClusterKeys;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.query.exec.FixedRows;
@@ -92,7 +93,7 @@ final class DistributedSelect {
   }
 
   private SelectSplit split(ResolvedSelect query, boolean classic) {
-    long withoutMerge = access.settings().number("distributed_group_by_no_merge");
+    long withoutMerge = access.settings().get(ClusterKeys.DISTRIBUTED_GROUP_BY_NO_MERGE);
     return withoutMerge > 0
         ? SelectSplit.withoutMerge(query, table.remote(), withoutMerge > 1)
         : SelectSplit.of(query, table.remote(), context.compiler(source.types()), classic);

@@ -5,7 +5,8 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
-import io.coppice.query.settings.Settings;
+import io.coppice.language.setting.LimitKeys;
+import io.coppice.language.setting.SettingKey;
 import java.util.Map;
 
 /**
@@ -13,8 +14,7 @@ import java.util.Map;
  * one element and a call as two. Constants, and tuples and arrays of them, are free.
  */
 final class ElementCount {
-  private static final String WRITTEN = "max_ast_elements";
-  private static final String EXPANDED = "max_expanded_ast_elements";
+
   private static final int ELEMENT_BYTES = 64;
 
   private final long mostWritten;
@@ -23,8 +23,8 @@ final class ElementCount {
   private long expanded;
 
   ElementCount(Map<String, Literal> settings) {
-    mostWritten = Settings.number(settings, WRITTEN, 50_000);
-    mostExpanded = Settings.number(settings, EXPANDED, 500_000);
+    mostWritten = LimitKeys.MAX_AST_ELEMENTS.in(settings);
+    mostExpanded = LimitKeys.MAX_EXPANDED_AST_ELEMENTS.in(settings);
   }
 
   /**
@@ -38,8 +38,8 @@ final class ElementCount {
     int elements = elements(expression);
     written += inAlias ? 0 : elements;
     expanded += elements;
-    check(written, mostWritten, WRITTEN);
-    check(expanded, mostExpanded, EXPANDED);
+    check(written, mostWritten, LimitKeys.MAX_AST_ELEMENTS);
+    check(expanded, mostExpanded, LimitKeys.MAX_EXPANDED_AST_ELEMENTS);
   }
 
   private static int elements(Expression expression) {
@@ -49,7 +49,7 @@ final class ElementCount {
     return expression instanceof Expression.Identifier ? 1 : 0;
   }
 
-  private static void check(long count, long most, String setting) {
+  private static void check(long count, long most, SettingKey<Long> setting) {
     if (most > 0 && count > most) {
       throw EngineException.of(
           ErrorCode.TOO_BIG_AST,

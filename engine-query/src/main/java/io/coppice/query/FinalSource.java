@@ -6,6 +6,7 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.type.DataType;
 import io.coppice.merge.run.FinalRanges;
@@ -28,7 +29,6 @@ import io.coppice.query.explain.WrittenFilter;
 import io.coppice.query.plan.Needed;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.Source;
-import io.coppice.query.settings.Settings;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -46,8 +46,6 @@ import org.apache.arrow.memory.BufferAllocator;
  * rows of a key fulfil or none is looked at before rows are merged, the rest behind.
  */
 final class FinalSource implements Source {
-  /** Whether rows of different partitions stay as they are, as they do when parts are merged. */
-  static final String APART = "do_not_merge_across_partitions_select_final";
 
   /** Two granules of each part are in memory, and parts may be many. */
   private static final int BATCH_ROWS = 8192;
@@ -256,7 +254,7 @@ final class FinalSource implements Source {
   }
 
   private boolean acrossPartitions() {
-    return !Settings.flag(context.settings(), APART);
+    return !QueryKeys.DO_NOT_MERGE_ACROSS_PARTITIONS_SELECT_FINAL.in(context.settings());
   }
 
   private FinalRead merge(PartStreams parts, List<String> columns, BufferAllocator allocator)

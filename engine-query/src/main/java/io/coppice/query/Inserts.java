@@ -3,7 +3,6 @@ package io.coppice.query;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.insert.InsertOptions;
-import io.coppice.distributed.link.BlockIds;
 import io.coppice.engine.Engine;
 import io.coppice.engine.InsertResult;
 import io.coppice.engine.InsertRoute;
@@ -11,7 +10,7 @@ import io.coppice.engine.InsertSettings;
 import io.coppice.engine.StorageInsert;
 import io.coppice.engine.Table;
 import io.coppice.language.expression.Expression.FunctionCall;
-import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.InsertKeys;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.Query;
@@ -128,7 +127,7 @@ final class Inserts {
     if (!deduplicated
         || ReplicationSettings.deduplicationDisabled(context.settings())
         || (table.table().table().flatMap(Table::replica).isPresent()
-            && InsertSetting.DEDUPLICATE.of(context.settings()) == 0)) {
+            && !InsertKeys.INSERT_DEDUPLICATE.in(context.settings()))) {
       into.withoutDeduplication();
     }
     token.ifPresent(into::withToken);
@@ -149,8 +148,7 @@ final class Inserts {
 
   /** Whether the blocks are files of another server's spool, each with an id of its own. */
   private boolean fromSpool() {
-    return context.settings().get(BlockIds.SETTING) instanceof Literal.StringLiteral ids
-        && !ids.value().isEmpty();
+    return !InsertKeys.COPPICE_BLOCK_IDS.in(context.settings()).isEmpty();
   }
 
   /** A Distributed table needs no async inserts: its sender batches. */
@@ -161,10 +159,9 @@ final class Inserts {
   }
 
   private Optional<String> token() {
-    return context.settings().get("insert_deduplication_token") instanceof Literal.StringLiteral t
-            && !t.value().isEmpty()
-        ? Optional.of(t.value())
-        : Optional.empty();
+    return InsertKeys.INSERT_DEDUPLICATION_TOKEN
+        .given(context.settings())
+        .filter(token -> !token.isEmpty());
   }
 
   /** The format of the data that comes with an INSERT. */

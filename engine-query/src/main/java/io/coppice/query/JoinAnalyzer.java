@@ -6,6 +6,7 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Join;
 import io.coppice.language.statement.Select;
 import io.coppice.language.type.DataType;
@@ -19,7 +20,6 @@ import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.JoinCondition;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.Relation;
-import io.coppice.query.settings.Settings;
 import io.coppice.query.shard.Trees;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -146,18 +146,14 @@ final class JoinAnalyzer {
   }
 
   private Join.Strictness strictness(Join.Table join) {
-    String usual =
-        Optional.ofNullable(context.settings().get("join_default_strictness"))
-            .map(Settings::text)
-            .orElse("ALL");
+    String usual = QueryKeys.JOIN_DEFAULT_STRICTNESS.in(context.settings());
     if (join.strictness().isEmpty() && usual.isEmpty()) {
       throw new EngineException(
           ErrorCode.EXPECTED_ALL_OR_ANY,
           "JOIN needs ALL or ANY, because join_default_strictness is empty");
     }
     Join.Strictness strictness =
-        join.strictness()
-            .orElse(usual.equalsIgnoreCase("ANY") ? Join.Strictness.ANY : Join.Strictness.ALL);
+        join.strictness().orElse(usual.equals("ANY") ? Join.Strictness.ANY : Join.Strictness.ALL);
     if (join.kind() == Join.Kind.FULL && strictness != Join.Strictness.ALL
         || join.kind() == Join.Kind.RIGHT && strictness == Join.Strictness.ASOF) {
       throw EngineException.of(
@@ -248,7 +244,7 @@ final class JoinAnalyzer {
 
   /** The columns of a side behind the join. */
   private List<OutputColumn> side(PlanNode input, boolean mayBeAbsent) {
-    return mayBeAbsent && Settings.flag(context.settings(), "join_use_nulls")
+    return mayBeAbsent && QueryKeys.JOIN_USE_NULLS.in(context.settings())
         ? input.columns().stream()
             .map(one -> new OutputColumn(one.name(), JoinCondition.nullable(one.type())))
             .toList()

@@ -3,6 +3,7 @@ package io.coppice.query;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.setting.LimitKeys;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
@@ -19,7 +20,6 @@ import io.coppice.query.exec.Rows;
 import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.JoinCondition;
 import io.coppice.query.plan.PlanNode;
-import io.coppice.query.settings.Settings;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -236,8 +236,8 @@ final class PipelinePlanner {
             .toList();
     JoinTable.Limits limits =
         new JoinTable.Limits(
-            Settings.number(context.settings(), "max_rows_in_join"),
-            Settings.number(context.settings(), "max_bytes_in_join"));
+            LimitKeys.MAX_ROWS_IN_JOIN.in(context.settings()),
+            LimitKeys.MAX_BYTES_IN_JOIN.in(context.settings()));
     GroupResources resources = context.groupResources();
     try (Pipeline pipeline = of(side)) {
       project(columns, compiled, stored, pipeline);

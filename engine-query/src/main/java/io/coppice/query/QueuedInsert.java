@@ -5,6 +5,7 @@ import io.coppice.engine.AsyncInserts;
 import io.coppice.engine.InsertResult;
 import io.coppice.engine.InsertRoute;
 import io.coppice.engine.Storage;
+import io.coppice.language.setting.InsertKeys;
 import io.coppice.language.statement.Insert;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.text.BatchReader;
@@ -13,7 +14,6 @@ import io.coppice.query.settings.InsertSetting;
 import io.coppice.query.settings.ReplicationSettings;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -35,7 +35,7 @@ final class QueuedInsert {
 
   /** Whether an INSERT is gathered with others: one whose data comes with it. */
   static boolean wanted(Insert insert, Context context) {
-    return InsertSetting.ASYNC.of(context.settings()) == 1
+    return InsertKeys.ASYNC_INSERT.in(context.settings())
         && insert.source() instanceof Insert.Source.Data
         && insert.infile().isEmpty()
         && !ReplicationSettings.deduplicationDisabled(context.settings());
@@ -43,7 +43,10 @@ final class QueuedInsert {
 
   /** The most data that is gathered; an INSERT of more is large enough by itself. */
   int mostBytes() {
-    return (int) Math.min(Integer.MAX_VALUE - 16, InsertSetting.ASYNC_BYTES.of(context.settings()));
+    return (int)
+        Math.min(
+            Integer.MAX_VALUE - 16,
+            Math.max(1, InsertKeys.ASYNC_INSERT_MAX_DATA_SIZE.in(context.settings())));
   }
 
   /**
@@ -90,13 +93,12 @@ final class QueuedInsert {
             token,
             InsertSetting.insert(context.settings()),
             InsertSetting.async(context.settings()));
-    if (taken.queued() && InsertSetting.ASYNC_WAIT.of(context.settings()) == 0) {
+    if (taken.queued() && !InsertKeys.WAIT_FOR_ASYNC_INSERT.in(context.settings())) {
       logFailure(taken.result(), table.table(), rows);
       return new InsertResult(rows, List.of(), 0, 0, 0);
     }
     return queue.await(
-        taken.result(),
-        Duration.ofSeconds(InsertSetting.ASYNC_WAIT_SECONDS.of(context.settings())));
+        taken.result(), InsertKeys.WAIT_FOR_ASYNC_INSERT_TIMEOUT.in(context.settings()));
   }
 
   /** Only the log can tell of an insert whose client has its answer. */

@@ -4,21 +4,17 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Table;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.LimitKeys;
+import io.coppice.language.setting.SettingKey;
+import io.coppice.language.setting.TableKeys;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.scan.ScanReport;
-import io.coppice.parts.table.SettingValue;
-import io.coppice.query.settings.Settings;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
 /** The settings that refuse a read of a table by what it would touch. Stateless. */
 final class ReadLimits {
-  private static final String PARTITIONS = "max_partitions_to_read";
-  private static final String COLUMNS = "max_columns_to_read";
-  private static final String PRIMARY_KEY = "force_primary_key";
-  private static final String PARTITION_KEY = "force_index_by_date";
-  private static final String SKIP_INDEXES = "force_data_skipping_indices";
 
   private ReadLimits() {}
 
@@ -30,23 +26,24 @@ final class ReadLimits {
   static void check(Context context, Table table, int columns, Scan scan) throws IOException {
     Map<String, Literal> settings = context.settings();
     String name = table.name().text();
-    long mostColumns = Settings.number(settings, COLUMNS);
+    long mostColumns = LimitKeys.MAX_COLUMNS_TO_READ.in(settings);
     if (mostColumns > 0 && columns > mostColumns) {
       throw EngineException.of(
           ErrorCode.TOO_MANY_COLUMNS,
           "the query reads %d columns of %s, more than %s = %d",
           columns,
           name,
-          COLUMNS,
+          LimitKeys.MAX_COLUMNS_TO_READ,
           mostColumns);
     }
-    Literal given = settings.getOrDefault(PARTITIONS, table.create().settings().get(PARTITIONS));
-    long mostPartitions = given == null ? 0 : new SettingValue(PARTITIONS, given).signed();
-    boolean byKey = Settings.flag(settings, PRIMARY_KEY);
+    long mostPartitions =
+        LimitKeys.MAX_PARTITIONS_TO_READ
+            .given(settings)
+            .orElseGet(() -> TableKeys.MAX_PARTITIONS_TO_READ.in(table.create().settings()));
+    boolean byKey = LimitKeys.FORCE_PRIMARY_KEY.in(settings);
     boolean byPartition =
-        Settings.flag(settings, PARTITION_KEY) && !table.definition().partitionKey().isEmpty();
-    String indexes =
-        settings.containsKey(SKIP_INDEXES) ? Settings.text(settings.get(SKIP_INDEXES)) : "";
+        LimitKeys.FORCE_INDEX_BY_DATE.in(settings) && !table.definition().partitionKey().isEmpty();
+    String indexes = LimitKeys.FORCE_DATA_SKIPPING_INDICES.in(settings);
     if (mostPartitions <= 0 && !byKey && !byPartition && indexes.isBlank()) {
       return;
     }
@@ -55,16 +52,16 @@ final class ReadLimits {
       return;
     }
     if (byKey && !uses(report, List.of("PrimaryKey"))) {
-      throw unused("the primary key", name, PRIMARY_KEY);
+      throw unused("the primary key", name, LimitKeys.FORCE_PRIMARY_KEY);
     }
     if (byPartition && !uses(report, List.of("Min-Max", "Partition"))) {
-      throw unused("the partition key", name, PARTITION_KEY);
+      throw unused("the partition key", name, LimitKeys.FORCE_INDEX_BY_DATE);
     }
     for (String written : indexes.isBlank() ? new String[0] : indexes.split(",", -1)) {
       String index = written.strip().replaceAll("^[`'\"]|[`'\"]$", "");
       if (report.indexes().stream()
           .noneMatch(used -> used.name().equals(index) && !index.isEmpty())) {
-        throw unused("index " + index, name, SKIP_INDEXES);
+        throw unused("index " + index, name, LimitKeys.FORCE_DATA_SKIPPING_INDICES);
       }
     }
     if (mostPartitions > 0 && report.rowsByPartition().size() > mostPartitions) {
@@ -73,7 +70,7 @@ final class ReadLimits {
           "the query reads %d partitions of %s, more than %s = %d",
           report.rowsByPartition().size(),
           name,
-          PARTITIONS,
+          LimitKeys.MAX_PARTITIONS_TO_READ,
           mostPartitions);
     }
   }
@@ -83,7 +80,7 @@ final class ReadLimits {
         .anyMatch(index -> kinds.contains(index.kind()) && !index.keys().isEmpty());
   }
 
-  private static EngineException unused(String what, String table, String setting) {
+  private static EngineException unused(String what, String table, SettingKey<?> setting) {
     return EngineException.of(
         ErrorCode.INDEX_NOT_USED,
         "the query does not use %s of %s, which %s requires",

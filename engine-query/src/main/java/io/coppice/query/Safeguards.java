@@ -4,6 +4,8 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Table;
 import io.coppice.engine.TableProtection;
+import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.setting.LimitKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.AttachTable;
 import io.coppice.language.statement.CreateDatabase;
@@ -17,14 +19,12 @@ import io.coppice.language.statement.Rename;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.TruncateTable;
-import io.coppice.query.settings.Settings;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
 /** Refuses a change that a setting forbids, or that asks for what would not be done. */
 final class Safeguards {
-  private static final String ANY_TTL = "allow_suspicious_ttl_expressions";
 
   private static final Set<Class<? extends Statement>> DDL =
       Set.of(
@@ -67,7 +67,7 @@ final class Safeguards {
 
   /** The checks that need no table, which the initiator of an ON CLUSTER statement can make. */
   void checkText(Statement statement) {
-    if (DDL.contains(statement.getClass()) && !Settings.flag(context.settings(), "allow_ddl")) {
+    if (DDL.contains(statement.getClass()) && !LimitKeys.ALLOW_DDL.in(context.settings())) {
       throw EngineException.of(
           ErrorCode.QUERY_IS_PROHIBITED, "DDL statements are forbidden by allow_ddl = 0");
     }
@@ -106,14 +106,14 @@ final class Safeguards {
     for (CreateTable.TtlElement rule : rules) {
       if (rule.action() instanceof CreateTable.TtlAction.Move move
           && !move.target().equals("default")
-          && !Settings.flag(context.settings(), ANY_TTL)) {
+          && !ChangeKeys.ALLOW_SUSPICIOUS_TTL_EXPRESSIONS.in(context.settings())) {
         throw EngineException.of(
             ErrorCode.BAD_TTL_EXPRESSION,
             "TTL %s: there is no such %s, only 'default'. To keep the rule for other replicas,"
                 + " though it moves nothing here, set %s = 1",
             rule.text(),
             move.volume() ? "volume" : "disk",
-            ANY_TTL);
+            ChangeKeys.ALLOW_SUSPICIOUS_TTL_EXPRESSIONS);
       }
     }
   }

@@ -3,7 +3,7 @@ package io.coppice.query;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
-import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.scan.ScanReport;
 import io.coppice.query.exec.OutputColumn;
@@ -13,7 +13,6 @@ import io.coppice.query.explain.PrewhereOrder;
 import io.coppice.query.plan.JoinCondition;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.ReadOrder;
-import io.coppice.query.settings.Settings;
 import io.coppice.query.shard.Trees;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -241,13 +240,13 @@ final class SelectExplanation {
       return JoinExplanation.window(window, one -> text(overInput(one)), input);
     }
     if (node instanceof PlanNode.Totals totals) {
-      Literal mode = context.settings().get("totals_mode");
+
       return PlanStep.over(
           input,
           "TotalsHaving",
           "Filter column: "
               + having().filter(one -> totals.counted().isPresent()).map(this::text).orElse(""),
-          "Mode: " + (mode == null ? "after_having_exclusive" : Settings.text(mode)));
+          "Mode: " + QueryKeys.TOTALS_MODE.in(context.settings()));
     }
     if (node instanceof PlanNode.Distinct) {
       PlanStep step =

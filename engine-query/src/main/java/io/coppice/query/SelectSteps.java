@@ -5,11 +5,11 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Select;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.PlanNode;
-import io.coppice.query.settings.Settings;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -141,8 +141,7 @@ final class SelectSteps {
    * Whether the totals leave out the groups that fail HAVING. Other modes differ in overflows only.
    */
   private boolean afterHaving() {
-    Literal mode = context.settings().get("totals_mode");
-    return mode == null || !Settings.text(mode).equals("before_having");
+    return !QueryKeys.TOTALS_MODE.in(context.settings()).equals("before_having");
   }
 
   private void refuseTotals(boolean asked, String with) {

@@ -10,6 +10,7 @@ import io.coppice.engine.Event;
 import io.coppice.engine.Storage;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Script;
+import io.coppice.language.setting.ServerKeys;
 import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.CheckTable;
 import io.coppice.language.statement.CreateTable;
@@ -28,6 +29,7 @@ import io.coppice.language.statement.UseDatabase;
 import io.coppice.language.text.ByteText;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.stream.DirectMemory;
+import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.parts.text.FormatSettings;
 import io.coppice.protocol.Revision;
 import io.coppice.query.exec.ReadProgress;
@@ -82,7 +84,8 @@ public final class Session {
           UseDatabase.class);
 
   private final Engine engine;
-  private final Map<String, Literal> settings = new LinkedHashMap<>();
+  private Map<String, Literal> settings = Map.of(); // replaced, never changed
+
   private final Map<String, InputTable> inputs = new LinkedHashMap<>();
   private volatile ReadProgress read = new ReadProgress(new Cancellation(), () -> {});
   private final SecureRandom random;
@@ -143,7 +146,7 @@ public final class Session {
     Session copy = new Session(engine, caller, random);
     copy.database = database;
     copy.refusesChanges = refusesChanges;
-    copy.settings.putAll(settings);
+    copy.settings = settings;
     return copy;
   }
 
@@ -314,8 +317,11 @@ public final class Session {
 
   /** Whether a server is to keep a statement in its query log: {@code log_queries}. */
   public boolean logs(Statement statement) {
-    Map<String, Literal> own = SettingsClauses.of(statement);
-    return Settings.flag(own.containsKey("log_queries") ? own : settings, "log_queries");
+    Literal own = SettingsClauses.of(statement).get(ServerKeys.LOG_QUERIES.name());
+    // A statement with a bad value fails when it runs, and is logged.
+    return own == null
+        ? ServerKeys.LOG_QUERIES.in(settings)
+        : !SettingsRegistry.ofQueries().get(ServerKeys.LOG_QUERIES.name()).text(own).equals("0");
   }
 
   private void requireAllowed(Statement statement) {
@@ -347,14 +353,10 @@ public final class Session {
       return QueryResult.written(0);
     }
     if (statement instanceof SetSettings set) {
-      SettingChanges.check(settings, set.settings());
-      settings.putAll(set.settings());
+      settings = SettingChanges.apply(settings, set.settings());
       return QueryResult.written(0);
     }
-    Map<String, Literal> own = SettingsClauses.of(statement);
-    SettingChanges.check(settings, own);
-    Map<String, Literal> all = new LinkedHashMap<>(settings);
-    all.putAll(own);
+    Map<String, Literal> all = SettingChanges.apply(settings, SettingsClauses.of(statement));
     Settings.timeLimit(all)
         .ifPresent(limit -> read.cancellation().limit(engine.config().time(), limit));
     boolean sendsRows =

@@ -3,81 +3,75 @@ package io.coppice.query;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.LimitKeys;
+import io.coppice.language.setting.SettingKey;
+import io.coppice.language.setting.SettingKey.Trait;
 import io.coppice.parts.table.RegisteredSetting;
 import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.SettingsRegistry;
-import io.coppice.parts.text.FormatSetting;
-import io.coppice.query.settings.InsertSetting;
 import io.coppice.query.settings.Settings;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Optional;
 
 /** Which settings a statement may change, given those that hold already. Stateless. */
 final class SettingChanges {
-  /** They only say how values are written, or how the answer travels. */
-  private static final Set<String> OF_PRESENTATION =
-      Set.of(
-          Settings.TIMEZONE,
-          "cancel_http_readonly_queries_on_client_close",
-          "enable_http_compression",
-          "http_headers_progress_interval_ms",
-          "http_wait_end_of_query",
-          "send_progress_in_http_headers");
-
-  /** Limits for which 0, the default, means none. */
-  private static final Set<String> LIMITS =
-      Set.of(
-          Settings.MAX_EXECUTION_TIME,
-          Settings.MAX_MEMORY_USAGE,
-          "max_bytes_to_read",
-          "max_result_bytes",
-          "max_result_rows",
-          "max_rows_to_read");
-
-  /** They are applied once, before the statement is planned. */
-  private static final Set<String> OF_WHOLE_STATEMENT =
-      Set.of(Settings.TIMEZONE, Settings.MAX_MEMORY_USAGE, Settings.MAX_EXECUTION_TIME);
 
   private SettingChanges() {}
 
   /**
-   * Checks the settings of a SET, a SETTINGS clause or a URL.
+   * Parses and checks the settings of a SET, a SETTINGS clause or a URL.
    *
+   * @return all settings that hold afterwards, with their values in canonical form
    * @throws EngineException READONLY, QUERY_IS_PROHIBITED, or as {@link Settings#check}
    */
-  static void check(Map<String, Literal> current, Map<String, Literal> changes) {
-    Settings.check(changes);
-    changes.forEach(
-        (name, value) -> {
-          if (differs(current, name, value)) {
-            requireChangeable(current, name, value);
-          }
-        });
+  static Map<String, Literal> apply(Map<String, Literal> current, Map<String, Literal> changes) {
+    Map<String, Literal> all = new LinkedHashMap<>(current);
+    if (changes.isEmpty()) {
+      return all;
+    }
+    Settings.parse(changes)
+        .forEach(
+            (name, value) -> {
+              if (differs(current, name, value)) {
+                requireChangeable(current, name, value);
+              }
+              SettingsRegistry.queryKey(name).ifPresent(key -> key.names().forEach(all::remove));
+              all.put(name, value);
+            });
+    return all;
   }
 
-  /** As {@link #check}, for the SETTINGS clause of a subquery. */
-  static void checkNested(Map<String, Literal> current, Map<String, Literal> changes) {
-    check(current, changes);
-    for (String name : OF_WHOLE_STATEMENT) {
-      if (changes.containsKey(name) && differs(current, name, changes.get(name))) {
-        throw EngineException.of(
-            ErrorCode.NOT_IMPLEMENTED,
-            "setting %s applies to a whole statement; move it from the subquery to the end",
-            name);
-      }
-    }
+  /** As {@link #apply}, for the SETTINGS clause of a subquery. */
+  static Map<String, Literal> applyNested(
+      Map<String, Literal> current, Map<String, Literal> changes) {
+    Map<String, Literal> all = apply(current, changes);
+    changes.forEach(
+        (name, value) -> {
+          if (SettingsRegistry.has(name, Trait.WHOLE_STATEMENT) && differs(current, name, value)) {
+            throw EngineException.of(
+                ErrorCode.NOT_IMPLEMENTED,
+                "setting %s applies to a whole statement; move it from the subquery to the end",
+                name);
+          }
+        });
+    return all;
   }
 
   private static boolean differs(Map<String, Literal> current, String name, Literal value) {
     RegisteredSetting setting = SettingsRegistry.ofQueries().get(name);
-    return current.containsKey(name)
-        ? !setting.same(current.get(name), value)
-        : !setting.isDefault(value);
+    Optional<Literal> present =
+        SettingsRegistry.queryKey(name).map(SettingKey::names).orElse(List.of(name)).stream()
+            .filter(current::containsKey)
+            .findFirst()
+            .map(current::get);
+    return !present.map(now -> setting.same(now, value)).orElseGet(() -> setting.isDefault(value));
   }
 
   private static void requireChangeable(Map<String, Literal> current, String name, Literal value) {
     if (name.equals(Settings.READONLY) && Settings.readOnly(current)) {
-      if (new SettingValue(name, value).whole() != 1) {
+      if (LimitKeys.READONLY.parse(value) != 1) {
         throw EngineException.of(
             ErrorCode.READONLY, "can't loosen the setting readonly; use another session or user");
       }
@@ -86,7 +80,7 @@ final class SettingChanges {
           ErrorCode.READONLY,
           "can't change the setting %s with readonly = 1; readonly = 2 allows that",
           name);
-    } else if (name.equals("allow_ddl") && !Settings.flag(current, name)) {
+    } else if (name.equals(LimitKeys.ALLOW_DDL.name()) && !LimitKeys.ALLOW_DDL.in(current)) {
       throw EngineException.of(
           ErrorCode.QUERY_IS_PROHIBITED, "can't change the setting allow_ddl once it is 0");
     }
@@ -94,28 +88,23 @@ final class SettingChanges {
 
   /** Whether {@code readonly = 1} holds, and forbids changing a setting. */
   private static boolean locked(Map<String, Literal> current, String name) {
-    return Settings.number(current, Settings.READONLY) == 1
-        && SettingsRegistry.ofQueries().get(name).status() == RegisteredSetting.Status.HONOURED
-        && !OF_PRESENTATION.contains(name)
-        && !name.equals("max_threads") // it can only lower the engine's number
-        && FormatSetting.named(name).isEmpty()
-        // Drivers send settings of inserts with every request; they do nothing for a reader.
-        && InsertSetting.named(name).filter(one -> one != InsertSetting.MAX_BLOCK).isEmpty();
+    return LimitKeys.READONLY.in(current) == 1
+        && SettingsRegistry.queryKey(name)
+            .filter(key -> !key.has(Trait.READONLY_MAY_CHANGE))
+            .isPresent();
   }
 
   /** Whether a value lowers a limit or sets one, as drivers do for timeouts and row counts. */
   private static boolean tightens(Map<String, Literal> current, String name, Literal value) {
-    if (name.equals("result_overflow_mode")) {
+    if (name.equals(LimitKeys.RESULT_OVERFLOW_MODE.name())) {
       return !BoundedRows.isSetBy(current);
     }
-    if (!LIMITS.contains(name)) {
+    if (!SettingsRegistry.has(name, Trait.READONLY_MAY_LOWER)) {
       return false;
     }
     double wanted = new SettingValue(name, value).decimal();
     double now =
         current.containsKey(name) ? new SettingValue(name, current.get(name)).decimal() : 0;
-    // A fraction of a count would be read as 0, which is no limit.
-    boolean limits = name.equals(Settings.MAX_EXECUTION_TIME) ? wanted > 0 : wanted >= 1;
-    return limits && (now <= 0 || wanted <= now);
+    return wanted > 0 && (now <= 0 || wanted <= now);
   }
 }

@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.engine.Storage;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.setting.ClusterKeys;
 import io.coppice.language.statement.DescribeTable;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Statement;
@@ -51,7 +52,7 @@ final class ShardAccess implements ShardFunctions.Environment, ShippedSets.Envir
    * @throws EngineException TOO_LARGE_DISTRIBUTED_DEPTH
    */
   ShardContext shardContext() {
-    long most = settings.number("max_distributed_depth");
+    long most = settings.get(ClusterKeys.MAX_DISTRIBUTED_DEPTH);
     if (context.distributedDepth() >= (most == 0 ? DEEPEST : Math.min(most, DEEPEST))) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_DISTRIBUTED_DEPTH,
@@ -105,7 +106,7 @@ final class ShardAccess implements ShardFunctions.Environment, ShippedSets.Envir
 
   @Override
   public long mostAddresses() {
-    return settings.number("table_function_remote_max_addresses");
+    return settings.get(ClusterKeys.TABLE_FUNCTION_REMOTE_MAX_ADDRESSES);
   }
 
   @Override

@@ -3,9 +3,10 @@ package io.coppice.query;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.LimitKeys;
+import io.coppice.language.setting.SettingKey;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
-import io.coppice.query.settings.Settings;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -14,30 +15,44 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** The settings that limit the size of one step of a query. */
 enum SizeLimit {
-  GROUP_BY("GROUP BY", "max_rows_to_group_by", null, ErrorCode.TOO_MANY_ROWS),
-  SORT("ORDER BY", "max_rows_to_sort", "max_bytes_to_sort", ErrorCode.TOO_MANY_ROWS_OR_BYTES),
+  GROUP_BY("GROUP BY", LimitKeys.MAX_ROWS_TO_GROUP_BY, null, ErrorCode.TOO_MANY_ROWS),
+  SORT(
+      "ORDER BY",
+      LimitKeys.MAX_ROWS_TO_SORT,
+      LimitKeys.MAX_BYTES_TO_SORT,
+      ErrorCode.TOO_MANY_ROWS_OR_BYTES),
   DISTINCT(
       "DISTINCT",
-      "max_rows_in_distinct",
-      "max_bytes_in_distinct",
+      LimitKeys.MAX_ROWS_IN_DISTINCT,
+      LimitKeys.MAX_BYTES_IN_DISTINCT,
       ErrorCode.SET_SIZE_LIMIT_EXCEEDED),
-  SET("the set of IN", "max_rows_in_set", "max_bytes_in_set", ErrorCode.SET_SIZE_LIMIT_EXCEEDED);
+  SET(
+      "the set of IN",
+      LimitKeys.MAX_ROWS_IN_SET,
+      LimitKeys.MAX_BYTES_IN_SET,
+      ErrorCode.SET_SIZE_LIMIT_EXCEEDED);
 
   private final String step;
-  private final String rowsSetting;
-  private final String bytesSetting;
+
+  @SuppressWarnings("ImmutableEnumChecker") // a declared key does not change
+  private final SettingKey<Long> rowsSetting;
+
+  @SuppressWarnings("ImmutableEnumChecker")
+  private final SettingKey<Long> bytesSetting;
+
   private final ErrorCode code;
 
   /** {@code bytesSetting} is null if there is none. */
-  SizeLimit(String step, String rowsSetting, String bytesSetting, ErrorCode code) {
+  SizeLimit(
+      String step, SettingKey<Long> rowsSetting, SettingKey<Long> bytesSetting, ErrorCode code) {
     this.step = step;
     this.rowsSetting = rowsSetting;
     this.bytesSetting = bytesSetting;
     this.code = code;
   }
 
-  private static long most(Map<String, Literal> settings, String name) {
-    return name == null ? 0 : Settings.number(settings, name);
+  private static long most(Map<String, Literal> settings, SettingKey<Long> name) {
+    return name == null ? 0 : name.in(settings);
   }
 
   /** Fails if the step has more rows or bytes than the settings allow. */
@@ -46,7 +61,7 @@ enum SizeLimit {
     check(settings, bytesSetting, bytes, "bytes");
   }
 
-  private void check(Map<String, Literal> settings, String name, long size, String unit) {
+  private void check(Map<String, Literal> settings, SettingKey<Long> name, long size, String unit) {
     long most = most(settings, name);
     if (most > 0 && size > most) {
       throw EngineException.of(code, "%s has more than %s = %d %s", step, name, most, unit);

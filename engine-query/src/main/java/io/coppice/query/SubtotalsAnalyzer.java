@@ -6,6 +6,7 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Select;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
@@ -15,7 +16,6 @@ import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.JoinCondition;
 import io.coppice.query.plan.PlanNode;
-import io.coppice.query.settings.Settings;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -48,7 +48,7 @@ final class SubtotalsAnalyzer {
             .toList();
     Map<String, DataType> types = input.types();
     ExpressionCompiler compiler = context.compiler(types);
-    boolean nulls = Settings.flag(context.settings(), "group_by_use_nulls");
+    boolean nulls = QueryKeys.GROUP_BY_USE_NULLS.in(context.settings());
     Set<String> taken = new HashSet<>(types.keySet());
     List<OutputColumn> made = new ArrayList<>();
     for (Expression key : keys) {

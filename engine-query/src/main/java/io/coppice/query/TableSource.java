@@ -6,6 +6,7 @@ import io.coppice.engine.Table;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
@@ -40,7 +41,6 @@ import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.ReadOrder;
 import io.coppice.query.plan.Source;
 import io.coppice.query.settings.ReplicationSettings;
-import io.coppice.query.settings.Settings;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -334,7 +334,7 @@ final class TableSource implements Source {
 
   /** Whether {@code final = 1} applies, which it does to the engines that have FINAL. */
   boolean isFinalBySetting() {
-    return Settings.flag(context.settings(), "final") && FinalRead.serves(definition());
+    return QueryKeys.FINAL.in(context.settings()) && FinalRead.serves(definition());
   }
 
   @Override
@@ -395,6 +395,6 @@ final class TableSource implements Source {
         .columns(names)
         .database(database())
         .in(context.surroundings())
-        .usingConditionCache(Settings.flag(context.settings(), Settings.CONDITION_CACHE));
+        .usingConditionCache(QueryKeys.USE_QUERY_CONDITION_CACHE.in(context.settings()));
   }
 }

@@ -105,7 +105,7 @@ class FinalRangesTest {
     for (Case table : CASES.subList(0, Sweep.size(2, CASES.size()))) {
       fill(table);
       if (table.engine().contains("v % 2")) {
-        session.update("SET " + FinalSource.APART + " = 1");
+        session.update("SET " + "do_not_merge_across_partitions_select_final" + " = 1");
         session.update("DELETE FROM t WHERE x = 7");
       }
       for (String query : QUERIES) {

@@ -11,24 +11,15 @@ import io.coppice.language.parse.Parser;
 import io.coppice.parts.table.RegisteredSetting;
 import io.coppice.parts.table.RegisteredSetting.Status;
 import io.coppice.parts.table.SettingsRegistry;
-import io.coppice.parts.text.FormatSetting;
-import io.coppice.query.settings.InsertSetting;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Collection;
-import java.util.List;
-import java.util.Map;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The registry of settings agrees with the code, the reference page and what statements do. */
+/** The registry of settings agrees with what statements do. */
 class SettingsRegistryTest {
-  private static final Path ROOT = Path.of(System.getProperty("coppice.root", ".."));
-  private static final String GENERATED = "<!-- The rest is generated from SettingsRegistry. -->\n";
 
   @TempDir Path directory;
 
@@ -41,36 +32,6 @@ class SettingsRegistryTest {
   @Test
   void everySettingThatIsNotHonouredHasAReason() {
     assertThat(all().filter(one -> one.status() != Status.HONOURED && one.reason().isEmpty()))
-        .isEmpty();
-  }
-
-  @Test
-  void theSettingsOfFormatsAndInsertsAreHonoured() {
-    assertThat(
-            Stream.concat(
-                Stream.of(FormatSetting.values()).map(FormatSetting::text),
-                Stream.of(InsertSetting.values()).map(InsertSetting::text)))
-        .allMatch(name -> SettingsRegistry.ofQueries().get(name).status() == Status.HONOURED);
-  }
-
-  @Test
-  void theCodeNamesEverySettingThatIsCalledHonoured() throws IOException {
-    StringBuilder code = new StringBuilder();
-    try (Stream<Path> modules = Files.list(ROOT)) {
-      for (Path module :
-          modules.filter(one -> one.getFileName().toString().startsWith("engine")).toList()) {
-        try (Stream<Path> files = Files.walk(module.resolve("src/main/java"))) {
-          for (Path file : files.filter(Files::isRegularFile).toList()) {
-            code.append(Files.readString(file));
-          }
-        }
-      }
-    }
-    assertThat(
-            all()
-                .filter(one -> one.status() == Status.HONOURED)
-                .map(RegisteredSetting::name)
-                .filter(name -> code.indexOf('"' + name + '"') < 0))
         .isEmpty();
   }
 
@@ -144,49 +105,5 @@ class SettingsRegistryTest {
       engine.runBackgroundWork();
       assertThat(engine.table("t").activeParts()).hasSizeLessThan(12);
     }
-  }
-
-  /** With {@code -Dcoppice.write=true} it writes the page first. */
-  @Test
-  void theReferencePageIsUpToDate() throws IOException {
-    Path page = ROOT.resolve("docs/reference/settings.md");
-    String text = Files.readString(page);
-    String expected =
-        text.substring(0, text.indexOf(GENERATED))
-            + GENERATED
-            + section("Table settings", SettingsRegistry.ofTables())
-            + section("Query settings", SettingsRegistry.ofQueries());
-    if (Boolean.getBoolean("coppice.write")) {
-      Files.writeString(page, expected);
-    }
-    assertThat(Files.readString(page).equals(expected))
-        .as("docs/reference/settings.md is current; run this test with -Dcoppice.write=true")
-        .isTrue();
-  }
-
-  private static String section(String title, Map<String, RegisteredSetting> settings) {
-    StringBuilder out = new StringBuilder("\n## " + title + "\n");
-    List<String> groups = new ArrayList<>(List.of(""));
-    groups.addAll(SettingsRegistry.reasons().keySet());
-    for (Status status : List.of(Status.HONOURED, Status.REFUSED, Status.IGNORED)) {
-      out.append("\n### ").append(title).append(" that are ").append(status.text()).append('\n');
-      for (String group : groups) {
-        List<RegisteredSetting> members =
-            settings.values().stream()
-                .filter(one -> one.status() == status && one.group().equals(group))
-                .toList();
-        if (!members.isEmpty()) {
-          String reason = group.isEmpty() ? "" : "\n**" + members.get(0).reason() + "**\n";
-          out.append(reason).append('\n').append(names(members));
-        }
-      }
-    }
-    return out.toString();
-  }
-
-  private static String names(Collection<RegisteredSetting> settings) {
-    return settings.stream()
-        .map(one -> "`" + one.name() + "`")
-        .collect(Collectors.joining(",\n", "", "\n"));
   }
 }

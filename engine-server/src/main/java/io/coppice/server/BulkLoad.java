@@ -14,6 +14,7 @@ import io.coppice.engine.Replication;
 import io.coppice.engine.ReplicationConfig;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.InsertKeys;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
 import io.coppice.language.statement.SetSettings;
@@ -73,7 +74,7 @@ public final class BulkLoad implements AutoCloseable {
 
   private static final String COMPATIBILITY = "compatibility";
 
-  private static final String TOKEN = "insert_deduplication_token";
+  private static final String TOKEN = InsertKeys.INSERT_DEDUPLICATION_TOKEN.name();
 
   /** Settings that only decide whether a load comes to its end. */
   private static final Pattern LIMITS =
@@ -181,8 +182,8 @@ public final class BulkLoad implements AutoCloseable {
   private static SetSettings settings(Target target) {
     Map<String, Literal> all = new LinkedHashMap<>();
     // Rows are folded by merges: 18.16 does not tell by which columns.
-    all.put("optimize_on_insert", Literal.IntegerLiteral.of(0));
-    all.put("insert_quorum", Literal.IntegerLiteral.of(target.copies() + 1L));
+    all.put(InsertKeys.OPTIMIZE_ON_INSERT.name(), Literal.IntegerLiteral.of(0));
+    all.put(InsertKeys.INSERT_QUORUM.name(), Literal.IntegerLiteral.of(target.copies() + 1L));
     target
         .settings()
         .forEach(
@@ -379,7 +380,7 @@ public final class BulkLoad implements AutoCloseable {
 
   private InsertResult insert(Path file, DataFormat format, boolean reload) throws IOException {
     String token = token(file, format);
-    if (!shaping.getOrDefault("insert_deduplicate", "1").matches("0|false")) {
+    if (InsertKeys.INSERT_DEDUPLICATE.inTexts(shaping)) {
       settle(token, reload);
     }
     session.execute(new SetSettings(Map.of(TOKEN, new Literal.StringLiteral(token)))).close();

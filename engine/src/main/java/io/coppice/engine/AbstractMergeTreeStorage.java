@@ -10,6 +10,8 @@ import io.coppice.engine.alter.SessionZone;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.setting.SettingKey;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.DeleteRows;
@@ -79,7 +81,8 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
    * @param sync the setting that says what to wait for
    */
   abstract void commitMutation(
-      List<Alter.Command> commands, Map<String, Literal> settings, String sync) throws IOException;
+      List<Alter.Command> commands, Map<String, Literal> settings, SettingKey<Long> sync)
+      throws IOException;
 
   /** Runs one of the {@link #groups} of commands that change which parts the table has. */
   abstract void changeParts(List<Alter.Command> commands, Map<String, Literal> settings)
@@ -299,7 +302,7 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
     } else if (!definition.isEmpty()) {
       steps.add(definition, () -> table.using(() -> alterDefinition(definition, alter.settings())));
     } else if (!rows.isEmpty()) {
-      steps.add(rows, () -> mutate(rows, alter.settings(), "mutations_sync"));
+      steps.add(rows, () -> mutate(rows, alter.settings(), ChangeKeys.MUTATIONS_SYNC));
     }
     steps.run();
   }
@@ -329,7 +332,7 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
         table.definition(Alteration.of(create(), definition, table.profile(), settings).create()),
         rows);
     steps.add(definition, () -> table.using(() -> alterDefinition(definition, settings)));
-    steps.add(rows, () -> mutate(rows, settings, "mutations_sync"));
+    steps.add(rows, () -> mutate(rows, settings, ChangeKeys.MUTATIONS_SYNC));
   }
 
   private void alterParts(List<Alter.Command> commands, Map<String, Literal> settings)
@@ -401,7 +404,8 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
     return kind.cast(to);
   }
 
-  private void mutate(List<Alter.Command> given, Map<String, Literal> settings, String sync)
+  private void mutate(
+      List<Alter.Command> given, Map<String, Literal> settings, SettingKey<Long> sync)
       throws IOException {
     table.refuseIfReadOnly("change rows of");
     Cancellation.current().check();
@@ -428,7 +432,7 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
     if (patches(delete)) {
       updates.run(update, delete.settings());
     } else {
-      mutate(List.of(update), delete.settings(), "lightweight_deletes_sync");
+      mutate(List.of(update), delete.settings(), ChangeKeys.LIGHTWEIGHT_DELETES_SYNC);
     }
   }
 
@@ -448,49 +452,27 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
 
   /** Whether a DELETE is to leave patch parts instead of a mutation. */
   private boolean patches(DeleteRows delete) {
-    Literal mode = delete.settings().get("lightweight_delete_mode");
-    switch (mode == null ? "'alter_update'" : mode.text()) {
-      case "'alter_update'":
-        return false;
-      case "'lightweight_update'":
-        return updates.obstacle().isEmpty();
-      case "'lightweight_update_force'":
-        updates
-            .obstacle()
-            .ifPresent(
-                why -> {
-                  throw EngineException.of(ErrorCode.SUPPORT_IS_DISABLED, "%s", why);
-                });
-        return true;
-      default:
-        throw EngineException.of(
-            ErrorCode.BAD_ARGUMENTS,
-            "lightweight_delete_mode = %s, expected 'alter_update', 'lightweight_update' or"
-                + " 'lightweight_update_force'",
-            mode.text());
+    String mode = ChangeKeys.LIGHTWEIGHT_DELETE_MODE.in(delete.settings());
+    if (mode.equals("alter_update")) {
+      return false;
     }
+    Optional<String> obstacle = updates.obstacle();
+    if (obstacle.isPresent() && mode.equals("lightweight_update_force")) {
+      throw EngineException.of(ErrorCode.SUPPORT_IS_DISABLED, "%s", obstacle.get());
+    }
+    return obstacle.isEmpty();
   }
 
   @Override
   public void updateRows(UpdateRows update) throws IOException {
-    for (String allowing :
-        List.of("enable_lightweight_update", "allow_experimental_lightweight_update")) {
-      if (!unlessOff(update.settings(), allowing)) {
-        throw EngineException.of(
-            ErrorCode.SUPPORT_IS_DISABLED,
-            "can't update table %s: set %s = 1 to allow lightweight updates",
-            name().text(),
-            allowing);
-      }
+    if (!ChangeKeys.ENABLE_LIGHTWEIGHT_UPDATE.in(update.settings())) {
+      throw EngineException.of(
+          ErrorCode.SUPPORT_IS_DISABLED,
+          "can't update table %s: set enable_lightweight_update = 1 to allow lightweight updates",
+          name().text());
     }
     TableProtection.requireWritable(table, "update");
     updates.run(update.update(), update.settings());
-  }
-
-  /** Whether a setting is on that is so unless a statement's settings say no. */
-  static boolean unlessOff(Map<String, Literal> settings, String name) {
-    Literal value = settings.get(name);
-    return value == null || !value.text().replace("'", "").equals("0");
   }
 
   /** Stores a definition and files in one step with the views that follow its commands. */

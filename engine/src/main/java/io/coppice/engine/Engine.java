@@ -13,6 +13,7 @@ import io.coppice.engine.catalog.Unserved;
 import io.coppice.engine.scan.LinkedParts;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
@@ -614,7 +615,7 @@ public final class Engine implements AutoCloseable {
     } catch (IOException e) {
       throw IoFailures.ofWrite(what, e);
     }
-    if (not.isPresent() && OptimizeOptions.set(optimize, "optimize_throw_if_noop")) {
+    if (not.isPresent() && ChangeKeys.OPTIMIZE_THROW_IF_NOOP.in(optimize.settings())) {
       throw EngineException.of(
           ErrorCode.CANNOT_ASSIGN_OPTIMIZE,
           "can't optimize %s: %s",

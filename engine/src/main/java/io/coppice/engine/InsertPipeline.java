@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
 import io.coppice.engine.catalog.TableEntry;
+import io.coppice.language.setting.TableKeys;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.expression.Surroundings;
@@ -116,7 +117,8 @@ final class InsertPipeline {
   void admit(InsertSettings settings) {
     table.refuseIfReadOnly("insert into");
     table.resources().space().admit(table);
-    TableProtection.requireFreeSpace(table, table.create().settings());
+    TableProtection.requireFreeSpace(
+        table, TableKeys.MIN_FREE_DISK_BYTES_TO_PERFORM_INSERT.in(table.create().settings()));
     if (!settings.withoutViews()) {
       refuseViews(table.name(), table.uuid(), tables);
     }

@@ -2,7 +2,7 @@ package io.coppice.engine;
 
 import io.coppice.base.check.Check;
 import io.coppice.engine.store.DeduplicationLog;
-import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.TableKeys;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
@@ -51,8 +51,7 @@ final class LocalInserts {
   }
 
   long deduplicationWindow() {
-    Literal window = table.entry().create().settings().get("non_replicated_deduplication_window");
-    return window instanceof Literal.IntegerLiteral number ? number.value().longValue() : 0;
+    return TableKeys.NON_REPLICATED_DEDUPLICATION_WINDOW.in(table.entry().create().settings());
   }
 
   /**

@@ -9,6 +9,8 @@ import io.coppice.engine.alter.SessionZone;
 import io.coppice.engine.background.BackgroundTask;
 import io.coppice.engine.store.Mutations.Mutation;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.setting.SettingKey;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.PartitionId;
@@ -237,7 +239,7 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
       boolean ofRows = !rows.isEmpty() && i == stored.size() - 1;
       follow(
           stored.get(i),
-          unlessOff(settings, ofRows ? "mutations_sync" : "alter_sync"),
+          (ofRows ? ChangeKeys.MUTATIONS_SYNC : ChangeKeys.ALTER_SYNC).in(settings) != 0,
           ofRows ? TableMutations.Stored.WITH_OTHER_CHANGES : TableMutations.Stored.AS_DEFINITION);
     }
   }
@@ -265,7 +267,8 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
   }
 
   @Override
-  void commitMutation(List<Alter.Command> commands, Map<String, Literal> settings, String sync)
+  void commitMutation(
+      List<Alter.Command> commands, Map<String, Literal> settings, SettingKey<Long> sync)
       throws IOException {
     table.using(
         () -> {
@@ -279,7 +282,7 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
           } finally {
             table.commits().writeLock().unlock();
           }
-          follow(mutation, unlessOff(settings, sync), TableMutations.Stored.ALONE);
+          follow(mutation, sync.in(settings) != 0, TableMutations.Stored.ALONE);
         });
   }
 

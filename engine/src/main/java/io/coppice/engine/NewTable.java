@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.alter.CodecTexts;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.PartKeys;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
@@ -30,7 +31,6 @@ import java.util.function.Function;
  * it in the table's file. Stateless.
  */
 final class NewTable {
-  private static final String GRANULARITY = "index_granularity";
 
   private NewTable() {}
 
@@ -64,7 +64,15 @@ final class NewTable {
     Map<String, Literal> settings = new LinkedHashMap<>(whole.settings());
     boolean oldSyntax = whole.orderBy().isEmpty() && whole.primaryKey().isEmpty();
     if (!oldSyntax && profile == Profile.MODERN) {
-      settings.putIfAbsent(GRANULARITY, Literal.IntegerLiteral.of(8192));
+      settings.putIfAbsent(
+          PartKeys.INDEX_GRANULARITY.name(),
+          Literal.IntegerLiteral.of(PartKeys.INDEX_GRANULARITY.defaultValue()));
+    }
+    if (!create.attach()
+        && Replication.of(whole)
+        && PartKeys.INDEX_GRANULARITY_BYTES.in(settings) == 0) {
+      // Only this spelling gives a stored table the classic profile.
+      settings.put(PartKeys.INDEX_GRANULARITY_BYTES.name(), Literal.IntegerLiteral.of(0));
     }
     return whole.with(settings);
   }

@@ -4,13 +4,12 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.language.expression.Expression;
-import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.OptimizeTable;
 import io.coppice.parts.expression.Regex;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.MergingKind;
-import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDependencies;
 import java.util.LinkedHashSet;
@@ -57,7 +56,7 @@ public record OptimizeOptions(
     return new OptimizeOptions(
         statement.partition().map(partition -> PartitionIds.id(table, partition, allocator)),
         statement.finalMerge(),
-        set(statement, "optimize_skip_merged_partitions"),
+        ChangeKeys.OPTIMIZE_SKIP_MERGED_PARTITIONS.in(statement.settings()),
         statement.deduplicate() ? compared(statement, table) : List.of(),
         statement.cleanup());
   }
@@ -128,12 +127,6 @@ public record OptimizeOptions(
     }
     throw EngineException.of(
         ErrorCode.BAD_ARGUMENTS, "DEDUPLICATE BY %s: expected columns", item.text());
-  }
-
-  /** Whether a setting of a statement is on. */
-  static boolean set(OptimizeTable statement, String setting) {
-    Literal value = statement.settings().get(setting);
-    return value != null && new SettingValue(setting, value).flag();
   }
 
   /** One merge of whatever suits best. */

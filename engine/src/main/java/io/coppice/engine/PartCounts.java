@@ -3,11 +3,11 @@ package io.coppice.engine;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.TableKeys;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import io.coppice.parts.set.PartState;
-import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.TableSettings.Profile;
 import java.time.Duration;
 import java.util.Comparator;
@@ -56,11 +56,6 @@ final class PartCounts {
     this.merges = merges;
   }
 
-  private long setting(String name, long otherwise) {
-    Literal given = settings.get(name);
-    return given == null ? otherwise : new SettingValue(name, given).whole();
-  }
-
   private static long chosen(OptionalLong given, long otherwise) {
     return given.isPresent() && given.getAsLong() > 0 ? given.getAsLong() : otherwise;
   }
@@ -72,7 +67,7 @@ final class PartCounts {
    */
   Duration delay() {
     List<Part> active = parts.active();
-    long total = setting("max_parts_in_total", 100_000);
+    long total = TableKeys.MAX_PARTS_IN_TOTAL.in(settings);
     if (total > 0 && active.size() >= total) {
       throw EngineException.of(
           ErrorCode.TOO_MANY_PARTS,
@@ -85,8 +80,8 @@ final class PartCounts {
           merges.get() + "; " + ADVICE);
     }
 
-    long inactiveToThrow = setting("inactive_parts_to_throw_insert", 0);
-    long inactiveToDelay = setting("inactive_parts_to_delay_insert", 0);
+    long inactiveToThrow = TableKeys.INACTIVE_PARTS_TO_THROW_INSERT.in(settings);
+    long inactiveToDelay = TableKeys.INACTIVE_PARTS_TO_DELAY_INSERT.in(settings);
     // Parts are counted only where a limit may be reached: every insert comes by here.
     long inactive =
         inactiveToThrow == 0 && inactiveToDelay == 0
@@ -104,9 +99,17 @@ final class PartCounts {
     }
 
     long toThrow =
-        chosen(insert.partsToThrow(), setting("parts_to_throw_insert", classic ? 300 : 3000));
+        chosen(
+            insert.partsToThrow(),
+            classic
+                ? TableKeys.PARTS_TO_THROW_INSERT.given(settings).orElse(300L)
+                : TableKeys.PARTS_TO_THROW_INSERT.in(settings));
     long toDelay =
-        chosen(insert.partsToDelay(), setting("parts_to_delay_insert", classic ? 150 : 1000));
+        chosen(
+            insert.partsToDelay(),
+            classic
+                ? TableKeys.PARTS_TO_DELAY_INSERT.given(settings).orElse(150L)
+                : TableKeys.PARTS_TO_DELAY_INSERT.in(settings));
     long least =
         Math.min(toThrow == 0 ? Long.MAX_VALUE : toThrow, toDelay == 0 ? Long.MAX_VALUE : toDelay);
     List<Part> most = active.size() < least ? List.of() : most(active);
@@ -134,10 +137,10 @@ final class PartCounts {
     if (factor == 0) {
       return Duration.ZERO;
     }
-    long mostMillis = setting("max_delay_to_insert", 1) * 1000;
+    long mostMillis = TableKeys.MAX_DELAY_TO_INSERT.in(settings) * 1000;
     return Duration.ofMillis(
         Math.max(
-            setting("min_delay_to_insert_ms", 10),
+            TableKeys.MIN_DELAY_TO_INSERT_MS.in(settings),
             (long) ((mostMillis > 0 ? mostMillis : 1000) * factor)));
   }
 
@@ -148,7 +151,7 @@ final class PartCounts {
   }
 
   private boolean large(List<Part> some) {
-    long limit = setting("max_avg_part_size_for_too_many_parts", 1L << 30);
+    long limit = TableKeys.MAX_AVG_PART_SIZE_FOR_TOO_MANY_PARTS.in(settings);
     return limit > 0 && meanBytes(some) > limit;
   }
 

@@ -8,6 +8,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.Hash128;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.PartKeys;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
@@ -88,10 +89,10 @@ public final class PartImport implements AutoCloseable {
       storage.replicated().ifPresent(r -> all.putAll(r.protocol().partForms().settings()));
     }
     if (own.fsyncAfterInsert()) {
-      all.put("fsync_after_insert", Literal.IntegerLiteral.of(1));
+      all.put(PartKeys.FSYNC_AFTER_INSERT.name(), Literal.IntegerLiteral.of(1));
     }
     if (own.fsyncPartDirectory()) {
-      all.put("fsync_part_directory", Literal.IntegerLiteral.of(1));
+      all.put(PartKeys.FSYNC_PART_DIRECTORY.name(), Literal.IntegerLiteral.of(1));
     }
     if (!all.isEmpty()) {
       all.putAll(TableSettings.usable(begun.entry().create().settings(), own.profile()));

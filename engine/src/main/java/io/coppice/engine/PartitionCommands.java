@@ -9,6 +9,8 @@ import io.coppice.engine.store.PartFreezer;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.LimitKeys;
+import io.coppice.language.setting.TableKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.PartitionId;
@@ -20,7 +22,6 @@ import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.MergingKind;
-import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.EmptyPart;
 import java.io.IOException;
@@ -563,7 +564,7 @@ final class PartitionCommands {
 
   private void dropDetached(TableState table, PartitionId partition, Map<String, Literal> settings)
       throws IOException {
-    if (!SettingValue.isOn(settings, "allow_drop_detached")) {
+    if (!LimitKeys.ALLOW_DROP_DETACHED.in(settings)) {
       throw EngineException.of(
           ErrorCode.SUPPORT_IS_DISABLED,
           "DROP DETACHED deletes permanently; add SETTINGS allow_drop_detached = 1 to do so");
@@ -718,8 +719,8 @@ final class PartitionCommands {
   }
 
   private static boolean strict(TableState to) {
-    return SettingValue.isOn(
-        to.create().settings(), "enforce_index_structure_match_on_partition_manipulation");
+    return TableKeys.ENFORCE_INDEX_STRUCTURE_MATCH_ON_PARTITION_MANIPULATION.in(
+        to.create().settings());
   }
 
   private static Set<String> indexes(TableDefinition table) {

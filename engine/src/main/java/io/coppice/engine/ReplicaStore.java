@@ -11,6 +11,7 @@ import io.coppice.engine.alter.ViewRules;
 import io.coppice.engine.background.BackgroundTask;
 import io.coppice.engine.store.ReplicaSchema;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.PartKeys;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.merge.mutate.MutationOptions;
@@ -239,14 +240,18 @@ final class ReplicaStore implements LocalTable {
       return definition;
     }
     settings.putAll(TableSettings.usable(table.entry().create().settings(), own.profile()));
-    settings.put("fsync_after_insert", Literal.IntegerLiteral.of(own.fsyncAfterInsert() ? 1 : 0));
     settings.put(
-        "fsync_part_directory", Literal.IntegerLiteral.of(own.fsyncPartDirectory() ? 1 : 0));
+        PartKeys.FSYNC_AFTER_INSERT.name(),
+        Literal.IntegerLiteral.of(own.fsyncAfterInsert() ? 1 : 0));
+    settings.put(
+        PartKeys.FSYNC_PART_DIRECTORY.name(),
+        Literal.IntegerLiteral.of(own.fsyncPartDirectory() ? 1 : 0));
     compact.ifPresent(
         wanted -> {
           settings.put(
-              "min_bytes_for_wide_part", Literal.IntegerLiteral.of(wanted ? Long.MAX_VALUE : 0));
-          settings.put("min_rows_for_wide_part", Literal.IntegerLiteral.of(0));
+              PartKeys.MIN_BYTES_FOR_WIDE_PART.name(),
+              Literal.IntegerLiteral.of(wanted ? Long.MAX_VALUE : 0));
+          settings.put(PartKeys.MIN_ROWS_FOR_WIDE_PART.name(), Literal.IntegerLiteral.of(0));
         });
     return definition.with(TableSettings.of(settings, own.profile()));
   }

@@ -6,11 +6,12 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.alter.Alteration;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.setting.SettingKey;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.parts.name.PartName;
-import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.WrittenPart;
@@ -80,34 +81,16 @@ final class ReplicatedStorage extends AbstractMergeTreeStorage implements Replic
   }
 
   /** Whom a statement waits for, by one of its settings. */
-  private static Awaited awaited(Map<String, Literal> settings, String name) {
-    Function<String, Optional<SettingValue>> value =
-        key ->
-            Optional.ofNullable(settings.get(key)).map(literal -> new SettingValue(key, literal));
-    long who =
-        value
-            .apply(name)
-            .or(
-                () ->
-                    value
-                        .apply("replication_alter_partitions_sync")
-                        .filter(alias -> name.equals("alter_sync")))
-            .map(SettingValue::whole)
-            .orElse(1L);
+  private static Awaited awaited(Map<String, Literal> settings, SettingKey<Long> sync) {
+    long who = sync.in(settings);
+    long seconds = ChangeKeys.REPLICATION_WAIT_FOR_INACTIVE_REPLICA_TIMEOUT.in(settings);
     Duration limit =
-        value
-            .apply("replication_wait_for_inactive_replica_timeout")
-            .map(SettingValue::signed)
-            .map(
-                seconds ->
-                    Duration.ofSeconds(
-                        seconds < 0 ? Integer.MAX_VALUE : Math.min(seconds, Integer.MAX_VALUE)))
-            .orElse(Awaited.DEFAULT.limit());
-    if (who < 0 || who >= Awaited.Who.values().length) {
+        Duration.ofSeconds(seconds < 0 ? Integer.MAX_VALUE : Math.min(seconds, Integer.MAX_VALUE));
+    if (who >= Awaited.Who.values().length) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
           "%s = %d, expected 0 (no waiting), 1 (this replica), 2 (all) or 3 (the active ones)",
-          name,
+          sync,
           who);
     }
     return new Awaited(Awaited.Who.values()[(int) who], limit);
@@ -329,7 +312,7 @@ final class ReplicatedStorage extends AbstractMergeTreeStorage implements Replic
   /** Changes the definition: settings and the comment here alone, as in ClickHouse. */
   @Override
   void alterDefinition(List<Command> commands, Map<String, Literal> settings) {
-    Awaited awaited = awaited(settings, "alter_sync");
+    Awaited awaited = awaited(settings, ChangeKeys.ALTER_SYNC);
     List<Command> own = commands.stream().filter(ReplicatedStorage::ofThisReplica).toList();
     List<Command> shared = commands.stream().filter(command -> !ofThisReplica(command)).toList();
     if (!own.isEmpty()) {
@@ -392,7 +375,8 @@ final class ReplicatedStorage extends AbstractMergeTreeStorage implements Replic
 
   /** Begins a mutation of rows. */
   @Override
-  void commitMutation(List<Command> commands, Map<String, Literal> settings, String sync) {
+  void commitMutation(
+      List<Command> commands, Map<String, Literal> settings, SettingKey<Long> sync) {
     Awaited awaited = awaited(settings, sync);
     protocol
         .alters()
@@ -454,7 +438,7 @@ final class ReplicatedStorage extends AbstractMergeTreeStorage implements Replic
 
   @Override
   Optional<String> merge(OptimizeOptions options, Map<String, Literal> settings) {
-    Awaited awaited = awaited(settings, "alter_sync");
+    Awaited awaited = awaited(settings, ChangeKeys.ALTER_SYNC);
     merges.requireAllowed(options);
     List<String> by = options.deduplicateBy();
     boolean all = by.size() == table.definition().storedColumns().size();
@@ -492,7 +476,8 @@ final class ReplicatedStorage extends AbstractMergeTreeStorage implements Replic
 
   @Override
   void changeParts(List<Command> commands, Map<String, Literal> settings) throws IOException {
-    table.using(() -> changeParts(commands.get(0), settings, awaited(settings, "alter_sync")));
+    table.using(
+        () -> changeParts(commands.get(0), settings, awaited(settings, ChangeKeys.ALTER_SYNC)));
   }
 
   private void changeParts(Command command, Map<String, Literal> settings, Awaited awaited)
@@ -535,6 +520,6 @@ final class ReplicatedStorage extends AbstractMergeTreeStorage implements Replic
 
   @Override
   void awaitMutated(PartitionId partition, Map<String, Literal> settings) {
-    partitions.requireMutated(partition, awaited(settings, "alter_sync"));
+    partitions.requireMutated(partition, awaited(settings, ChangeKeys.ALTER_SYNC));
   }
 }

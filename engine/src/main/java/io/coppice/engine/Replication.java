@@ -9,6 +9,7 @@ import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.runtime.ThreadScheduler;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.PartKeys;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
 import io.coppice.language.statement.TableName;
@@ -33,7 +34,7 @@ import java.util.stream.Stream;
 /** What the replicated tables of an engine share: ensembles, macros, threads. Thread-safe. */
 public final class Replication {
   static final String ENGINE_PREFIX = "Replicated";
-  private static final String GRANULARITY_BYTES = "index_granularity_bytes";
+
   private static final String DEFAULT_PATH = "/clickhouse/tables/{uuid}/{shard}";
   private static final int COORDINATION_THREADS = 8;
   private static final int FETCH_THREADS = 8;
@@ -113,7 +114,7 @@ public final class Replication {
    * A replicated table without adaptive granularity may have servers of 18.16 among its replicas.
    */
   static Profile profile(CreateTable create, Profile otherwise) {
-    Literal bytes = create.settings().get(GRANULARITY_BYTES);
+    Literal bytes = create.settings().get(PartKeys.INDEX_GRANULARITY_BYTES.name());
     return of(create) && bytes != null && bytes.text().equals("0") ? Profile.CLASSIC : otherwise;
   }
 
@@ -232,7 +233,7 @@ public final class Replication {
         .ifPresent(
             there -> {
               if (!there.schema().adaptive() && profile == Profile.MODERN) {
-                settings.put(GRANULARITY_BYTES, Literal.IntegerLiteral.of(0));
+                settings.put(PartKeys.INDEX_GRANULARITY_BYTES.name(), Literal.IntegerLiteral.of(0));
               }
               if (!there.schema().adaptive() && there.modern()) {
                 settings.putIfAbsent(

@@ -3,6 +3,7 @@ package io.coppice.engine;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.PartKeys;
 import io.coppice.merge.mutate.MutationOptions;
 import io.coppice.parts.name.PartName;
 import java.util.LinkedHashMap;
@@ -26,9 +27,10 @@ record RowIds(boolean stored) {
   /** The table's settings as the merge or mutation must see them. */
   Map<String, Literal> applyTo(Map<String, Literal> settings) {
     Map<String, Literal> applied = new LinkedHashMap<>(settings);
-    applied.put("enable_block_offset_column", Literal.IntegerLiteral.of(stored ? 1 : 0));
+    applied.put(
+        PartKeys.ENABLE_BLOCK_OFFSET_COLUMN.name(), Literal.IntegerLiteral.of(stored ? 1 : 0));
     if (stored) {
-      applied.put("enable_block_number_column", Literal.IntegerLiteral.of(1));
+      applied.put(PartKeys.ENABLE_BLOCK_NUMBER_COLUMN.name(), Literal.IntegerLiteral.of(1));
     }
     return applied;
   }

@@ -1,7 +1,7 @@
 package io.coppice.engine;
 
 import io.coppice.engine.background.PartReservations;
-import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.TableKeys;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.DroppedParts;
 import io.coppice.parts.set.Part;
@@ -77,8 +77,7 @@ final class TableCleaner {
 
   /** Takes out parts without rows that no dropped part needs any more to stay dropped. */
   void removeEmpty() {
-    Literal kept = table.create().settings().get("remove_empty_parts");
-    if (kept != null && kept.text().equals("0")) {
+    if (!TableKeys.REMOVE_EMPTY_PARTS.in(table.create().settings())) {
       return;
     }
     table.commits().readLock().lock();

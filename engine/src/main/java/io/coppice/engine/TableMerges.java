@@ -12,6 +12,8 @@ import io.coppice.engine.background.PartReservations;
 import io.coppice.engine.store.Mutations;
 import io.coppice.engine.store.Patches;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.MergeKeys;
+import io.coppice.language.setting.SettingKey;
 import io.coppice.merge.run.GraphiteRollup;
 import io.coppice.merge.run.InsertFold;
 import io.coppice.merge.run.MergeOptions;
@@ -34,7 +36,6 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
-import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.BlockFold;
 import io.coppice.parts.write.PatchParts;
@@ -63,7 +64,7 @@ import java.util.stream.Collectors;
  */
 final class TableMerges {
   private static final Duration LONGEST_WAIT = Duration.ofSeconds(120);
-  private static final String CLEANUP = "allow_experimental_replacing_merge_with_cleanup";
+
   private static final System.Logger LOG = System.getLogger(TableMerges.class.getName());
 
   private final TableState table;
@@ -457,7 +458,7 @@ final class TableMerges {
   MergeOptions options(Map<String, Literal> tableSettings) {
     Map<String, Literal> settings = new LinkedHashMap<>();
     if (table.durable()) {
-      settings.put("min_rows_to_fsync_after_merge", Literal.IntegerLiteral.of(1));
+      settings.put(MergeKeys.MIN_ROWS_TO_FSYNC_AFTER_MERGE.name(), Literal.IntegerLiteral.of(1));
     }
     settings.putAll(tableSettings);
     return MergeOptions.of(settings)
@@ -582,13 +583,13 @@ final class TableMerges {
 
   /** Refuses what the settings of the table do not allow. */
   void requireAllowed(OptimizeOptions options) {
-    Literal allowed = table.presentIfOpen().entry().create().settings().get(CLEANUP);
-    if (options.cleanup() && (allowed == null || !new SettingValue(CLEANUP, allowed).flag())) {
+    SettingKey<Boolean> allowed = MergeKeys.ALLOW_EXPERIMENTAL_REPLACING_MERGE_WITH_CLEANUP;
+    if (options.cleanup() && !allowed.in(table.presentIfOpen().entry().create().settings())) {
       throw EngineException.of(
           ErrorCode.SUPPORT_IS_DISABLED,
           "table %s: merges with CLEANUP are not allowed; its setting %s allows them",
           table.name().text(),
-          CLEANUP);
+          allowed);
     }
   }
 

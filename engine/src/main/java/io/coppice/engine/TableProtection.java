@@ -5,11 +5,14 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.LimitKeys;
+import io.coppice.language.setting.PartKeys;
+import io.coppice.language.setting.SettingKey;
+import io.coppice.language.setting.TableKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
-import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.SettingsRegistry;
 import java.io.IOException;
 import java.util.List;
@@ -19,9 +22,6 @@ import java.util.function.Predicate;
 
 /** The settings that protect a table from changes. Stateless. */
 public final class TableProtection {
-  private static final String READ_ONLY = "table_readonly";
-  private static final String FREE_BYTES = "min_free_disk_bytes_to_perform_insert";
-  private static final String MUTATIONS = "number_of_mutations_to_throw";
 
   /** The commands that change no row and no part. */
   private static final Set<Class<? extends Alter.Command>> LEAVING_DATA =
@@ -41,8 +41,7 @@ public final class TableProtection {
 
   /** Whether a table has {@code table_readonly = 1}. */
   static boolean readOnly(TableState table) {
-    Literal value = table.create().settings().get(READ_ONLY);
-    return value != null && new SettingValue(READ_ONLY, value).flag();
+    return TableKeys.TABLE_READONLY.in(table.create().settings());
   }
 
   /** Refuses a change of the data of a table that is {@link #readOnly}. */
@@ -53,8 +52,8 @@ public final class TableProtection {
           "can't %s %s: it has %s = 1; ALTER TABLE … RESET SETTING %s allows changes again",
           what,
           table.name().text(),
-          READ_ONLY,
-          READ_ONLY);
+          TableKeys.TABLE_READONLY,
+          TableKeys.TABLE_READONLY);
     }
   }
 
@@ -75,8 +74,9 @@ public final class TableProtection {
 
   /** With granules of a fixed number of rows all parts are Wide, so thresholds would do nothing. */
   private static void requireCompactParts(TableState table, Map<String, Literal> settings) {
-    for (String name : List.of("min_rows_for_wide_part", "min_bytes_for_wide_part")) {
-      if (!table.definition().settings().adaptive() && number(name, settings, "0") > 0) {
+    for (SettingKey<Long> name :
+        List.of(PartKeys.MIN_ROWS_FOR_WIDE_PART, PartKeys.MIN_BYTES_FOR_WIDE_PART)) {
+      if (!table.definition().settings().adaptive() && name.given(settings).orElse(0L) > 0) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
             "setting %s: table %s can have no Compact parts, since its index_granularity_bytes is 0",
@@ -93,13 +93,11 @@ public final class TableProtection {
    */
   public static void checkSettings(Map<String, Literal> settings, boolean replicated) {
     SettingsRegistry.checkTable(replicated ? Replication.judged(settings) : settings);
-    if (replicated
-        && settings.containsKey(READ_ONLY)
-        && new SettingValue(READ_ONLY, settings.get(READ_ONLY)).flag()) {
+    if (replicated && TableKeys.TABLE_READONLY.in(settings)) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
           "setting %s is not supported for replicated tables, which other replicas change",
-          READ_ONLY);
+          TableKeys.TABLE_READONLY);
     }
   }
 
@@ -111,7 +109,11 @@ public final class TableProtection {
    */
   public static void requireSmall(Table table, Map<String, Literal> settings) {
     requireSmall(
-        table.storage().state(), "it has", part -> true, "max_table_size_to_drop", settings);
+        table.storage().state(),
+        "it has",
+        part -> true,
+        LimitKeys.MAX_TABLE_SIZE_TO_DROP,
+        settings);
   }
 
   private static void requireSmallPartition(
@@ -120,7 +122,7 @@ public final class TableProtection {
         table,
         partition.text() + " has",
         PartitionIds.meant(table.definition(), partition, table.allocator()),
-        "max_partition_size_to_drop",
+        LimitKeys.MAX_PARTITION_SIZE_TO_DROP,
         settings);
   }
 
@@ -128,9 +130,9 @@ public final class TableProtection {
       TableState table,
       String subject,
       Predicate<PartName> dropped,
-      String setting,
+      SettingKey<Long> setting,
       Map<String, Literal> settings) {
-    long most = number(setting, settings, SettingsRegistry.ofQueries().get(setting).defaultValue());
+    long most = setting.in(settings);
     long sizeBytes =
         table.partSet().active().stream()
             .filter(part -> dropped.test(part.name()))
@@ -157,11 +159,11 @@ public final class TableProtection {
    * @throws EngineException NOT_ENOUGH_SPACE
    */
   public static void requireFreeSpace(Table table, Map<String, Literal> settings) {
-    requireFreeSpace(table.storage().state(), settings);
+    requireFreeSpace(
+        table.storage().state(), LimitKeys.MIN_FREE_DISK_BYTES_TO_PERFORM_INSERT.in(settings));
   }
 
-  static void requireFreeSpace(TableState table, Map<String, Literal> settings) {
-    long least = number(FREE_BYTES, settings, "0");
+  static void requireFreeSpace(TableState table, long least) {
     try {
       long freeBytes = least == 0 ? 0 : table.directory().freeBytes();
       if (freeBytes < least) {
@@ -170,23 +172,25 @@ public final class TableProtection {
             "can't insert into %s: the disk has %d free bytes, fewer than %s = %d",
             table.name().text(),
             freeBytes,
-            FREE_BYTES,
+            LimitKeys.MIN_FREE_DISK_BYTES_TO_PERFORM_INSERT,
             least);
       }
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.NOT_ENOUGH_SPACE,
-          "can't find the free space for " + FREE_BYTES + ": " + IoFailures.describe(e),
+          "can't find the free space for "
+              + LimitKeys.MIN_FREE_DISK_BYTES_TO_PERFORM_INSERT
+              + ": "
+              + IoFailures.describe(e),
           e);
     }
   }
 
   /** Refuses another mutation when {@code number_of_mutations_to_throw} are unfinished. */
   static void requireFewMutations(AbstractMergeTreeStorage table, Map<String, Literal> settings) {
-    long most = number(MUTATIONS, settings, "0");
+    long most = LimitKeys.NUMBER_OF_MUTATIONS_TO_THROW.in(settings);
     if (most == 0) {
-      String standard = SettingsRegistry.ofTables().get(MUTATIONS).defaultValue();
-      most = number(MUTATIONS, table.create().settings(), standard);
+      most = TableKeys.NUMBER_OF_MUTATIONS_TO_THROW.in(table.create().settings());
     }
     long unfinished = table.mutations().stream().filter(one -> !one.toDo().isEmpty()).count();
     if (most > 0 && unfinished >= most) {
@@ -195,13 +199,8 @@ public final class TableProtection {
           "table %s has %d unfinished mutations, and %s = %d; see system.mutations",
           table.name().text(),
           unfinished,
-          MUTATIONS,
+          LimitKeys.NUMBER_OF_MUTATIONS_TO_THROW,
           most);
     }
-  }
-
-  private static long number(String name, Map<String, Literal> settings, String otherwise) {
-    return new SettingValue(name, settings.getOrDefault(name, new Literal.StringLiteral(otherwise)))
-        .whole();
   }
 }

@@ -11,6 +11,7 @@ import io.coppice.engine.catalog.Layout;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.PartKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
@@ -171,7 +172,7 @@ record TableRestores(Engine engine, TableRegistry registry) implements RestoreTa
         create.partitionBy(),
         create.primaryKey(),
         create.orderBy(),
-        create.settings().getOrDefault("index_granularity", Literal.IntegerLiteral.of(8192)));
+        PartKeys.INDEX_GRANULARITY.in(create.settings()));
   }
 
   private static void requireAlike(CreateTable existing, CreateTable inBackup) {

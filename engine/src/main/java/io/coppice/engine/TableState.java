@@ -12,6 +12,7 @@ import io.coppice.engine.store.PartitionIds;
 import io.coppice.engine.store.Patches;
 import io.coppice.engine.store.ReplicaSchema;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.PartKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.CreateTable;
@@ -203,8 +204,8 @@ final class TableState {
       return definition;
     }
     Map<String, Literal> settings = new LinkedHashMap<>();
-    settings.put("fsync_after_insert", Literal.IntegerLiteral.of(1));
-    settings.put("fsync_part_directory", Literal.IntegerLiteral.of(1));
+    settings.put(PartKeys.FSYNC_AFTER_INSERT.name(), Literal.IntegerLiteral.of(1));
+    settings.put(PartKeys.FSYNC_PART_DIRECTORY.name(), Literal.IntegerLiteral.of(1));
     settings.putAll(TableSettings.usable(create.settings(), profile));
     return definition.with(TableSettings.of(settings, profile));
   }

@@ -6,6 +6,9 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.Backoff;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ServerKeys;
+import io.coppice.language.setting.SettingKey;
+import io.coppice.language.setting.SettingType;
 import io.coppice.language.statement.Backup;
 import io.coppice.parts.table.SettingValue;
 import java.time.Duration;
@@ -20,12 +23,12 @@ public final class BackupSettings {
   /** The settings of a session that a statement honours. */
   public static final Set<String> OF_SESSION =
       Set.of(
-          "max_backup_bandwidth",
-          "backup_restore_failure_after_host_disconnected_for_seconds",
-          "backup_restore_s3_retry_attempts",
-          "backup_restore_s3_retry_initial_backoff_ms",
-          "backup_restore_s3_retry_max_backoff_ms",
-          "s3_request_timeout_ms");
+          ServerKeys.MAX_BACKUP_BANDWIDTH.name(),
+          ServerKeys.BACKUP_RESTORE_FAILURE_AFTER_HOST_DISCONNECTED_FOR_SECONDS.name(),
+          ServerKeys.BACKUP_RESTORE_S3_RETRY_ATTEMPTS.name(),
+          ServerKeys.BACKUP_RESTORE_S3_RETRY_INITIAL_BACKOFF_MS.name(),
+          ServerKeys.BACKUP_RESTORE_S3_RETRY_MAX_BACKOFF_MS.name(),
+          ServerKeys.S3_REQUEST_TIMEOUT_MS.name());
 
   /** Carries the operation's UUID to the hosts of a cluster. */
   static final String OPERATION = "coppice_operation";
@@ -78,8 +81,6 @@ public final class BackupSettings {
           "s3_storage_class",
           "storage_policy");
 
-  private static final Duration HOST_TIMEOUT = Duration.ofSeconds(5);
-
   private final Map<String, Literal> values;
 
   /** Whether RESTORE creates a table or database. */
@@ -96,7 +97,7 @@ public final class BackupSettings {
     values = statement.settings();
     values.forEach(
         (name, value) -> {
-          if (REFUSED.contains(name) && !value.text().matches("0|false|''")) {
+          if (REFUSED.contains(name) && !SettingType.text(value).matches("(?i)0|false|")) {
             throw EngineException.of(
                 ErrorCode.NOT_IMPLEMENTED, "the setting %s is not supported", name);
           }
@@ -154,8 +155,7 @@ public final class BackupSettings {
 
   /** A number, which is 0 if it is not given. */
   private long number(String name) {
-    long number = value(name).map(SettingValue::whole).orElse(0L);
-    return number < 0 ? Long.MAX_VALUE : number;
+    return value(name).map(SettingValue::whole).orElse(0L);
   }
 
   Optional<String> id() {
@@ -191,32 +191,27 @@ public final class BackupSettings {
   }
 
   long bytesPerSecond() {
-    return number("max_backup_bandwidth");
+    return ServerKeys.MAX_BACKUP_BANDWIDTH.in(values);
   }
 
   /** The setting's 0 means no limit. */
   Duration hostTimeout() {
-    String name = "backup_restore_failure_after_host_disconnected_for_seconds";
-    long seconds = values.containsKey(name) ? number(name) : HOST_TIMEOUT.toSeconds();
+    long seconds = ServerKeys.BACKUP_RESTORE_FAILURE_AFTER_HOST_DISCONNECTED_FOR_SECONDS.in(values);
     return Duration.ofSeconds(
         seconds == 0 ? Integer.MAX_VALUE : Math.min(seconds, Integer.MAX_VALUE));
   }
 
   S3Retries s3Retries() {
-    S3Retries defaults = S3Retries.DEFAULT;
-    String count = "backup_restore_s3_retry_attempts";
     return new S3Retries(
-        values.containsKey(count) ? number(count) : defaults.count(),
+        ServerKeys.BACKUP_RESTORE_S3_RETRY_ATTEMPTS.in(values),
         new Backoff(
-            millis("backup_restore_s3_retry_initial_backoff_ms", defaults.backoff().first()),
-            millis("backup_restore_s3_retry_max_backoff_ms", defaults.backoff().longest())),
-        millis("s3_request_timeout_ms", defaults.idleTimeout()));
+            millis(ServerKeys.BACKUP_RESTORE_S3_RETRY_INITIAL_BACKOFF_MS),
+            millis(ServerKeys.BACKUP_RESTORE_S3_RETRY_MAX_BACKOFF_MS)),
+        millis(ServerKeys.S3_REQUEST_TIMEOUT_MS));
   }
 
-  private Duration millis(String name, Duration otherwise) {
-    return values.containsKey(name)
-        ? Duration.ofMillis(Math.min(number(name), Integer.MAX_VALUE))
-        : otherwise;
+  private Duration millis(SettingKey<Long> key) {
+    return Duration.ofMillis(Math.min(key.in(values), Integer.MAX_VALUE));
   }
 
   /** Whether a host takes part, by {@code shard_num} and {@code replica_num}. */

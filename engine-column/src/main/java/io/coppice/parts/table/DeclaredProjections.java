@@ -1,8 +1,7 @@
 package io.coppice.parts.table;
 
-import io.coppice.base.error.EngineException;
-import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.TableKeys;
 import io.coppice.language.statement.CreateTable;
 import java.util.List;
 import java.util.Locale;
@@ -53,24 +52,13 @@ public record DeclaredProjections(
       List<CreateTable.Projection> all, Map<String, Literal> settings) {
     return new DeclaredProjections(
         all,
-        mode(settings, FOLDING, List.of("throw", "drop", "rebuild", "ignore")),
-        mode(settings, DELETING, List.of("throw", "drop", "rebuild")),
-        flag(settings, "materialize_projections_on_insert", true),
-        flag(settings, "materialize_projections_on_merge", false));
+        mode(TableKeys.DEDUPLICATE_MERGE_PROJECTION_MODE.in(settings)),
+        mode(TableKeys.LIGHTWEIGHT_MUTATION_PROJECTION_MODE.in(settings)),
+        TableKeys.MATERIALIZE_PROJECTIONS_ON_INSERT.in(settings),
+        TableKeys.MATERIALIZE_PROJECTIONS_ON_MERGE.in(settings));
   }
 
-  private static boolean flag(Map<String, Literal> settings, String name, boolean otherwise) {
-    Literal value = settings.get(name);
-    return value == null ? otherwise : new SettingValue(name, value).flag();
-  }
-
-  private static Mode mode(Map<String, Literal> settings, String name, List<String> allowed) {
-    Literal value = settings.get(name);
-    String text = value == null ? "throw" : new SettingValue(name, value).text();
-    if (!allowed.contains(text)) {
-      throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "setting %s = %s, expected one of %s", name, text, allowed);
-    }
-    return Mode.valueOf(text.toUpperCase(Locale.ROOT));
+  private static Mode mode(String word) {
+    return Mode.valueOf(word.toUpperCase(Locale.ROOT));
   }
 }

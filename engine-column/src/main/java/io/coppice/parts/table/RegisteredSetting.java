@@ -3,7 +3,7 @@ package io.coppice.parts.table;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
-import java.math.BigDecimal;
+import io.coppice.language.setting.SettingType;
 import java.util.Locale;
 
 /**
@@ -71,25 +71,16 @@ public record RegisteredSetting(
 
   /** Whether two values mean the same. */
   public boolean same(Literal a, Literal b) {
-    String left = text(a);
-    String right = text(b);
-    return left.equals(right)
-        || (!type.equals("String")
-            && isNumber(left)
-            && isNumber(right)
-            && new BigDecimal(left).compareTo(new BigDecimal(right)) == 0);
+    return text(a).equals(text(b));
   }
 
-  private static boolean isNumber(String text) {
-    return text.matches("[+-]?[0-9]{1,30}(\\.[0-9]{0,30})?");
-  }
-
-  /** The text of a value; of a Bool it is 0 or 1. */
+  /** The canonical text of a value, or its own text if the type has no such value. */
   public String text(Literal value) {
-    String text = new SettingValue(name, value).text();
-    return !type.equals("Bool")
-        ? text
-        : SettingValue.parseFlag(text).map(on -> on ? "1" : "0").orElse(text);
+    try {
+      return SettingType.text(SettingType.named(type).parse(name, value));
+    } catch (EngineException e) {
+      return SettingType.text(value);
+    }
   }
 
   /**

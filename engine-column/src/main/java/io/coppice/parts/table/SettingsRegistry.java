@@ -1,37 +1,53 @@
 package io.coppice.parts.table;
 
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.SettingKey;
+import io.coppice.language.setting.SettingKey.Trait;
+import io.coppice.language.setting.SettingTopic;
+import io.coppice.language.setting.SettingType;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * Every query setting and table setting of ClickHouse 26.7, each honoured, ignored or refused. The
  * checks of statements, the system tables and docs/reference/settings.md all come from here.
  * Thread-safe.
  *
- * <p>The data is in resources beside this class. {@code query-settings.tsv} and {@code
- * table-settings.tsv} have a line a setting: name, type, default, alias, status, group. {@code
- * setting-reasons.tsv} has the reason of each group.
+ * <p>Each honoured setting is a {@link SettingKey}. The others are in resources beside this class.
+ * {@code query-settings.tsv} and {@code table-settings.tsv} have a line a setting: name, type,
+ * default, alias, status, group. {@code setting-reasons.tsv} has the reason of each group.
  */
 public final class SettingsRegistry {
   private SettingsRegistry() {}
 
   /** Holders, so that a file is read when it is first needed. */
   private static final class Queries {
-    static final Map<String, RegisteredSetting> ALL = read("query-settings.tsv");
+    static final Map<String, RegisteredSetting> ALL =
+        read("query-settings.tsv", QueryKeysByName.ALL);
   }
 
   private static final class Tables {
-    static final Map<String, RegisteredSetting> ALL = read("table-settings.tsv");
+    static final Map<String, RegisteredSetting> ALL =
+        read("table-settings.tsv", TableKeysByName.ALL);
+  }
+
+  private static final class QueryKeysByName {
+    static final Map<String, SettingKey<?>> ALL = byName(SettingTopic.ofQueries());
+  }
+
+  private static final class TableKeysByName {
+    static final Map<String, SettingKey<?>> ALL = byName(SettingTopic.ofTables());
   }
 
   private static final class Reasons {
@@ -46,6 +62,21 @@ public final class SettingsRegistry {
   /** The settings of MergeTree tables, in the order of their names. */
   public static Map<String, RegisteredSetting> ofTables() {
     return Tables.ALL;
+  }
+
+  /** The honoured query setting with a name or an alias. */
+  public static Optional<SettingKey<?>> queryKey(String name) {
+    return Optional.ofNullable(QueryKeysByName.ALL.get(name));
+  }
+
+  /** The honoured table setting with a name. */
+  public static Optional<SettingKey<?>> tableKey(String name) {
+    return Optional.ofNullable(TableKeysByName.ALL.get(name));
+  }
+
+  /** Whether a query setting is honoured and has a trait. */
+  public static boolean has(String name, Trait trait) {
+    return queryKey(name).filter(key -> key.has(trait)).isPresent();
   }
 
   /** The reasons for statuses, by {@link RegisteredSetting#group}. */
@@ -66,7 +97,16 @@ public final class SettingsRegistry {
    * @throws io.coppice.base.error.EngineException as {@link RegisteredSetting#check}
    */
   public static void checkTable(Map<String, Literal> settings) {
-    settings.forEach((name, value) -> inTable(name).ifPresent(setting -> setting.check(value)));
+    settings.forEach(
+        (name, value) ->
+            inTable(name)
+                .ifPresent(
+                    setting -> {
+                      setting.check(value);
+                      if (setting.listed()) {
+                        SettingType.named(setting.type()).check(name, value);
+                      }
+                    }));
   }
 
   /** A sentence for each setting of a stored table that {@link #checkTable} would refuse. */
@@ -84,8 +124,20 @@ public final class SettingsRegistry {
     return warnings;
   }
 
-  private static Map<String, RegisteredSetting> read(String resource) {
-    Map<String, RegisteredSetting> all = new LinkedHashMap<>();
+  private static Map<String, RegisteredSetting> read(
+      String resource, Map<String, SettingKey<?>> honoured) {
+    Map<String, RegisteredSetting> all = new TreeMap<>();
+    honoured.forEach(
+        (name, key) ->
+            all.put(
+                name,
+                new RegisteredSetting(
+                    name,
+                    key.typeName(),
+                    key.clickHouseDefault(),
+                    name.equals(key.name()) ? "" : key.name(),
+                    RegisteredSetting.Status.HONOURED,
+                    key.has(Trait.OWN) ? "own" : key.has(Trait.OF_HTTP) ? "http" : "")));
     for (String[] cells : lines(resource)) {
       all.put(
           cells[0],
@@ -95,9 +147,21 @@ public final class SettingsRegistry {
               cells[2].translateEscapes(),
               cells[3],
               RegisteredSetting.Status.valueOf(cells[4].toUpperCase(Locale.ROOT)),
-              cells.length > 5 ? cells[5] : ""));
+              cells[5]));
     }
-    return Collections.unmodifiableMap(all);
+    return Collections.unmodifiableMap(new LinkedHashMap<>(all));
+  }
+
+  private static Map<String, SettingKey<?>> byName(List<SettingTopic> topics) {
+    Map<String, SettingKey<?>> keys = new HashMap<>();
+    for (SettingTopic topic : topics) {
+      for (SettingKey<?> key : topic.keys()) {
+        for (String name : key.names()) {
+          keys.put(name, key);
+        }
+      }
+    }
+    return keys;
   }
 
   private static Map<String, String> readReasons() {

@@ -5,6 +5,8 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.setting.PartKeys;
+import io.coppice.language.setting.TableKeys;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
@@ -179,7 +181,7 @@ public record TableDefinition(
       descending = Collections.nCopies(sorting.size(), false);
       partition = List.of(old.partition());
       primarySize = sorting.size();
-      settingTexts.putIfAbsent("index_granularity", old.granularity());
+      settingTexts.putIfAbsent(PartKeys.INDEX_GRANULARITY.name(), old.granularity());
       arguments = old.rest();
     } else {
       // 26.7 takes a table without a key for one whose rows have no order.
@@ -402,11 +404,19 @@ public record TableDefinition(
       List<CreateTable.Index> explicit,
       Map<String, Literal> settings) {
     Set<String> wanted = new TreeSet<>();
-    for (String group : List.of("numeric", "string", "temporal")) {
-      if (SettingValue.isOn(settings, "add_minmax_index_for_" + group + "_columns")) {
-        wanted.add(group);
-      }
-    }
+    Map.of(
+            "numeric",
+            TableKeys.ADD_MINMAX_INDEX_FOR_NUMERIC_COLUMNS,
+            "string",
+            TableKeys.ADD_MINMAX_INDEX_FOR_STRING_COLUMNS,
+            "temporal",
+            TableKeys.ADD_MINMAX_INDEX_FOR_TEMPORAL_COLUMNS)
+        .forEach(
+            (group, key) -> {
+              if (key.in(settings)) {
+                wanted.add(group);
+              }
+            });
     List<CreateTable.Index> implicit = new ArrayList<>();
     for (ColumnDefinition column : columns) {
       boolean has =

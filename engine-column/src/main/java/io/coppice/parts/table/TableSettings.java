@@ -3,12 +3,13 @@ package io.coppice.parts.table;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.PartKeys;
+import io.coppice.language.setting.SettingKey;
+import io.coppice.language.setting.SettingType;
+import io.coppice.language.setting.TableKeys;
 import io.coppice.parts.compress.CodecChain;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.TreeMap;
 
 /**
  * The settings of a MergeTree table that decide what a part looks like, under ClickHouse's names. A
@@ -66,9 +67,6 @@ public record TableSettings(
     CLASSIC
   }
 
-  private static final List<String> MERGE_SELECTORS =
-      List.of("Manual", "Trivial", "StochasticSimple", "Simple");
-
   /** Whether ClickHouse has a setting of tables of that name. */
   public static boolean known(String name) {
     return SettingsRegistry.inTable(name).isPresent();
@@ -107,60 +105,60 @@ public record TableSettings(
    *     in a way that is not written
    */
   public static TableSettings of(Map<String, Literal> given, Profile profile) {
-    Reader in = new Reader(given);
+    given.forEach(TableSettings::checkValue);
     boolean modern = profile == Profile.MODERN;
     // Forms of types that the part cannot tell are not written.
-    boolean withTypes = in.oneOf("serialization_info_version", "with_types", "basic") && modern;
+    boolean withTypes =
+        PartKeys.SERIALIZATION_INFO_VERSION.in(given).equals("with_types") && modern;
     TableSettings settings =
         new TableSettings(
-            in.number("index_granularity", 8192),
-            in.number("index_granularity_bytes", modern ? 10L << 20 : 0),
-            in.number("min_index_granularity_bytes", 1024),
-            in.flag("use_const_adaptive_granularity", false),
-            in.number("min_bytes_for_wide_part", modern ? 10L << 20 : 0),
-            in.number("min_rows_for_wide_part", 0),
-            orDefault(in.number("min_compress_block_size", 0), 64L << 10),
-            orDefault(in.number("max_compress_block_size", 0), 1L << 20),
-            in.flag("compress_marks", modern),
-            in.codec("marks_compression_codec", CodecChain.ZSTD_3),
-            (int) in.bounded("marks_compress_block_size", 64 << 10, 1, 1 << 30),
-            in.flag("compress_primary_key", modern),
-            in.codec("primary_key_compression_codec", CodecChain.ZSTD_3),
-            (int) in.bounded("primary_key_compress_block_size", 64 << 10, 1, 1 << 30),
-            modern ? in.decimal("ratio_of_defaults_for_sparse_serialization", 0.9375) : in.only1(),
-            in.flag("compute_exact_num_defaults_for_sparse_columns", false),
+            PartKeys.INDEX_GRANULARITY.in(given),
+            modern
+                ? PartKeys.INDEX_GRANULARITY_BYTES.in(given)
+                : PartKeys.INDEX_GRANULARITY_BYTES.given(given).orElse(0L),
+            PartKeys.MIN_INDEX_GRANULARITY_BYTES.in(given),
+            PartKeys.USE_CONST_ADAPTIVE_GRANULARITY.in(given),
+            modern
+                ? PartKeys.MIN_BYTES_FOR_WIDE_PART.in(given)
+                : PartKeys.MIN_BYTES_FOR_WIDE_PART.given(given).orElse(0L),
+            PartKeys.MIN_ROWS_FOR_WIDE_PART.in(given),
+            orDefault(PartKeys.MIN_COMPRESS_BLOCK_SIZE.in(given), 64L << 10),
+            orDefault(PartKeys.MAX_COMPRESS_BLOCK_SIZE.in(given), 1L << 20),
+            PartKeys.COMPRESS_MARKS.given(given).orElse(modern),
+            codec(PartKeys.MARKS_COMPRESSION_CODEC, given, CodecChain.ZSTD_3),
+            atMost(1 << 30, PartKeys.MARKS_COMPRESS_BLOCK_SIZE, given),
+            PartKeys.COMPRESS_PRIMARY_KEY.given(given).orElse(modern),
+            codec(PartKeys.PRIMARY_KEY_COMPRESSION_CODEC, given, CodecChain.ZSTD_3),
+            atMost(1 << 30, PartKeys.PRIMARY_KEY_COMPRESS_BLOCK_SIZE, given),
+            modern ? PartKeys.RATIO_OF_DEFAULTS_FOR_SPARSE_SERIALIZATION.in(given) : 1.0,
+            PartKeys.COMPUTE_EXACT_NUM_DEFAULTS_FOR_SPARSE_COLUMNS.in(given),
             withTypes,
-            in.oneOf("string_serialization_version", "with_size_stream", "single_stream")
-                && withTypes,
-            in.flag("propagate_types_serialization_versions_to_nested_types", true),
-            in.oneOf("nullable_serialization_version", "allow_sparse", "basic", false) && withTypes,
-            in.flag("write_marks_for_substreams_in_compact_parts", true),
-            in.flag("compress_per_column_in_compact_parts", true),
-            in.number("packed_skip_index_max_bytes", 0),
-            in.flag("escape_index_filenames", true),
-            in.flag("replace_long_file_name_to_hash", modern),
-            (int) in.bounded("max_file_name_length", 127, 0, 255),
-            in.number("min_columns_to_activate_adaptive_write_buffer", modern ? 500 : 0),
-            (int) in.bounded("adaptive_write_buffer_initial_size", 16384, 1, 1 << 30),
-            in.flag("allow_nullable_key", false),
-            in.flag("allow_floating_point_partition_key", false),
-            in.oneOf(
-                "part_minmax_index_columns",
-                "with_block_number_offset",
-                "partition_key_only",
-                false),
-            in.flag("assign_part_uuids", false),
-            in.flag("fsync_after_insert", false),
-            in.flag("fsync_part_directory", false),
-            in.flag("share_nested_offsets", true),
-            in.codec("default_compression_codec", CodecChain.LZ4),
+            PartKeys.STRING_SERIALIZATION_VERSION.in(given).equals("with_size_stream") && withTypes,
+            PartKeys.PROPAGATE_TYPES_SERIALIZATION_VERSIONS_TO_NESTED_TYPES.in(given),
+            PartKeys.NULLABLE_SERIALIZATION_VERSION.in(given).equals("allow_sparse") && withTypes,
+            PartKeys.WRITE_MARKS_FOR_SUBSTREAMS_IN_COMPACT_PARTS.in(given),
+            PartKeys.COMPRESS_PER_COLUMN_IN_COMPACT_PARTS.in(given),
+            PartKeys.PACKED_SKIP_INDEX_MAX_BYTES.in(given),
+            PartKeys.ESCAPE_INDEX_FILENAMES.in(given),
+            PartKeys.REPLACE_LONG_FILE_NAME_TO_HASH.given(given).orElse(modern),
+            (int)
+                Math.min(
+                    255,
+                    PartKeys.MAX_FILE_NAME_LENGTH.in(given)), // no file system has longer names
+            modern
+                ? PartKeys.MIN_COLUMNS_TO_ACTIVATE_ADAPTIVE_WRITE_BUFFER.in(given)
+                : PartKeys.MIN_COLUMNS_TO_ACTIVATE_ADAPTIVE_WRITE_BUFFER.given(given).orElse(0L),
+            atMost(1 << 30, PartKeys.ADAPTIVE_WRITE_BUFFER_INITIAL_SIZE, given),
+            TableKeys.ALLOW_NULLABLE_KEY.in(given),
+            TableKeys.ALLOW_FLOATING_POINT_PARTITION_KEY.in(given),
+            is(given, "part_minmax_index_columns", "with_block_number_offset"),
+            is(given, "assign_part_uuids", "1"),
+            PartKeys.FSYNC_AFTER_INSERT.in(given),
+            PartKeys.FSYNC_PART_DIRECTORY.in(given),
+            !is(given, "share_nested_offsets", "0"),
+            codec(PartKeys.DEFAULT_COMPRESSION_CODEC, given, CodecChain.LZ4),
             profile);
-    in.checkTheRest();
-    given.forEach(
-        (name, value) ->
-            SettingsRegistry.inTable(name)
-                .filter(TableSettings::changesParts)
-                .ifPresent(setting -> setting.check(value)));
+
     if (settings.indexGranularityBytes > 0
         && settings.indexGranularityBytes < settings.minIndexGranularityBytes) {
       throw EngineException.of(
@@ -176,6 +174,54 @@ public record TableSettings(
           settings.indexGranularity);
     }
     return settings;
+  }
+
+  /**
+   * Refuses an unknown name, a value that its type does not have, and a form of parts that is not
+   * written.
+   */
+  private static void checkValue(String name, Literal value) {
+    RegisteredSetting setting =
+        SettingsRegistry.inTable(name)
+            .orElseThrow(
+                () ->
+                    EngineException.of(
+                        ErrorCode.UNKNOWN_SETTING,
+                        "unknown setting %s of a MergeTree table",
+                        name));
+    SettingType type = SettingType.named(setting.type());
+    if (type == SettingType.BOOL) {
+      new SettingValue(name, value).flag();
+    } else {
+      SettingsRegistry.tableKey(name)
+          .ifPresentOrElse(key -> key.canonical(value), () -> type.parse(name, value));
+    }
+    if (changesParts(setting)) {
+      setting.check(value);
+    }
+  }
+
+  /** Whether a setting that is not honoured, but that a stored table may have, has a value. */
+  private static boolean is(Map<String, Literal> given, String name, String value) {
+    return given.containsKey(name)
+        && SettingsRegistry.ofTables().get(name).text(given.get(name)).equals(value);
+  }
+
+  private static int atMost(int max, SettingKey<Long> key, Map<String, Literal> given) {
+    long value = key.in(given);
+    if (value > max) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS, "setting %s = %d, expected at most %d", key, value, max);
+    }
+    return (int) value;
+  }
+
+  private static CodecChain codec(
+      SettingKey<String> key, Map<String, Literal> given, CodecChain otherwise) {
+    return key.given(given)
+        .filter(text -> !text.isEmpty())
+        .map(CodecChain::parse)
+        .orElse(otherwise);
   }
 
   private static long orDefault(long value, long whenZero) {
@@ -272,128 +318,5 @@ public record TableSettings(
   /** Longest name of a stream's file; longer ones are hashed. */
   public int fileNameLimit() {
     return hashLongFileNames ? maxFileNameLength : Integer.MAX_VALUE;
-  }
-
-  /** Takes settings one by one, so that what is left at the end is unknown. */
-  private static final class Reader {
-    private final Map<String, Literal> left;
-
-    Reader(Map<String, Literal> given) {
-      this.left = new TreeMap<>(given);
-    }
-
-    private Optional<SettingValue> value(String name) {
-      return Optional.ofNullable(left.remove(name)).map(literal -> new SettingValue(name, literal));
-    }
-
-    private Optional<String> text(String name) {
-      return value(name).map(SettingValue::text);
-    }
-
-    long number(String name, long fallback) {
-      return bounded(name, fallback, 0, Long.MAX_VALUE);
-    }
-
-    long bounded(String name, long fallback, long least, long most) {
-      Optional<SettingValue> given = value(name);
-      if (given.isEmpty()) {
-        return fallback;
-      }
-      long value = given.get().whole();
-      if (value < least || value > most) {
-        throw EngineException.of(
-            ErrorCode.BAD_ARGUMENTS,
-            "setting %s = %s, expected a whole number from %d to %d",
-            name,
-            given.get().text(),
-            least,
-            most);
-      }
-      return value;
-    }
-
-    boolean flag(String name, boolean fallback) {
-      return value(name).map(SettingValue::flag).orElse(fallback);
-    }
-
-    double decimal(String name, double fallback) {
-      return value(name).map(SettingValue::decimal).orElse(fallback);
-    }
-
-    /** No column is sparse in the classic profile, whatever the ratio. */
-    double only1() {
-      text("ratio_of_defaults_for_sparse_serialization");
-      return 1.0;
-    }
-
-    CodecChain codec(String name, CodecChain fallback) {
-      return text(name).filter(t -> !t.isEmpty()).map(CodecChain::parse).orElse(fallback);
-    }
-
-    boolean oneOf(String name, String whenTrue, String whenFalse) {
-      return oneOf(name, whenTrue, whenFalse, true);
-    }
-
-    boolean oneOf(String name, String whenTrue, String whenFalse, boolean fallback) {
-      Optional<String> text = text(name);
-      if (text.isEmpty()) {
-        return fallback;
-      }
-      if (!text.get().equals(whenTrue) && !text.get().equals(whenFalse)) {
-        throw EngineException.of(
-            ErrorCode.BAD_ARGUMENTS,
-            "setting %s = %s is not written; %s and %s are",
-            name,
-            text.get(),
-            whenTrue,
-            whenFalse);
-      }
-      return text.get().equals(whenTrue);
-    }
-
-    void checkTheRest() {
-      left.forEach(
-          (name, value) -> {
-            RegisteredSetting setting =
-                SettingsRegistry.inTable(name)
-                    .orElseThrow(
-                        () ->
-                            EngineException.of(
-                                ErrorCode.UNKNOWN_SETTING,
-                                "unknown setting %s of a MergeTree table",
-                                name));
-            checkValue(name, setting.type(), value);
-          });
-    }
-
-    /** Refuses values that a setting without effect on parts could not have. */
-    private void checkValue(String name, String type, Literal literal) {
-      SettingValue value = new SettingValue(name, literal);
-      switch (type) {
-        case "Bool" -> value.flag();
-        case "UInt64", "UInt32", "Seconds", "Milliseconds" -> value.whole();
-        case "NonZeroUInt64" -> {
-          if (value.whole() == 0) {
-            throw EngineException.of(
-                ErrorCode.BAD_ARGUMENTS, "setting %s = 0, expected more", name);
-          }
-        }
-        case "Int64" -> value.signed();
-        case "Float" -> value.decimal();
-        case "MergeSelectorAlgorithm" -> {
-          if (!MERGE_SELECTORS.contains(value.text())) {
-            throw EngineException.of(
-                ErrorCode.BAD_ARGUMENTS,
-                "setting %s = %s, expected one of %s",
-                name,
-                value.text(),
-                MERGE_SELECTORS);
-          }
-        }
-        default -> {
-          // Texts, lists of names and settings of the query: nothing is known of their values.
-        }
-      }
-    }
   }
 }

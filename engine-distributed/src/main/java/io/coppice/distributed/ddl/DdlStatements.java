@@ -4,6 +4,9 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.QueryTables;
+import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.setting.PartKeys;
+import io.coppice.language.setting.ReplicaKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.AttachTable;
 import io.coppice.language.statement.Backup;
@@ -247,10 +250,8 @@ public final class DdlStatements {
   /** Whether a step can write rows outside the catalog's journal. */
   public static boolean writesRows(Statement step, Map<String, Literal> settings) {
     if (step instanceof DeleteRows delete) {
-      Literal mode =
-          delete
-              .settings()
-              .getOrDefault("lightweight_delete_mode", settings.get("lightweight_delete_mode"));
+      String name = ChangeKeys.LIGHTWEIGHT_DELETE_MODE.name();
+      Literal mode = delete.settings().getOrDefault(name, settings.get(name));
       return mode != null && mode.text().contains("lightweight_update");
     }
     return step instanceof UpdateRows
@@ -267,12 +268,13 @@ public final class DdlStatements {
     if (!(statement instanceof CreateTable create)
         || create.attach()
         || create.engine().filter(engine -> engine.name().startsWith("Replicated")).isEmpty()
-        || create.settings().containsKey("index_granularity_bytes")) {
+        || create.settings().containsKey(PartKeys.INDEX_GRANULARITY_BYTES.name())) {
       return statement;
     }
     Map<String, Literal> settings = new LinkedHashMap<>(create.settings());
-    settings.put("index_granularity_bytes", Literal.IntegerLiteral.of(0));
-    settings.putIfAbsent("replicated_format_version", Literal.IntegerLiteral.of(4));
+    settings.put(PartKeys.INDEX_GRANULARITY_BYTES.name(), Literal.IntegerLiteral.of(0));
+    settings.putIfAbsent(
+        ReplicaKeys.REPLICATED_FORMAT_VERSION.name(), Literal.IntegerLiteral.of(4));
     return create.with(settings);
   }
 

@@ -12,6 +12,8 @@ import io.coppice.coordination.Znode;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.setting.SettingKey;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.OnCluster;
 import io.coppice.language.statement.Statement;
@@ -318,10 +320,13 @@ final class DdlTask {
       Coordinator session, Parsed task, TableName table, List<Statement> steps, ShardLock lock) {
     // The other hosts report success when this one is done, so it waits for the active replicas.
     Map<String, Literal> settings = new LinkedHashMap<>(task.entry().settings());
-    for (String sync : List.of("alter_sync", "mutations_sync", "lightweight_deletes_sync")) {
-      if (!(sync.equals("alter_sync")
-          && settings.containsKey("replication_alter_partitions_sync"))) {
-        settings.putIfAbsent(sync, Literal.IntegerLiteral.of(3));
+    for (SettingKey<Long> sync :
+        List.of(
+            ChangeKeys.ALTER_SYNC,
+            ChangeKeys.MUTATIONS_SYNC,
+            ChangeKeys.LIGHTWEIGHT_DELETES_SYNC)) {
+      if (sync.names().stream().noneMatch(settings::containsKey)) {
+        settings.put(sync.name(), Literal.IntegerLiteral.of(3));
       }
     }
     for (int i = 0; i < steps.size(); i++) {

@@ -10,6 +10,7 @@ import io.coppice.distributed.send.Spool;
 import io.coppice.distributed.send.SpoolServices;
 import io.coppice.distributed.spool.Destination;
 import io.coppice.distributed.spool.SpoolReader;
+import io.coppice.language.setting.ClusterKeys;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,7 +38,8 @@ final class DirectSends {
   DirectSends(Spool spool, boolean foreground) {
     this.spool = spool;
     this.services = spool.services();
-    this.overrides = foreground ? Map.of("distributed_foreground_insert", "1") : Map.of();
+    this.overrides =
+        foreground ? Map.of(ClusterKeys.DISTRIBUTED_FOREGROUND_INSERT.name(), "1") : Map.of();
     this.ended = services.scheduler().signal();
   }
 

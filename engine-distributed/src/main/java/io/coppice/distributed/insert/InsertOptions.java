@@ -3,10 +3,11 @@ package io.coppice.distributed.insert;
 import io.coppice.distributed.link.BlockIds;
 import io.coppice.distributed.send.RemoteSettings;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ClusterKeys;
+import io.coppice.language.setting.InsertKeys;
 import io.coppice.parts.table.RegisteredSetting;
 import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.SettingsRegistry;
-import io.coppice.parts.write.BlockLimits;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -40,42 +41,41 @@ public record InsertOptions(Map<String, Literal> settings, String user, long dep
   }
 
   boolean foreground() {
-    return shardId() != 0
-        || flag(false, "distributed_foreground_insert", "insert_distributed_sync");
+    return shardId() != 0 || ClusterKeys.DISTRIBUTED_FOREGROUND_INSERT.in(settings);
   }
 
   Optional<Duration> timeout() {
-    long seconds = whole(0, "distributed_background_insert_timeout", "insert_distributed_timeout");
+    long seconds = ClusterKeys.DISTRIBUTED_BACKGROUND_INSERT_TIMEOUT.in(settings);
     return Optional.of(Duration.ofSeconds(Math.min(seconds, MOST_SECONDS)))
         .filter(time -> !time.isZero());
   }
 
   /** 0 unless all rows go to one given shard. */
   long shardId() {
-    return whole(0, "insert_shard_id");
+    return ClusterKeys.INSERT_SHARD_ID.in(settings);
   }
 
   boolean oneRandomShard() {
-    return flag(false, "insert_distributed_one_random_shard");
+    return ClusterKeys.INSERT_DISTRIBUTED_ONE_RANDOM_SHARD.in(settings);
   }
 
   boolean preferLocal() {
-    return flag(true, "prefer_localhost_replica");
+    return ClusterKeys.PREFER_LOCALHOST_REPLICA.in(settings);
   }
 
   boolean compactNames() {
-    return flag(true, "use_compact_format_in_distributed_parts_names");
+    return ClusterKeys.USE_COMPACT_FORMAT_IN_DISTRIBUTED_PARTS_NAMES.in(settings);
   }
 
   /** 0 for no limit. */
   long mostDepth() {
-    return whole(5, "max_distributed_depth");
+    return ClusterKeys.MAX_DISTRIBUTED_DEPTH.in(settings);
   }
 
   /** Whether so much is a block of its own. */
   boolean enough(long rows, long bytes) {
-    long minRows = whole(BlockLimits.DEFAULT.minRows(), "min_insert_block_size_rows");
-    long minBytes = whole(BlockLimits.DEFAULT.minBytes(), "min_insert_block_size_bytes");
+    long minRows = InsertKeys.MIN_INSERT_BLOCK_SIZE_ROWS.in(settings);
+    long minBytes = InsertKeys.MIN_INSERT_BLOCK_SIZE_BYTES.in(settings);
     return (minRows == 0 && minBytes == 0)
         || (minRows > 0 && rows >= minRows)
         || (minBytes > 0 && bytes >= minBytes);
@@ -115,22 +115,5 @@ public record InsertOptions(Map<String, Literal> settings, String user, long dep
     RegisteredSetting known = SettingsRegistry.ofQueries().get(name);
     return Optional.ofNullable(settings.get(name))
         .map(value -> known == null ? new SettingValue(name, value).text() : known.text(value));
-  }
-
-  private Optional<SettingValue> value(String... names) {
-    for (String name : names) {
-      if (settings.containsKey(name)) {
-        return text(name).map(text -> new SettingValue(name, new Literal.StringLiteral(text)));
-      }
-    }
-    return Optional.empty();
-  }
-
-  private boolean flag(boolean otherwise, String... names) {
-    return value(names).map(SettingValue::flag).orElse(otherwise);
-  }
-
-  private long whole(long otherwise, String... names) {
-    return value(names).map(SettingValue::whole).orElse(otherwise);
   }
 }

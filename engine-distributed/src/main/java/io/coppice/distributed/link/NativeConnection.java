@@ -2,6 +2,7 @@ package io.coppice.distributed.link;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.setting.InsertKeys;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.protocol.ClientInfo;
 import io.coppice.protocol.NativeClient;
@@ -19,7 +20,8 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 /** One INSERT over the native protocol. */
 final class NativeConnection implements ShardConnection {
   /** A shard that cannot take these must refuse the rows, and not skip the setting. */
-  private static final Set<String> IMPORTANT = Set.of("insert_quorum", BlockIds.SETTING);
+  private static final Set<String> IMPORTANT =
+      Set.of(InsertKeys.INSERT_QUORUM.name(), BlockIds.SETTING);
 
   private final NativeClient client;
   private final Runnable release;

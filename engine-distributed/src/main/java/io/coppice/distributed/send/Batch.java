@@ -4,6 +4,7 @@ import io.coppice.distributed.link.BlockIds;
 import io.coppice.distributed.link.ShardConnection;
 import io.coppice.distributed.spool.SpoolFile;
 import io.coppice.distributed.spool.SpoolHeader;
+import io.coppice.language.setting.InsertKeys;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -92,7 +93,7 @@ final class Batch {
     }
     settings.putAll(overrides);
     // A shard's profile could otherwise acknowledge rows that are only in its memory.
-    settings.put("async_insert", "0");
+    settings.put(InsertKeys.ASYNC_INSERT.name(), "0");
     return new ShardConnection.Request(key.query(), settings, first.user(), key.depth());
   }
 

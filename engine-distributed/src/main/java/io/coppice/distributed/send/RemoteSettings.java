@@ -1,6 +1,8 @@
 package io.coppice.distributed.send;
 
 import io.coppice.distributed.link.BlockIds;
+import io.coppice.language.setting.SettingKey.Trait;
+import io.coppice.language.setting.SettingType;
 import io.coppice.parts.table.RegisteredSetting;
 import io.coppice.parts.table.SettingsRegistry;
 import java.util.LinkedHashMap;
@@ -22,26 +24,6 @@ public final class RemoteSettings {
   /** The newer form of {@link #DEDUPLICATE}, which ClickHouse sets for the rows of a query. */
   public static final String DEDUPLICATE_MODE = "deduplicate_insert";
 
-  /** Of the settings that Coppice honours, those that act after the rows have been read. */
-  private static final Set<String> HONOURED =
-      Set.of(
-          BlockIds.SETTING,
-          TOKEN,
-          DEDUPLICATE,
-          DEDUPLICATE_MODE,
-          "insert_deduplication_version",
-          "insert_quorum",
-          "insert_quorum_parallel",
-          "insert_quorum_timeout",
-          "materialized_views_ignore_errors",
-          "max_distributed_depth",
-          "max_partitions_per_insert_block",
-          "optimize_on_insert",
-          "parts_to_delay_insert",
-          "parts_to_throw_insert",
-          "session_timezone",
-          "throw_on_max_partitions_per_insert_block");
-
   /** The groups of other settings that may matter to a ClickHouse shard, or to its views. */
   private static final Set<String> GROUPS =
       Set.of("bytes", "feature", "limit", "permits", "projections", "result", "sync", "views");
@@ -51,12 +33,14 @@ public final class RemoteSettings {
   /** Whether a setting travels. One that is unknown here may matter to a newer shard. */
   public static boolean travels(String name) {
     RegisteredSetting known = SettingsRegistry.ofQueries().get(name);
-    return known == null || HONOURED.contains(name) || GROUPS.contains(known.group());
+    return known == null
+        || SettingsRegistry.has(name, Trait.SENT_WITH_ROWS)
+        || GROUPS.contains(known.group());
   }
 
   /** Whether settings let a shard drop rows that it has taken before. */
   public static boolean deduplicate(Map<String, String> settings) {
-    return !settings.getOrDefault(DEDUPLICATE, "1").matches("(?i)0|false")
+    return SettingType.flag(settings.getOrDefault(DEDUPLICATE, "1")).orElse(true)
         && !settings.getOrDefault(DEDUPLICATE_MODE, "").equalsIgnoreCase("disable");
   }
 
@@ -75,7 +59,7 @@ public final class RemoteSettings {
   /** Without those that a Coppice shard would ignore or refuse. */
   static Map<String, String> forCoppice(Map<String, String> shared) {
     Map<String, String> honoured = new LinkedHashMap<>(shared);
-    honoured.keySet().retainAll(HONOURED);
+    honoured.keySet().removeIf(name -> !SettingsRegistry.has(name, Trait.SENT_WITH_ROWS));
     return honoured;
   }
 }

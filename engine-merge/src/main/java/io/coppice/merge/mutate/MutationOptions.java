@@ -1,7 +1,8 @@
 package io.coppice.merge.mutate;
 
 import io.coppice.language.expression.Literal;
-import io.coppice.parts.table.SettingValue;
+import io.coppice.language.setting.MergeKeys;
+import io.coppice.language.setting.PartKeys;
 import java.util.Map;
 
 /**
@@ -27,9 +28,9 @@ public record MutationOptions(
   /** What the settings of a CREATE TABLE say. */
   public static MutationOptions of(Map<String, Literal> settings) {
     return new MutationOptions(
-        SettingValue.isOn(settings, "enable_block_number_column"),
-        SettingValue.isOn(settings, "enable_block_offset_column"),
-        SettingValue.isOn(settings, "ttl_only_drop_parts"),
-        SettingValue.isOn(settings, "materialize_ttl_recalculate_only"));
+        PartKeys.ENABLE_BLOCK_NUMBER_COLUMN.in(settings),
+        PartKeys.ENABLE_BLOCK_OFFSET_COLUMN.in(settings),
+        MergeKeys.TTL_ONLY_DROP_PARTS.in(settings),
+        MergeKeys.MATERIALIZE_TTL_RECALCULATE_ONLY.in(settings));
   }
 }

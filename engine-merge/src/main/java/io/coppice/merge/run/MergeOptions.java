@@ -2,13 +2,11 @@ package io.coppice.merge.run;
 
 import io.coppice.base.check.Check;
 import io.coppice.base.error.EngineException;
-import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
-import io.coppice.parts.table.SettingValue;
-import java.math.BigInteger;
+import io.coppice.language.setting.MergeKeys;
+import io.coppice.language.setting.PartKeys;
 import java.util.Collection;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -76,21 +74,21 @@ public record MergeOptions(
   /**
    * Those among the settings of a CREATE TABLE; others are left alone.
    *
-   * @throws EngineException BAD_ARGUMENTS naming the setting whose value is no number
+   * @throws EngineException with ClickHouse's code for a value that a setting cannot have
    */
   public static MergeOptions of(Map<String, Literal> settings) {
     return new MergeOptions(
-        (int) Math.min(Integer.MAX_VALUE, number(settings, "merge_max_block_size", 8192)),
-        number(settings, "merge_max_block_size_bytes", 10L << 20),
-        number(settings, "enable_vertical_merge_algorithm", 1) != 0,
-        number(settings, "vertical_merge_algorithm_min_rows_to_activate", 16 * 8192),
-        number(settings, "vertical_merge_algorithm_min_bytes_to_activate", 0),
-        number(settings, "vertical_merge_algorithm_min_columns_to_activate", 11),
-        number(settings, "allow_vertical_merges_from_compact_to_wide_parts", 1) != 0,
-        number(settings, "min_rows_to_fsync_after_merge", 0),
-        number(settings, "min_compressed_bytes_to_fsync_after_merge", 0),
-        number(settings, "enable_block_number_column", 0) != 0,
-        number(settings, "enable_block_offset_column", 0) != 0,
+        (int) Math.min(Integer.MAX_VALUE, MergeKeys.MERGE_MAX_BLOCK_SIZE.in(settings)),
+        MergeKeys.MERGE_MAX_BLOCK_SIZE_BYTES.in(settings),
+        MergeKeys.ENABLE_VERTICAL_MERGE_ALGORITHM.in(settings) != 0,
+        MergeKeys.VERTICAL_MERGE_ALGORITHM_MIN_ROWS_TO_ACTIVATE.in(settings),
+        MergeKeys.VERTICAL_MERGE_ALGORITHM_MIN_BYTES_TO_ACTIVATE.in(settings),
+        MergeKeys.VERTICAL_MERGE_ALGORITHM_MIN_COLUMNS_TO_ACTIVATE.in(settings),
+        MergeKeys.ALLOW_VERTICAL_MERGES_FROM_COMPACT_TO_WIDE_PARTS.in(settings),
+        MergeKeys.MIN_ROWS_TO_FSYNC_AFTER_MERGE.in(settings),
+        MergeKeys.MIN_COMPRESSED_BYTES_TO_FSYNC_AFTER_MERGE.in(settings),
+        PartKeys.ENABLE_BLOCK_NUMBER_COLUMN.in(settings),
+        PartKeys.ENABLE_BLOCK_OFFSET_COLUMN.in(settings),
         false,
         Set.of(),
         Ttl.WHEN_DUE,
@@ -166,22 +164,5 @@ public record MergeOptions(
         distinct,
         expiring,
         known);
-  }
-
-  private static long number(Map<String, Literal> settings, String name, long otherwise) {
-    Literal value = settings.get(name);
-    if (value == null) {
-      return otherwise;
-    }
-    String text = new SettingValue(name, value).text();
-    Optional<Boolean> flag = SettingValue.parseFlag(text);
-    if (flag.isPresent()) {
-      return flag.get() ? 1 : 0;
-    }
-    if (text.matches("[0-9]{1,20}")) {
-      return new BigInteger(text).min(BigInteger.valueOf(Long.MAX_VALUE)).longValue();
-    }
-    throw EngineException.of(
-        ErrorCode.BAD_ARGUMENTS, "setting %s = %s, expected a whole number", name, text);
   }
 }

@@ -3,6 +3,7 @@ package io.coppice.parts.create;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
@@ -29,7 +30,7 @@ final class CodecRules {
    * @param settings those of the statement, among which may be settings of the query
    */
   static void check(TableDefinition table, Map<String, Literal> settings) {
-    boolean anyUse = TypeRules.allowed(settings, "allow_suspicious_codecs");
+    boolean anyUse = ChangeKeys.ALLOW_SUSPICIOUS_CODECS.in(settings);
     for (ColumnDefinition column : table.columns()) {
       if (column.codec().isEmpty()) {
         continue;

@@ -3,6 +3,7 @@ package io.coppice.parts.create;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.setting.TableKeys;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
 import io.coppice.language.type.DataType;
@@ -112,7 +113,7 @@ public final class CreateCheck {
       }
       IndexRules.check(
           table.indexes().subList(0, create.indexes().size()),
-          TypeRules.allowed(create.settings(), "allow_suspicious_indices"),
+          TableKeys.ALLOW_SUSPICIOUS_INDICES.in(create.settings()),
           check.compiler);
       if (fresh) {
         ProjectionRules.check(create, table);

@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.TableKeys;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
@@ -75,7 +76,7 @@ final class EngineRules {
             .toList();
     if (!others.isEmpty()
         && table.columns().stream().anyMatch(EngineRules::aggregate)
-        && !TypeRules.allowed(settings, "allow_dimensions_outside_sorting_key")) {
+        && !TableKeys.ALLOW_DIMENSIONS_OUTSIDE_SORTING_KEY.in(settings)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
           "table %s: merges of its %s engine make one row of those with an equal sorting key and"
@@ -205,7 +206,7 @@ final class EngineRules {
         column(table, "summed", element);
       }
       if (keys.contains(name)
-          && !TypeRules.allowed(settings, "allow_summing_columns_in_partition_or_order_key")) {
+          && !TableKeys.ALLOW_SUMMING_COLUMNS_IN_PARTITION_OR_ORDER_KEY.in(settings)) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
             "table %s: column %s is in a key, it cannot be merged by the %s engine as well",

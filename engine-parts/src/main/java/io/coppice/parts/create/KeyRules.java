@@ -3,6 +3,7 @@ package io.coppice.parts.create;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.setting.TableKeys;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
@@ -42,8 +43,7 @@ final class KeyRules {
     List<TypedExpression> sorting = key("sorting key", table.sortingKey());
     Set<String> texts = new HashSet<>();
     for (TypedExpression element : sorting) {
-      if (!texts.add(element.text())
-          && !TypeRules.allowed(create.settings(), "allow_suspicious_indices")) {
+      if (!texts.add(element.text()) && !TableKeys.ALLOW_SUSPICIOUS_INDICES.in(create.settings())) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS, "the sorting key has %s twice", element.text());
       }

@@ -2,17 +2,14 @@ package io.coppice.parts.create;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.TableKeys;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.parts.table.DeclaredProjections;
 import io.coppice.parts.table.MergingKind;
-import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.TableDefinition;
 
 /** Which tables may have projections, and how many. Internal; stateless. */
 public final class ProjectionRules {
-  private static final String MOST = "max_projections";
-  private static final long MOST_BY_DEFAULT = 25;
 
   private ProjectionRules() {}
 
@@ -34,11 +31,14 @@ public final class ProjectionRules {
           table.kind().engine(),
           DeclaredProjections.FOLDING);
     }
-    Literal given = create.settings().get(MOST);
-    long most = given == null ? MOST_BY_DEFAULT : new SettingValue(MOST, given).whole();
+    long most = TableKeys.MAX_PROJECTIONS.in(create.settings());
     if (count > most) {
       throw EngineException.of(
-          ErrorCode.LIMIT_EXCEEDED, "%d projections are more than %s = %d", count, MOST, most);
+          ErrorCode.LIMIT_EXCEEDED,
+          "%d projections are more than %s = %d",
+          count,
+          TableKeys.MAX_PROJECTIONS,
+          most);
     }
   }
 }

@@ -3,6 +3,7 @@ package io.coppice.parts.create;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.DecimalType;
@@ -15,7 +16,6 @@ import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.table.ColumnDefinition;
-import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.TableDefinition;
 import java.util.List;
 import java.util.Map;
@@ -70,10 +70,6 @@ final class TypeRules {
     }
   }
 
-  static boolean allowed(Map<String, Literal> settings, String name) {
-    return SettingValue.isOn(settings, name);
-  }
-
   private static void check(DataType type, Map<String, Literal> settings) {
     if (type == PlainType.NOTHING) {
       throw EngineException.of(
@@ -85,7 +81,7 @@ final class TypeRules {
     }
     if (type instanceof FixedStringType fixed
         && fixed.sizeBytes() > MOST_FIXED_STRING_BYTES
-        && !allowed(settings, "allow_suspicious_fixed_string_types")) {
+        && !ChangeKeys.ALLOW_SUSPICIOUS_FIXED_STRING_TYPES.in(settings)) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_COLUMN,
           "%s is longer than %d bytes; use String, or set allow_suspicious_fixed_string_types = 1",
@@ -93,7 +89,7 @@ final class TypeRules {
           MOST_FIXED_STRING_BYTES);
     }
     if (type instanceof LowCardinalityType low
-        && !allowed(settings, "allow_suspicious_low_cardinality_types")) {
+        && !ChangeKeys.ALLOW_SUSPICIOUS_LOW_CARDINALITY_TYPES.in(settings)) {
       DataType value = low.inner() instanceof NullableType n ? n.inner() : low.inner();
       boolean fits =
           value == PlainType.STRING || value == PlainType.UUID || value instanceof FixedStringType;

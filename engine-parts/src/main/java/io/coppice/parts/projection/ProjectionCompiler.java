@@ -7,6 +7,7 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.setting.PartKeys;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.SetSettings;
 import io.coppice.language.type.DataType;
@@ -230,7 +231,8 @@ final class ProjectionCompiler {
             .map(text -> ((SetSettings) Parser.statement("SET " + text)).settings())
             .orElse(Map.of());
     for (String name : own.keySet()) {
-      if (!name.equals("index_granularity") && !name.equals("index_granularity_bytes")) {
+      if (!name.equals(PartKeys.INDEX_GRANULARITY.name())
+          && !name.equals(PartKeys.INDEX_GRANULARITY_BYTES.name())) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
             "setting %s is not supported; index_granularity and index_granularity_bytes are",
@@ -244,7 +246,8 @@ final class ProjectionCompiler {
           ErrorCode.SUPPORT_IS_DISABLED, "its own granularity needs index_granularity_bytes > 0");
     }
     return table.forProjection(
-        (own.containsKey("index_granularity") ? given : table).indexGranularity(),
-        (own.containsKey("index_granularity_bytes") ? given : table).indexGranularityBytes());
+        (own.containsKey(PartKeys.INDEX_GRANULARITY.name()) ? given : table).indexGranularity(),
+        (own.containsKey(PartKeys.INDEX_GRANULARITY_BYTES.name()) ? given : table)
+            .indexGranularityBytes());
   }
 }

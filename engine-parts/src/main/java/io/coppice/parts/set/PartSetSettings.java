@@ -4,9 +4,9 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.setting.Setting;
 import io.coppice.base.setting.Setting.Unit;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.TableKeys;
 import io.coppice.parts.format.FormatVersionFile;
 import io.coppice.parts.scan.LoadedPart;
-import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.TableDefinition;
 import java.time.Duration;
 import java.util.Map;
@@ -36,33 +36,18 @@ public record PartSetSettings(
 
   public static final Setting OLD_PARTS_LIFETIME =
       new Setting(
-          "old_parts_lifetime",
-          480,
+          TableKeys.OLD_PARTS_LIFETIME.name(),
+          TableKeys.OLD_PARTS_LIFETIME.defaultValue().toSeconds(),
           Unit.SECONDS,
           0,
           1L << 32,
-          "How long a part stays on the disk after a merge covered it. More: what was not synced"
-              + " yet is longer safe from a power cut, and more space is used twice.");
+          TableKeys.OLD_PARTS_LIFETIME.description());
 
   public static final Setting MAX_SUSPICIOUS_BROKEN_PARTS =
-      new Setting(
-          "max_suspicious_broken_parts",
-          100,
-          Unit.COUNT,
-          0,
-          Long.MAX_VALUE,
-          "Broken parts that are moved to detached/ when a table is loaded; with more it is not"
-              + " loaded. More: a table starts although much of it is missing.");
+      TableKeys.MAX_SUSPICIOUS_BROKEN_PARTS.asSetting(Unit.COUNT);
 
   public static final Setting MAX_SUSPICIOUS_BROKEN_PARTS_BYTES =
-      new Setting(
-          "max_suspicious_broken_parts_bytes",
-          1L << 30,
-          Unit.BYTES,
-          0,
-          Long.MAX_VALUE,
-          "Bytes in broken parts that are moved to detached/ when a table is loaded; with more it"
-              + " is not loaded. More: a table starts although much of it is missing.");
+      TableKeys.MAX_SUSPICIOUS_BROKEN_PARTS_BYTES.asSetting(Unit.BYTES);
 
   /** ClickHouse's defaults, for tables whose parts are named by partition. */
   public static final PartSetSettings DEFAULTS =
@@ -99,18 +84,12 @@ public record PartSetSettings(
    * @throws EngineException for a value that ClickHouse would refuse, with its code
    */
   public PartSetSettings with(Map<String, Literal> given) {
-    return oldPartsLifetime(
-            Duration.ofSeconds(value(given, OLD_PARTS_LIFETIME, oldPartsLifetime.toSeconds())))
+    return oldPartsLifetime(TableKeys.OLD_PARTS_LIFETIME.given(given).orElse(oldPartsLifetime))
         .brokenParts(
-            value(given, MAX_SUSPICIOUS_BROKEN_PARTS, maxSuspiciousBrokenParts),
-            value(given, MAX_SUSPICIOUS_BROKEN_PARTS_BYTES, maxSuspiciousBrokenPartsBytes));
-  }
-
-  private static long value(Map<String, Literal> given, Setting setting, long otherwise) {
-    Literal value = given.get(setting.name());
-    return value == null
-        ? otherwise
-        : Math.min(setting.max(), new SettingValue(setting.name(), value).whole());
+            TableKeys.MAX_SUSPICIOUS_BROKEN_PARTS.given(given).orElse(maxSuspiciousBrokenParts),
+            TableKeys.MAX_SUSPICIOUS_BROKEN_PARTS_BYTES
+                .given(given)
+                .orElse(maxSuspiciousBrokenPartsBytes));
   }
 
   /** These with another lifetime of outdated parts. */

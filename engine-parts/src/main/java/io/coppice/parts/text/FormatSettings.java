@@ -2,7 +2,8 @@ package io.coppice.parts.text;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.parts.table.SettingValue;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.SettingType;
 import io.coppice.parts.value.TimeParser;
 import java.util.EnumMap;
 import java.util.Map;
@@ -72,86 +73,39 @@ public final class FormatSettings {
   /**
    * With one value changed.
    *
-   * @throws EngineException CANNOT_PARSE_BOOL, CANNOT_PARSE_NUMBER, BAD_ARGUMENTS
+   * @throws EngineException with ClickHouse's code for a value that the setting cannot have
    */
   public FormatSettings with(FormatSetting setting, String value) {
     Map<FormatSetting, String> changed = new EnumMap<>(FormatSetting.class);
     changed.putAll(values);
-    changed.put(
-        setting,
-        switch (setting.kind()) {
-          case FLAG -> flag(setting, value);
-          case NUMBER -> number(setting, value);
-          case TEXT -> text(setting, value);
-        });
+    changed.put(setting, canonical(setting, value));
     return new FormatSettings(changed, notes, inferred);
   }
 
-  private static String flag(FormatSetting setting, String value) {
-    return SettingValue.parseFlag(value)
-        .map(on -> on ? "1" : "0")
-        .orElseThrow(
-            () ->
-                EngineException.of(
-                    ErrorCode.CANNOT_PARSE_BOOL,
-                    "setting %s = '%s', expected 0 or 1",
-                    setting.text(),
-                    value));
-  }
-
-  private static String number(FormatSetting setting, String value) {
-    try {
-      return Long.toString(Long.parseUnsignedLong(value));
-    } catch (NumberFormatException e) {
-      throw new EngineException(
-          ErrorCode.CANNOT_PARSE_NUMBER,
-          "setting " + setting.text() + " = '" + value + "', expected a whole number",
-          e);
+  private static String canonical(FormatSetting setting, String given) {
+    String text =
+        setting == FormatSetting.PRETTY_COLOR
+            ? SettingType.flag(given).map(on -> on ? "1" : "0").orElse(given)
+            : given;
+    String value = SettingType.text(setting.key().canonical(new Literal.StringLiteral(text)));
+    if (setting == FormatSetting.CSV_DELIMITER && !value.matches("[\\p{ASCII}&&[^\"\n]]")) {
+      throw refused(setting, value, "one ASCII character that is no quote");
     }
-  }
-
-  private static String text(FormatSetting setting, String value) {
-    if (setting == FormatSetting.ALLOW_ERRORS_RATIO
-        && !value.matches("([0-9]+\\.?[0-9]*|\\.[0-9]+)([eE]-?[0-9]+)?")) {
-      throw EngineException.of(
-          ErrorCode.CANNOT_PARSE_NUMBER,
-          "setting %s = '%s', expected a share from 0 to 1",
-          setting.text(),
-          value);
-    }
-    String allowed =
-        switch (setting) {
-          case DATE_TIME_INPUT -> "best_effort, best_effort_us";
-          case DATE_TIME_OUTPUT -> "simple, iso, unix_timestamp";
-          case PRETTY_COLOR -> "auto, 0, 1, false, true";
-          case PRETTY_CHARSET -> "UTF-8, ASCII";
-          default -> "";
-        };
-    boolean known = allowed.isEmpty() || (", " + allowed + ",").contains(", " + value + ",");
-    boolean oneByte = value.length() == 1 && value.charAt(0) < 0x80;
-    if (setting == FormatSetting.CSV_DELIMITER
-        && (!oneByte || value.equals("\"") || value.equals("\n"))) {
-      throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS,
-          "setting %s = '%s', expected one ASCII character that is no quote",
-          setting.text(),
-          value);
-    }
-    if (!known) {
-      throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS,
-          "setting %s = '%s', expected one of %s",
-          setting.text(),
-          value,
-          allowed);
+    if (setting == FormatSetting.PRETTY_CHARSET && !value.matches("UTF-8|ASCII")) {
+      throw refused(setting, value, "UTF-8 or ASCII");
     }
     return value;
+  }
+
+  private static EngineException refused(FormatSetting setting, String value, String expected) {
+    return EngineException.of(
+        ErrorCode.BAD_ARGUMENTS, "setting %s = '%s', expected %s", setting.text(), value, expected);
   }
 
   /** How {@code 03/04/2024} is read. Only a value that was set settles it, not the default. */
   TimeParser.DayOrder dayOrder() {
     String format = values.get(FormatSetting.DATE_TIME_INPUT);
-    if (format == null) {
+    if (format == null || format.equals("basic")) {
       return TimeParser.DayOrder.UNKNOWN;
     }
     return format.equals("best_effort_us")

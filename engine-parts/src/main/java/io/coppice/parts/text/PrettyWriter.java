@@ -96,8 +96,8 @@ final class PrettyWriter implements BatchWriter {
     this.color =
         switch (settings.text(FormatSetting.PRETTY_COLOR)) {
           case "auto" -> options.color();
-          case "1", "true" -> true;
-          default -> false;
+          case "0" -> false;
+          default -> true;
         };
     this.numbered = settings.is(FormatSetting.PRETTY_ROW_NUMBERS);
     this.most = settings.number(FormatSetting.PRETTY_MAX_ROWS);

@@ -4,7 +4,7 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
-import io.coppice.query.settings.Settings;
+import io.coppice.language.setting.LimitKeys;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
@@ -16,7 +16,6 @@ import java.util.concurrent.atomic.LongAdder;
  */
 public final class ReadProgress {
   public static final String MAX_ROWS = "max_rows_to_read";
-  private static final String MAX_BYTES = "max_bytes_to_read";
 
   private final LongAdder rows = new LongAdder();
   private final LongAdder bytes = new LongAdder();
@@ -57,8 +56,8 @@ public final class ReadProgress {
    * @param breaking whether reads end at a limit, instead of failing beyond it
    */
   public ReadProgress limitedBy(Map<String, Literal> settings, boolean breaking) {
-    long rowLimit = Settings.number(settings, MAX_ROWS);
-    long byteLimit = Settings.number(settings, MAX_BYTES);
+    long rowLimit = LimitKeys.MAX_ROWS_TO_READ.in(settings);
+    long byteLimit = LimitKeys.MAX_BYTES_TO_READ.in(settings);
     return rowLimit == 0 && byteLimit == 0
         ? this
         : new ReadProgress(this, rowLimit, byteLimit, breaking);
@@ -106,13 +105,16 @@ public final class ReadProgress {
     }
     if (mostRows > 0 && rows() > mostRows) {
       throw EngineException.of(
-          ErrorCode.TOO_MANY_ROWS, "the query reads more than %s = %d rows", MAX_ROWS, mostRows);
+          ErrorCode.TOO_MANY_ROWS,
+          "the query reads more than %s = %d rows",
+          LimitKeys.MAX_ROWS_TO_READ,
+          mostRows);
     }
     if (mostBytes > 0 && bytes() > mostBytes) {
       throw EngineException.of(
           ErrorCode.TOO_MANY_BYTES,
           "the query reads more than %s = %d bytes",
-          MAX_BYTES,
+          LimitKeys.MAX_BYTES_TO_READ,
           mostBytes);
     }
   }

@@ -7,7 +7,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
 import io.coppice.language.expression.Literal;
-import io.coppice.query.settings.Settings;
+import io.coppice.language.setting.LimitKeys;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,8 +28,6 @@ import org.apache.arrow.memory.BufferAllocator;
  * <p>Thread-safe. The operator closes it after its threads have stopped.
  */
 public final class SpillFiles implements AutoCloseable {
-  private static final String MOST_BYTES = "max_temporary_data_on_disk_size_for_query";
-  private static final String FREE_BYTES = "min_free_disk_space_for_temporary_data";
 
   /** Gives a directory that nobody else uses. */
   public interface Directories {
@@ -56,8 +54,8 @@ public final class SpillFiles implements AutoCloseable {
     this.directories = directories;
     this.statement = statement;
     this.allocator = allocator;
-    this.mostBytes = Settings.number(settings, MOST_BYTES);
-    this.freeBytes = Settings.number(settings, FREE_BYTES);
+    this.mostBytes = LimitKeys.MAX_TEMPORARY_DATA_ON_DISK_SIZE_FOR_QUERY.in(settings);
+    this.freeBytes = LimitKeys.MIN_FREE_DISK_SPACE_FOR_TEMPORARY_DATA.in(settings);
   }
 
   /**
@@ -85,14 +83,14 @@ public final class SpillFiles implements AutoCloseable {
       throw EngineException.of(
           ErrorCode.TOO_MANY_ROWS_OR_BYTES,
           "the query's temporary files need more than %s = %d bytes",
-          MOST_BYTES,
+          LimitKeys.MAX_TEMPORARY_DATA_ON_DISK_SIZE_FOR_QUERY,
           mostBytes);
     }
     if (freeBytes > 0 && disk.freeBytes() - sizeBytes < freeBytes) {
       throw EngineException.of(
           ErrorCode.NOT_ENOUGH_SPACE,
           "the query's temporary files would leave less than %s = %d bytes in %s",
-          FREE_BYTES,
+          LimitKeys.MIN_FREE_DISK_SPACE_FOR_TEMPORARY_DATA,
           freeBytes,
           disk.describe(""));
     }

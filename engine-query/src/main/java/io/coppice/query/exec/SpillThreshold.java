@@ -2,6 +2,7 @@ package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.query.settings.Settings;
 import java.util.Map;
 import org.apache.arrow.memory.BufferAllocator;
@@ -27,7 +28,7 @@ public final class SpillThreshold {
   /** That of ORDER BY, in a statement with these settings and this allocator. */
   public static SpillThreshold ofSort(Map<String, Literal> settings, BufferAllocator allocator) {
     return new SpillThreshold(
-        Settings.number(settings, "max_bytes_before_external_sort"),
+        QueryKeys.MAX_BYTES_BEFORE_EXTERNAL_SORT.in(settings),
         Settings.spillRatio(settings, Settings.SORT_RATIO),
         allocator);
   }
@@ -35,7 +36,7 @@ public final class SpillThreshold {
   /** That of GROUP BY and DISTINCT. */
   public static SpillThreshold ofGroupBy(Map<String, Literal> settings, BufferAllocator allocator) {
     return new SpillThreshold(
-        Settings.number(settings, "max_bytes_before_external_group_by"),
+        QueryKeys.MAX_BYTES_BEFORE_EXTERNAL_GROUP_BY.in(settings),
         Settings.spillRatio(settings, Settings.GROUP_BY_RATIO),
         allocator);
   }

@@ -1,9 +1,9 @@
 package io.coppice.query.plan;
 
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
-import io.coppice.query.settings.Settings;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -29,7 +29,7 @@ public final class Optimizer {
             new UseProjections(),
             new SortLimit(),
             new ReadInKeyOrder(compilers),
-            Settings.flag(settings, "optimize_aggregation_in_order")
+            QueryKeys.OPTIMIZE_AGGREGATION_IN_ORDER.in(settings)
                 ? new AggregateInKeyOrder(compilers)
                 : node -> node,
             new ReadTopRows(),

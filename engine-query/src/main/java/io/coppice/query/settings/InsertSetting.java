@@ -1,15 +1,15 @@
 package io.coppice.query.settings;
 
-import io.coppice.base.error.EngineException;
-import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.AsyncInsertSettings;
 import io.coppice.engine.InsertSettings;
 import io.coppice.language.expression.Literal;
-import io.coppice.parts.table.SettingValue;
+import io.coppice.language.setting.InsertKeys;
+import io.coppice.language.setting.QueryKeys;
+import io.coppice.language.setting.SettingKey;
 import io.coppice.parts.text.BatchReader;
 import io.coppice.parts.write.BlockLimits;
 import io.coppice.parts.write.PartitionLimit;
-import java.math.BigInteger;
+import io.coppice.replicated.insert.ReplicatedInsert;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
@@ -18,65 +18,49 @@ import java.util.OptionalLong;
 
 /** The settings of how rows go into tables, by ClickHouse's names and with 26.7's defaults. */
 public enum InsertSetting {
-  MAX_BLOCK("max_block_size", Kind.POSITIVE, 65_409),
-  MIN_ROWS("min_insert_block_size_rows", Kind.COUNT, BlockLimits.DEFAULT.minRows()),
-  MIN_BYTES("min_insert_block_size_bytes", Kind.COUNT, BlockLimits.DEFAULT.minBytes()),
-  MAX_ROWS("max_insert_block_size", Kind.POSITIVE, BlockLimits.DEFAULT.maxRows()),
-  MAX_ROWS_TOO("max_insert_block_size_rows", Kind.POSITIVE, BlockLimits.DEFAULT.maxRows()),
-  MAX_BYTES("max_insert_block_size_bytes", Kind.COUNT, 0),
-  STRICT("use_strict_insert_block_limits", Kind.FLAG, 0),
-  PARALLEL_PARSING("input_format_parallel_parsing", Kind.FLAG, 1),
-  CHUNK_BYTES("min_chunk_bytes_for_parallel_parsing", Kind.POSITIVE, 10_485_760),
-  MAX_PARTITIONS("max_partitions_per_insert_block", Kind.COUNT, PartitionLimit.DEFAULT.most()),
-  THROW_ON_MAX_PARTITIONS("throw_on_max_partitions_per_insert_block", Kind.FLAG, 1),
-  PARTS_TO_DELAY("parts_to_delay_insert", Kind.COUNT, 0),
-  PARTS_TO_THROW("parts_to_throw_insert", Kind.COUNT, 0),
-  WITHOUT_VIEWS("materialized_views_ignore_errors", Kind.FLAG, 0),
-  FOLDING("optimize_on_insert", Kind.FLAG, 1),
-  /** 1 in 26.7, whose clickhouse-local has no queue for it and inserts at once all the same. */
-  ASYNC("async_insert", Kind.FLAG, 0),
-  ASYNC_WAIT("wait_for_async_insert", Kind.FLAG, 1),
-  ASYNC_WAIT_SECONDS("wait_for_async_insert_timeout", Kind.COUNT, 120),
-  ASYNC_BYTES("async_insert_max_data_size", Kind.POSITIVE, AsyncInsertSettings.DEFAULT.maxBytes()),
-  ASYNC_INSERTS(
-      "async_insert_max_query_number", Kind.POSITIVE, AsyncInsertSettings.DEFAULT.maxInserts()),
-  ASYNC_MIN_MILLIS(
-      "async_insert_busy_timeout_min_ms",
-      Kind.COUNT,
-      AsyncInsertSettings.DEFAULT.minWait().toMillis()),
-  ASYNC_MAX_MILLIS(
-      "async_insert_busy_timeout_max_ms",
-      Kind.POSITIVE,
-      AsyncInsertSettings.DEFAULT.maxWait().toMillis()),
-  ASYNC_MAX_MILLIS_TOO(
-      "async_insert_busy_timeout_ms",
-      Kind.POSITIVE,
-      AsyncInsertSettings.DEFAULT.maxWait().toMillis()),
-  ASYNC_ADAPTIVE("async_insert_use_adaptive_busy_timeout", Kind.FLAG, 1),
-  ASYNC_DEDUPLICATE("async_insert_deduplicate", Kind.FLAG, 0),
-  DEDUPLICATE("insert_deduplicate", Kind.FLAG, 1),
-  QUORUM_MILLIS("insert_quorum_timeout", Kind.COUNT, 600_000),
-  QUORUM_PARALLEL("insert_quorum_parallel", Kind.FLAG, 1);
+  MAX_BLOCK(QueryKeys.MAX_BLOCK_SIZE),
+  MIN_ROWS(InsertKeys.MIN_INSERT_BLOCK_SIZE_ROWS),
+  MIN_BYTES(InsertKeys.MIN_INSERT_BLOCK_SIZE_BYTES),
+  MAX_ROWS(InsertKeys.MAX_INSERT_BLOCK_SIZE),
+  MAX_ROWS_TOO(InsertKeys.MAX_INSERT_BLOCK_SIZE, 1),
+  MAX_BYTES(InsertKeys.MAX_INSERT_BLOCK_SIZE_BYTES),
+  STRICT(InsertKeys.USE_STRICT_INSERT_BLOCK_LIMITS),
+  PARALLEL_PARSING(InsertKeys.INPUT_FORMAT_PARALLEL_PARSING),
+  CHUNK_BYTES(InsertKeys.MIN_CHUNK_BYTES_FOR_PARALLEL_PARSING),
+  MAX_PARTITIONS(InsertKeys.MAX_PARTITIONS_PER_INSERT_BLOCK),
+  THROW_ON_MAX_PARTITIONS(InsertKeys.THROW_ON_MAX_PARTITIONS_PER_INSERT_BLOCK),
+  PARTS_TO_DELAY(InsertKeys.PARTS_TO_DELAY_INSERT),
+  PARTS_TO_THROW(InsertKeys.PARTS_TO_THROW_INSERT),
+  WITHOUT_VIEWS(InsertKeys.MATERIALIZED_VIEWS_IGNORE_ERRORS),
+  FOLDING(InsertKeys.OPTIMIZE_ON_INSERT),
+  ASYNC(InsertKeys.ASYNC_INSERT),
+  ASYNC_WAIT(InsertKeys.WAIT_FOR_ASYNC_INSERT),
+  ASYNC_WAIT_SECONDS(InsertKeys.WAIT_FOR_ASYNC_INSERT_TIMEOUT),
+  ASYNC_BYTES(InsertKeys.ASYNC_INSERT_MAX_DATA_SIZE),
+  ASYNC_INSERTS(InsertKeys.ASYNC_INSERT_MAX_QUERY_NUMBER),
+  ASYNC_MIN_MILLIS(InsertKeys.ASYNC_INSERT_BUSY_TIMEOUT_MIN_MS),
+  ASYNC_MAX_MILLIS(InsertKeys.ASYNC_INSERT_BUSY_TIMEOUT_MAX_MS),
+  ASYNC_MAX_MILLIS_TOO(InsertKeys.ASYNC_INSERT_BUSY_TIMEOUT_MAX_MS, 1),
+  ASYNC_ADAPTIVE(InsertKeys.ASYNC_INSERT_USE_ADAPTIVE_BUSY_TIMEOUT),
+  ASYNC_DEDUPLICATE(InsertKeys.ASYNC_INSERT_DEDUPLICATE),
+  DEDUPLICATE(InsertKeys.INSERT_DEDUPLICATE),
+  QUORUM_MILLIS(InsertKeys.INSERT_QUORUM_TIMEOUT),
+  QUORUM_PARALLEL(InsertKeys.INSERT_QUORUM_PARALLEL);
 
-  private static final long MOST_MILLIS = 365L * 24 * 60 * 60 * 1000;
+  private static final Duration MAX_WAIT = Duration.ofDays(365);
+
+  @SuppressWarnings("ImmutableEnumChecker") // a declared key does not change
+  private final SettingKey<?> key;
 
   private final String text;
-  private final Kind kind;
-  private final long otherwise;
 
-  private enum Kind {
-    /** 0 or 1. */
-    FLAG,
-    /** 0 or more. */
-    COUNT,
-    /** 1 or more. */
-    POSITIVE
+  InsertSetting(SettingKey<?> key) {
+    this(key, 0);
   }
 
-  InsertSetting(String text, Kind kind, long otherwise) {
-    this.text = text;
-    this.kind = kind;
-    this.otherwise = otherwise;
+  InsertSetting(SettingKey<?> key, int alias) {
+    this.key = key;
+    this.text = key.names().get(alias);
   }
 
   /** ClickHouse's name. */
@@ -88,69 +72,28 @@ public enum InsertSetting {
     return Arrays.stream(values()).filter(setting -> setting.text.equals(name)).findFirst();
   }
 
-  /**
-   * What the settings of a statement say.
-   *
-   * @throws EngineException BAD_ARGUMENTS for a value that the setting cannot have
-   */
+  /** Its value among the settings of a statement: a flag as 0 or 1, a time in its own unit. */
   public long of(Map<String, Literal> settings) {
-    Literal value = settings.get(text);
-    if (value == null) {
-      return otherwise;
+    Object value = key.in(settings);
+    if (value instanceof Duration time) {
+      return key.typeName().equals("Seconds") ? time.toSeconds() : time.toMillis();
     }
-    String written = value instanceof Literal.StringLiteral s ? s.value() : value.text();
-    BigInteger number;
-    try {
-      number =
-          SettingValue.parseFlag(written)
-              .map(on -> on ? BigInteger.ONE : BigInteger.ZERO)
-              .orElseGet(() -> new BigInteger(written));
-    } catch (NumberFormatException e) {
-      throw refused(written);
-    }
-    if (number.signum() < 0
-        || kind == Kind.POSITIVE && number.signum() == 0
-        || kind == Kind.FLAG && number.bitLength() > 1) {
-      throw refused(written);
-    }
-    // Numbers of ClickHouse reach a bit farther: what is so large is no limit.
-    return number.bitLength() > 63 ? Long.MAX_VALUE : number.longValue();
-  }
-
-  private EngineException refused(String written) {
-    return EngineException.of(
-        ErrorCode.BAD_ARGUMENTS,
-        "setting %s is %s, expected %s",
-        text,
-        written,
-        switch (kind) {
-          case FLAG -> "0 or 1";
-          case COUNT -> "a number from 0 on";
-          case POSITIVE -> "a number from 1 on";
-        });
-  }
-
-  private boolean is(Map<String, Literal> settings) {
-    return of(settings) == 1;
-  }
-
-  private static long mostRows(Map<String, Literal> settings) {
-    return (settings.containsKey(MAX_ROWS_TOO.text) ? MAX_ROWS_TOO : MAX_ROWS).of(settings);
+    return value instanceof Boolean on ? (on ? 1 : 0) : (Long) value;
   }
 
   /** Rows of a block of those that a query reads and gives. */
   public static int blockRows(Map<String, Literal> settings) {
-    return (int) Math.min(MAX_BLOCK.of(settings), 1 << 24);
+    return (int) Math.min(QueryKeys.MAX_BLOCK_SIZE.in(settings), 1 << 24);
   }
 
   /** Blocks of the data that comes with an INSERT. */
   public static BlockLimits blocks(Map<String, Literal> settings) {
     return new BlockLimits(
-        MIN_ROWS.of(settings),
-        MIN_BYTES.of(settings),
-        mostRows(settings),
-        MAX_BYTES.of(settings),
-        STRICT.is(settings));
+        InsertKeys.MIN_INSERT_BLOCK_SIZE_ROWS.in(settings),
+        InsertKeys.MIN_INSERT_BLOCK_SIZE_BYTES.in(settings),
+        InsertKeys.MAX_INSERT_BLOCK_SIZE.in(settings),
+        InsertKeys.MAX_INSERT_BLOCK_SIZE_BYTES.in(settings),
+        InsertKeys.USE_STRICT_INSERT_BLOCK_LIMITS.in(settings));
   }
 
   /** Blocks of a file that a statement reads. */
@@ -160,8 +103,9 @@ public enum InsertSetting {
 
   /** The pieces in which text is read. */
   public static BatchReader.Segment segment(Map<String, Literal> settings, BlockLimits blocks) {
-    return PARALLEL_PARSING.is(settings)
-        ? new BatchReader.Segment(blocks.maxRows(), CHUNK_BYTES.of(settings))
+    return InsertKeys.INPUT_FORMAT_PARALLEL_PARSING.in(settings)
+        ? new BatchReader.Segment(
+            blocks.maxRows(), InsertKeys.MIN_CHUNK_BYTES_FOR_PARALLEL_PARSING.in(settings))
         : BatchReader.Segment.NONE;
   }
 
@@ -170,25 +114,29 @@ public enum InsertSetting {
     return InsertSettings.DEFAULT
         .withBlocks(blocks(settings))
         .withPartitions(
-            new PartitionLimit(MAX_PARTITIONS.of(settings), THROW_ON_MAX_PARTITIONS.is(settings)))
+            new PartitionLimit(
+                InsertKeys.MAX_PARTITIONS_PER_INSERT_BLOCK.in(settings),
+                InsertKeys.THROW_ON_MAX_PARTITIONS_PER_INSERT_BLOCK.in(settings)))
         .withParts(
-            OptionalLong.of(PARTS_TO_DELAY.of(settings)),
-            OptionalLong.of(PARTS_TO_THROW.of(settings)))
-        .withoutViews(WITHOUT_VIEWS.is(settings))
-        .withFolding(FOLDING.is(settings))
-        .withReplicated(ReplicationSettings.insert(settings));
+            OptionalLong.of(InsertKeys.PARTS_TO_DELAY_INSERT.in(settings)),
+            OptionalLong.of(InsertKeys.PARTS_TO_THROW_INSERT.in(settings)))
+        .withoutViews(InsertKeys.MATERIALIZED_VIEWS_IGNORE_ERRORS.in(settings))
+        .withFolding(InsertKeys.OPTIMIZE_ON_INSERT.in(settings))
+        .withReplicated(ReplicatedInsert.of(settings));
   }
 
   /** When gathered inserts are written. */
   public static AsyncInsertSettings async(Map<String, Literal> settings) {
-    InsertSetting most =
-        settings.containsKey(ASYNC_MAX_MILLIS_TOO.text) ? ASYNC_MAX_MILLIS_TOO : ASYNC_MAX_MILLIS;
     return new AsyncInsertSettings(
-        ASYNC_BYTES.of(settings),
-        ASYNC_INSERTS.of(settings),
-        Duration.ofMillis(Math.min(MOST_MILLIS, ASYNC_MIN_MILLIS.of(settings))),
-        Duration.ofMillis(Math.min(MOST_MILLIS, most.of(settings))),
-        ASYNC_ADAPTIVE.is(settings),
-        ASYNC_DEDUPLICATE.is(settings));
+        Math.max(1, InsertKeys.ASYNC_INSERT_MAX_DATA_SIZE.in(settings)),
+        Math.max(1, InsertKeys.ASYNC_INSERT_MAX_QUERY_NUMBER.in(settings)),
+        bounded(InsertKeys.ASYNC_INSERT_BUSY_TIMEOUT_MIN_MS.in(settings), 0),
+        bounded(InsertKeys.ASYNC_INSERT_BUSY_TIMEOUT_MAX_MS.in(settings), 1),
+        InsertKeys.ASYNC_INSERT_USE_ADAPTIVE_BUSY_TIMEOUT.in(settings),
+        InsertKeys.ASYNC_INSERT_DEDUPLICATE.in(settings));
+  }
+
+  private static Duration bounded(Duration given, long minMillis) {
+    return Duration.ofMillis(Math.max(minMillis, Math.min(MAX_WAIT.toMillis(), given.toMillis())));
   }
 }

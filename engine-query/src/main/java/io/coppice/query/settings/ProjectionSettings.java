@@ -1,6 +1,8 @@
 package io.coppice.query.settings;
 
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.LimitKeys;
+import io.coppice.language.setting.QueryKeys;
 import java.util.Map;
 
 /**
@@ -14,27 +16,20 @@ import java.util.Map;
 public record ProjectionSettings(
     boolean used, boolean forced, String forcedName, String preferred) {
   public static ProjectionSettings of(Map<String, Literal> settings) {
-    String forcedName = text(settings, "force_optimize_projection_name");
+    String forcedName = QueryKeys.FORCE_OPTIMIZE_PROJECTION_NAME.in(settings);
     return new ProjectionSettings(
-        on(settings, "optimize_use_projections")
-            && on(settings, "allow_experimental_projection_optimization")
-            && !Settings.flag(settings, "force_index_by_date")
-            && text(settings, "force_data_skipping_indices").isBlank(),
-        Settings.flag(settings, "force_optimize_projection"),
+        QueryKeys.OPTIMIZE_USE_PROJECTIONS.in(settings)
+            && !LimitKeys.FORCE_INDEX_BY_DATE.in(settings)
+            && LimitKeys.FORCE_DATA_SKIPPING_INDICES.in(settings).isBlank(),
+        QueryKeys.FORCE_OPTIMIZE_PROJECTION.in(settings),
         forcedName,
-        forcedName.isEmpty() ? text(settings, "preferred_optimize_projection_name") : forcedName);
+        forcedName.isEmpty()
+            ? QueryKeys.PREFERRED_OPTIMIZE_PROJECTION_NAME.in(settings)
+            : forcedName);
   }
 
   /** Whether a projection is read even if the table would be cheaper. */
   public boolean insists() {
     return forced || !forcedName.isEmpty();
-  }
-
-  private static boolean on(Map<String, Literal> settings, String name) {
-    return !settings.containsKey(name) || Settings.flag(settings, name);
-  }
-
-  private static String text(Map<String, Literal> settings, String name) {
-    return settings.containsKey(name) ? Settings.text(settings.get(name)) : "";
   }
 }

@@ -4,12 +4,14 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.setting.LimitKeys;
+import io.coppice.language.setting.QueryKeys;
+import io.coppice.language.setting.SettingType;
 import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.parts.text.FormatSetting;
 import io.coppice.parts.text.FormatSettings;
-import java.math.BigDecimal;
-import java.math.BigInteger;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.ZoneId;
@@ -39,13 +41,8 @@ public final class Settings {
   /** Whether a scan skips the granules in which its condition has found no row before. */
   public static final String CONDITION_CACHE = "use_query_condition_cache";
 
-  static final String MAX_QUERY_SIZE = "max_query_size";
-
   /** Leaves the parser room for the beginning of a statement in a URL. */
   private static final int MOST_QUERY_BYTES = Parser.MAX_TEXT_CHARS - (1 << 20);
-
-  private static final String MAX_RESULT_ROWS = "max_result_rows";
-  private static final String RESULT_OVERFLOW_MODE = "result_overflow_mode";
 
   /** Allows only statements that read; a session can't take it back. */
   public static final String READONLY = "readonly";
@@ -53,13 +50,10 @@ public final class Settings {
   /** Those that let CREATE and ALTER make what is refused without them. */
   private static final Set<String> ALLOWING =
       Set.of(
-          "allow_suspicious_codecs",
-          "allow_suspicious_fixed_string_types",
-          "allow_suspicious_indices",
-          "allow_suspicious_low_cardinality_types");
-
-  private static final Set<String> ON_BY_DEFAULT =
-      Set.of("allow_ddl", "log_queries", CONDITION_CACHE);
+          ChangeKeys.ALLOW_SUSPICIOUS_CODECS.name(),
+          ChangeKeys.ALLOW_SUSPICIOUS_FIXED_STRING_TYPES.name(),
+          ChangeKeys.ALLOW_SUSPICIOUS_INDICES.name(),
+          ChangeKeys.ALLOW_SUSPICIOUS_LOW_CARDINALITY_TYPES.name());
 
   private Settings() {}
 
@@ -78,21 +72,16 @@ public final class Settings {
    *     and what 26.7 says of a value
    */
   public static void check(Map<String, Literal> settings) {
-    settings.forEach(
-        (name, value) -> {
-          KnownSettings.check(name, value);
-          if (name.equals(TIMEZONE)) {
-            zone(value);
-          }
-        });
-    formats(settings);
-    resultRows(settings);
-    breaksResult(settings);
-    breaksRead(settings);
-    ReplicationSettings.check(settings);
-    for (InsertSetting setting : InsertSetting.values()) {
-      setting.of(settings); // refuses what it cannot be
-    }
+    parse(settings);
+  }
+
+  /** As {@link #check}; returns the settings with their values in canonical form. */
+  public static Map<String, Literal> parse(Map<String, Literal> settings) {
+    Map<String, Literal> parsed = new LinkedHashMap<>();
+    settings.forEach((name, value) -> parsed.put(name, KnownSettings.parse(name, value)));
+    Optional.ofNullable(parsed.get(TIMEZONE)).ifPresent(Settings::zone);
+    formats(parsed);
+    return parsed;
   }
 
   /** A count or a size that is 0 unless it is set. */
@@ -107,21 +96,15 @@ public final class Settings {
 
   /** {@code max_threads}, unless it is 0 or {@code auto}. */
   public static OptionalLong maxThreads(Map<String, Literal> settings) {
-    Literal value = settings.get("max_threads");
-    boolean auto =
-        value == null
-            || (value instanceof Literal.StringLiteral text && text.value().contains("auto"));
-    long threads = auto ? 0 : number(settings, "max_threads");
+    long threads = QueryKeys.MAX_THREADS.in(settings).orElse(0);
     return threads > 0 ? OptionalLong.of(threads) : OptionalLong.empty();
   }
 
   /** Whether a Bool setting is on. */
   public static boolean flag(Map<String, Literal> settings, String name) {
-    Literal value = settings.get(name);
-    // The registry is not read for a statement without settings.
-    return value == null
-        ? ON_BY_DEFAULT.contains(name)
-        : SettingsRegistry.ofQueries().get(name).text(value).equals("1");
+    return SettingsRegistry.queryKey(name)
+        .<Boolean>map(key -> key.in(settings).equals(true))
+        .orElseGet(() -> SettingValue.isOn(settings, name));
   }
 
   /** Those of formats. */
@@ -130,7 +113,7 @@ public final class Settings {
     for (Map.Entry<String, Literal> entry : settings.entrySet()) {
       Optional<FormatSetting> setting = FormatSetting.named(entry.getKey());
       if (setting.isPresent()) {
-        formats = formats.with(setting.get(), text(entry.getValue()));
+        formats = formats.with(setting.get(), SettingType.text(entry.getValue()));
       }
     }
     return formats;
@@ -138,13 +121,8 @@ public final class Settings {
 
   /** How many bytes of memory a statement may hold at once. */
   public static long memoryBytes(Map<String, Literal> settings) {
-    Literal value = settings.get(MAX_MEMORY_USAGE);
-    if (value == null) {
-      return Long.MAX_VALUE;
-    }
-    BigInteger bytes = new BigDecimal(text(value)).toBigInteger();
-    boolean limited = bytes.signum() > 0 && bytes.bitLength() < 64;
-    return limited ? bytes.longValue() : Long.MAX_VALUE;
+    long bytes = LimitKeys.MAX_MEMORY_USAGE.in(settings);
+    return bytes > 0 ? bytes : Long.MAX_VALUE;
   }
 
   /**
@@ -153,8 +131,11 @@ public final class Settings {
    * @throws EngineException BAD_ARGUMENTS unless it is at least 0 and below 1
    */
   public static double spillRatio(Map<String, Literal> settings, String name) {
-    Literal value = settings.get(name);
-    double ratio = value == null ? 0.5 : new SettingValue(name, value).decimal();
+    double ratio =
+        (name.equals(SORT_RATIO)
+                ? QueryKeys.MAX_BYTES_RATIO_BEFORE_EXTERNAL_SORT
+                : QueryKeys.MAX_BYTES_RATIO_BEFORE_EXTERNAL_GROUP_BY)
+            .in(settings);
     if (!(ratio >= 0 && ratio < 1)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
@@ -167,45 +148,28 @@ public final class Settings {
 
   /** The longest statement, bytes; 0 and larger values stand for what the parser can read. */
   public static int queryBytes(Map<String, Literal> settings) {
-    Literal value = settings.get(MAX_QUERY_SIZE);
-    double bytes = value == null ? 256 << 10 : new SettingValue(MAX_QUERY_SIZE, value).decimal();
+    long bytes = LimitKeys.MAX_QUERY_SIZE.in(settings);
     return (int) (bytes == 0 ? MOST_QUERY_BYTES : Math.min(MOST_QUERY_BYTES, bytes));
   }
 
   /** The most rows of a result; 0 for any number. */
   public static long resultRows(Map<String, Literal> settings) {
-    Literal value = settings.get(MAX_RESULT_ROWS);
-    return value == null ? 0 : (long) new SettingValue(MAX_RESULT_ROWS, value).decimal();
+    return LimitKeys.MAX_RESULT_ROWS.in(settings);
   }
 
   /** Whether a result that has too many rows ends, instead of failing. */
   public static boolean breaksResult(Map<String, Literal> settings) {
-    return breaks(settings, RESULT_OVERFLOW_MODE);
+    return LimitKeys.RESULT_OVERFLOW_MODE.in(settings).equals("break");
   }
 
   /** Whether a read that reaches its limit ends, instead of failing. */
   public static boolean breaksRead(Map<String, Literal> settings) {
-    return breaks(settings, "read_overflow_mode");
-  }
-
-  private static boolean breaks(Map<String, Literal> settings, String name) {
-    String mode = Optional.ofNullable(settings.get(name)).map(Settings::text).orElse("throw");
-    if (!mode.matches("throw|break")) {
-      throw EngineException.of(
-          ErrorCode.UNKNOWN_OVERFLOW_MODE,
-          "setting %s is '%s', expected 'throw' or 'break'",
-          name,
-          mode);
-    }
-    return mode.equals("break");
+    return LimitKeys.READ_OVERFLOW_MODE.in(settings).equals("break");
   }
 
   /** How long a statement may take. */
   public static Optional<Duration> timeLimit(Map<String, Literal> settings) {
-    return Optional.ofNullable(settings.get(MAX_EXECUTION_TIME))
-        .map(value -> new SettingValue(MAX_EXECUTION_TIME, value).decimal())
-        .filter(seconds -> seconds > 0)
-        .map(seconds -> Duration.ofNanos((long) (seconds * 1e9)));
+    return LimitKeys.MAX_EXECUTION_TIME.given(settings).filter(time -> !time.isZero());
   }
 
   /** The text of a value, without the quotes of a string. */
@@ -225,6 +189,6 @@ public final class Settings {
 
   /** Whether {@link #READONLY} is on. */
   public static boolean readOnly(Map<String, Literal> settings) {
-    return number(settings, READONLY) != 0;
+    return LimitKeys.READONLY.in(settings) != 0;
   }
 }

@@ -4,6 +4,7 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.Cluster;
+import io.coppice.language.setting.ClusterKeys;
 import io.coppice.language.statement.TableName;
 import io.coppice.protocol.NativeClient;
 import io.coppice.protocol.ServerException;
@@ -52,16 +53,7 @@ final class ReplicaChoice {
   }
 
   private List<Cluster.Replica> ordered(List<Cluster.Replica> replicas) {
-    String balancing =
-        settings.choice(
-            "load_balancing",
-            ErrorCode.UNKNOWN_LOAD_BALANCING,
-            "random",
-            "in_order",
-            "first_or_random",
-            "round_robin",
-            "nearest_hostname",
-            "hostname_levenshtein_distance");
+    String balancing = settings.get(ClusterKeys.LOAD_BALANCING);
     List<Cluster.Replica> ordered = new ArrayList<>(replicas);
     int kept =
         balancing.equals("in_order") ? ordered.size() : balancing.equals("first_or_random") ? 1 : 0;
@@ -76,7 +68,8 @@ final class ReplicaChoice {
 
   /** Whether a replica is read without a connection. */
   private boolean isRead(Cluster.Replica replica) {
-    return replica.local() && (replica.port() == 0 || settings.flag("prefer_localhost_replica"));
+    return replica.local()
+        && (replica.port() == 0 || settings.get(ClusterKeys.PREFER_LOCALHOST_REPLICA));
   }
 
   /**
@@ -86,8 +79,9 @@ final class ReplicaChoice {
    * @param local the status of the table on this engine, if it is there
    */
   Optional<Chosen> choose(int leastRevision, LocalShard local) {
-    long tries = Math.min(MOST_TRIES, settings.number("connections_with_failover_max_tries"));
-    long mostDelay = settings.number("max_replica_delay_for_distributed_queries");
+    long tries =
+        Math.min(MOST_TRIES, settings.get(ClusterKeys.CONNECTIONS_WITH_FAILOVER_MAX_TRIES));
+    long mostDelay = settings.get(ClusterKeys.MAX_REPLICA_DELAY_FOR_DISTRIBUTED_QUERIES);
     List<Stale> stale = new ArrayList<>();
     List<Cluster.Replica> unreachable = new ArrayList<>(candidates);
     for (long round = 0; round < Math.max(1, tries); round++) {
@@ -127,7 +121,7 @@ final class ReplicaChoice {
   private Optional<Chosen> leastStale(List<Stale> stale) {
     stale.sort(Comparator.comparing(Stale::delaySeconds));
     for (Stale one : stale) {
-      if (!settings.flag("fallback_to_stale_replicas_for_distributed_queries")) {
+      if (!settings.get(ClusterKeys.FALLBACK_TO_STALE_REPLICAS_FOR_DISTRIBUTED_QUERIES)) {
         verdict = ErrorCode.ALL_REPLICAS_ARE_STALE;
         failed(one.replica(), "it is " + one.delaySeconds() + " s behind");
         continue;

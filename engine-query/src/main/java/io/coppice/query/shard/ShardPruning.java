@@ -8,6 +8,7 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ClusterKeys;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
@@ -71,7 +72,7 @@ public final class ShardPruning {
       Map<String, DataType> types,
       ExpressionCompiler constants,
       BufferAllocator allocator) {
-    long most = settings.number("optimize_skip_unused_shards_limit");
+    long most = settings.get(ClusterKeys.OPTIMIZE_SKIP_UNUSED_SHARDS_LIMIT);
     Expression filter =
         new FunctionCall(
             "and",
@@ -81,13 +82,13 @@ public final class ShardPruning {
     Optional<List<Integer>> used =
         table
             .shardingKey()
-            .filter(key -> settings.flag("optimize_skip_unused_shards"))
+            .filter(key -> settings.get(ClusterKeys.OPTIMIZE_SKIP_UNUSED_SHARDS))
             .filter(key -> Trees.hasColumns(key) && !CHANGING.matcher(key.text()).matches())
             .flatMap(
                 key ->
                     new ShardPruning(key, types, constants, most, allocator)
                         .shards(key, filter, table.cluster()));
-    long forced = settings.number("force_optimize_skip_unused_shards");
+    long forced = settings.get(ClusterKeys.FORCE_OPTIMIZE_SKIP_UNUSED_SHARDS);
     if (used.isEmpty() && forced > (table.shardingKey().isPresent() ? 0 : 1)) {
       throw new EngineException(
           ErrorCode.UNABLE_TO_SKIP_UNUSED_SHARDS,

@@ -3,6 +3,7 @@ package io.coppice.query.shard;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.setting.ClusterKeys;
 import io.coppice.language.statement.Statement;
 import io.coppice.protocol.Revision;
 import io.coppice.query.exec.Batches;
@@ -69,7 +70,8 @@ public final class ShardRows implements Rows {
   private static ShardRows connect(
       ShardContext context, ShardedTable table, List<Integer> shards, LocalShard local, int enough)
       throws IOException {
-    boolean skips = enough < shards.size() || context.settings().flag("skip_unavailable_shards");
+    boolean skips =
+        enough < shards.size() || context.settings().get(ClusterKeys.SKIP_UNAVAILABLE_SHARDS);
     ShardRows rows = new ShardRows(context);
     List<EngineException> skipped = new ArrayList<>();
     try {

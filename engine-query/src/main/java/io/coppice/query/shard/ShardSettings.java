@@ -1,11 +1,12 @@
 package io.coppice.query.shard;
 
-import io.coppice.base.error.EngineException;
-import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ClusterKeys;
+import io.coppice.language.setting.ServerKeys;
+import io.coppice.language.setting.SettingKey;
+import io.coppice.language.setting.SettingKey.Trait;
 import io.coppice.parts.table.RegisteredSetting;
 import io.coppice.parts.table.SettingsRegistry;
-import io.coppice.parts.text.FormatSetting;
 import io.coppice.protocol.Timeouts;
 import io.coppice.protocol.WireSettings;
 import io.coppice.query.settings.Settings;
@@ -17,15 +18,6 @@ import java.util.Set;
 
 /** The settings of a statement that concern its reading of shards. */
 public record ShardSettings(Map<String, Literal> all) {
-  /** They limit the client's result or session, and would cut a shard's share of the rows. */
-  private static final Set<String> OF_INITIATOR =
-      Set.of(
-          "max_result_rows",
-          "max_result_bytes",
-          "result_overflow_mode",
-          "readonly",
-          "allow_ddl",
-          "distributed_group_by_no_merge");
 
   /** A whole number or a flag, which has its default unless it is set. */
   public long number(String name) {
@@ -37,39 +29,32 @@ public record ShardSettings(Map<String, Literal> all) {
     return number(name) != 0;
   }
 
-  String text(String name) {
+  /** The value of a setting. */
+  public <T> T get(SettingKey<T> key) {
+    return key.in(all);
+  }
+
+  private String text(String name) {
     RegisteredSetting setting = SettingsRegistry.ofQueries().get(name);
     return all.containsKey(name) ? setting.text(all.get(name)) : setting.defaultValue();
   }
 
-  /**
-   * A setting that is one of some words.
-   *
-   * @throws EngineException of the given code if it is another
-   */
-  String choice(String name, ErrorCode code, String... words) {
-    String word = text(name);
-    if (!List.of(words).contains(word)) {
-      throw EngineException.of(
-          code, "setting %s is '%s', expected one of %s", name, word, List.of(words));
-    }
-    return word;
-  }
-
   Timeouts timeouts(boolean secure) {
-    String connect =
-        secure ? "connect_timeout_with_failover_secure_ms" : "connect_timeout_with_failover_ms";
+    SettingKey<Duration> connect =
+        secure
+            ? ClusterKeys.CONNECT_TIMEOUT_WITH_FAILOVER_SECURE_MS
+            : ClusterKeys.CONNECT_TIMEOUT_WITH_FAILOVER_MS;
     return new Timeouts(
-        time(connect, 1),
-        time("send_timeout", 1000),
-        time("receive_timeout", 1000),
-        time("handshake_timeout_ms", 1));
+        time(connect),
+        time(ServerKeys.SEND_TIMEOUT),
+        time(ServerKeys.RECEIVE_TIMEOUT),
+        time(ClusterKeys.HANDSHAKE_TIMEOUT_MS));
   }
 
   /** A timeout, of which 0 means none. */
-  private Duration time(String name, long unitMillis) {
-    double millis = Double.parseDouble(text(name)) * unitMillis;
-    return Duration.ofMillis(millis > 0 ? (long) millis : Long.MAX_VALUE);
+  private Duration time(SettingKey<Duration> key) {
+    Duration time = get(key);
+    return time.isZero() ? Duration.ofMillis(Long.MAX_VALUE) : time;
   }
 
   /**
@@ -79,7 +64,7 @@ public record ShardSettings(Map<String, Literal> all) {
   WireSettings forShards() {
     Map<String, String> sent = new LinkedHashMap<>();
     all.keySet().stream()
-        .filter(name -> !OF_INITIATOR.contains(name) && FormatSetting.named(name).isEmpty())
+        .filter(name -> !SettingsRegistry.has(name, Trait.NOT_SENT_WITH_QUERY))
         .forEach(name -> sent.put(name, text(name)));
     boolean zoned = !List.of("", "UTC").contains(text(Settings.TIMEZONE));
     if (!zoned) {

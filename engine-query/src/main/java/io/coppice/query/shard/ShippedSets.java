@@ -10,6 +10,9 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Expression.Subquery;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ClusterKeys;
+import io.coppice.language.setting.LimitKeys;
+import io.coppice.language.setting.SettingKey;
 import io.coppice.language.statement.Join;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
@@ -94,7 +97,7 @@ public final class ShippedSets implements AutoCloseable {
    * @param columns of the right side that are used
    */
   public Join.Table prepare(Join.Table join, List<String> columns) {
-    needsThisServer = join.global() || settings.flag("prefer_global_in_and_join");
+    needsThisServer = join.global() || settings.get(ClusterKeys.PREFER_GLOBAL_IN_AND_JOIN);
     Select.Source source = needsThisServer ? join.source() : qualified(join.source(), Set.of());
     if (!needsThisServer) {
       return join.withSource(source);
@@ -125,7 +128,7 @@ public final class ShippedSets implements AutoCloseable {
     }
     Query.Body body = (Query.Body) subquery.body();
     needsThisServer =
-        call.name().startsWith("global") || settings.flag("prefer_global_in_and_join");
+        call.name().startsWith("global") || settings.get(ClusterKeys.PREFER_GLOBAL_IN_AND_JOIN);
     Query.Body qualified = needsThisServer ? body : qualified(body, Set.of());
     Expression set =
         needsThisServer
@@ -225,14 +228,7 @@ public final class ShippedSets implements AutoCloseable {
 
   /** A Distributed table in a subquery that every shard would run. */
   private Select.Source product(Select.Source.Table table, TableName full, DistributedTable inner) {
-    String mode =
-        settings.choice(
-            "distributed_product_mode",
-            ErrorCode.BAD_ARGUMENTS,
-            "deny",
-            "local",
-            "global",
-            "allow");
+    String mode = settings.get(ClusterKeys.DISTRIBUTED_PRODUCT_MODE);
     if (mode.equals("deny")) {
       throw EngineException.of(
           ErrorCode.DISTRIBUTED_IN_JOIN_SUBQUERY_DENIED,
@@ -289,13 +285,13 @@ public final class ShippedSets implements AutoCloseable {
       }
       copy.setRowCount(rows);
       count += rows;
-      requireWithin("max_rows_to_transfer", count);
-      requireWithin("max_bytes_to_transfer", bytes);
+      requireWithin(LimitKeys.MAX_ROWS_TO_TRANSFER, count);
+      requireWithin(LimitKeys.MAX_BYTES_TO_TRANSFER, bytes);
     }
   }
 
-  private void requireWithin(String limit, long amount) {
-    long most = settings.number(limit);
+  private void requireWithin(SettingKey<Long> limit, long amount) {
+    long most = settings.get(limit);
     if (most > 0 && amount > most) {
       throw EngineException.of(
           ErrorCode.SET_SIZE_LIMIT_EXCEEDED,

@@ -5,9 +5,9 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.send.QueueStatus;
 import io.coppice.engine.DiskUsage;
 import io.coppice.engine.Table;
-import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.SettingKey;
+import io.coppice.language.setting.TableKeys;
 import io.coppice.language.statement.TableName;
-import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.TableSettings.Profile;
 import io.coppice.replicated.queue.QueueInfo;
 import io.coppice.replicated.table.ReplicatedTable;
@@ -30,7 +30,6 @@ final class Findings {
 
   private static final long SPOOL_WARNING_SECONDS = 60;
   private static final int FAILED_TRIES = 3;
-  private static final String PARTS_TO_DELAY = "parts_to_delay_insert";
 
   private final Map<String, List<Fact>> byKind = new LinkedHashMap<>();
 
@@ -78,9 +77,9 @@ final class Findings {
     Table table = figures.table();
     String name = table.name().text();
     table.replica().ifPresent(replica -> ofReplica(name, replica, figures));
-    Literal given = table.create().settings().get(PARTS_TO_DELAY);
+    SettingKey<Long> limit = TableKeys.PARTS_TO_DELAY_INSERT;
     long delayed =
-        given != null ? new SettingValue(PARTS_TO_DELAY, given).signed() : classic ? 150 : 1000;
+        limit.given(table.create().settings()).orElse(classic ? 150 : limit.defaultValue());
     if (delayed > 0 && figures.mostParts() > delayed / 2) {
       String problem =
           "Table %s has %d parts in one partition, and inserts are delayed from %d on; %s."

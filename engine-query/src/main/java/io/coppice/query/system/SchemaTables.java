@@ -9,7 +9,7 @@ import io.coppice.engine.ViewTable;
 import io.coppice.engine.catalog.DatabaseEntry;
 import io.coppice.engine.catalog.Layout;
 import io.coppice.language.expression.Expression;
-import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
@@ -25,7 +25,6 @@ import io.coppice.parts.inspect.PartSizes;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.table.ColumnDefinition;
-import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -70,10 +69,7 @@ final class SchemaTables {
   }
 
   private static boolean showsUuid(SystemTables.Asked asked) {
-    String name = "show_table_uuid_in_table_create_query_if_not_nil";
-    return new SettingValue(
-            name, new Literal.StringLiteral(asked.settings().getOrDefault(name, "0")))
-        .flag();
+    return QueryKeys.SHOW_TABLE_UUID_IN_TABLE_CREATE_QUERY_IF_NOT_NIL.inTexts(asked.settings());
   }
 
   private static List<SystemRow> tables(Engine engine, boolean withUuid) throws IOException {

@@ -10,6 +10,7 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.Replication;
 import io.coppice.engine.ReplicationConfig;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.LimitKeys;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.text.Quoted;
 import java.time.Instant;
@@ -60,8 +61,7 @@ final class ZooKeeperTables {
         asked.engine().requireReplication("system.zookeeper").ensembles();
     Optional<Set<String>> paths = asked.only().apply("path");
     if (paths.isEmpty()
-        && !Set.of("1", "true")
-            .contains(asked.settings().getOrDefault("allow_unrestricted_reads_from_keeper", "0"))) {
+        && !LimitKeys.ALLOW_UNRESTRICTED_READS_FROM_KEEPER.inTexts(asked.settings())) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
           "system.zookeeper needs a condition path = '…' or path IN (…); allow_unrestricted_reads_from_keeper = 1 reads the whole tree");

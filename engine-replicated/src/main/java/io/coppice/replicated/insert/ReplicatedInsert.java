@@ -1,7 +1,11 @@
 package io.coppice.replicated.insert;
 
 import io.coppice.base.check.Check;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.InsertKeys;
 import java.time.Duration;
+import java.util.Locale;
+import java.util.Map;
 
 /**
  * What an insert into a replicated table asks for. Each {@code with} method gives a changed copy.
@@ -53,5 +57,18 @@ public record ReplicatedInsert(
   /** How long an unanswered commit is waited for. */
   public ReplicatedInsert withPatience(Duration other) {
     return new ReplicatedInsert(quorum, quorumTimeout, parallel, version, other);
+  }
+
+  /** What the settings of a statement ask for. */
+  public static ReplicatedInsert of(Map<String, Literal> settings) {
+    long quorum = InsertKeys.INSERT_QUORUM.in(settings).orElse(MAJORITY);
+    long timeoutMillis = InsertKeys.INSERT_QUORUM_TIMEOUT.in(settings).toMillis();
+    String version = InsertKeys.INSERT_DEDUPLICATION_VERSION.in(settings);
+    return DEFAULT
+        .withQuorum(
+            (int) Math.min(Integer.MAX_VALUE, quorum),
+            Duration.ofMillis(Math.min(Integer.MAX_VALUE, timeoutMillis)))
+        .withParallel(InsertKeys.INSERT_QUORUM_PARALLEL.in(settings))
+        .withVersion(DedupIds.Version.valueOf(version.toUpperCase(Locale.ROOT)));
   }
 }

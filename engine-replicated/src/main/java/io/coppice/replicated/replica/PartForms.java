@@ -3,6 +3,7 @@ package io.coppice.replicated.replica;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.PartKeys;
 import io.coppice.parts.format.MarkFormat;
 import io.coppice.parts.format.SerializationFile;
 import io.coppice.parts.scan.LoadedPart;
@@ -21,17 +22,26 @@ public enum PartForms {
   /** The oldest that are written for tables with adaptive granularity. */
   V24_8(24, 8, Map.of()),
   /** Compact parts have marks for substreams. */
-  V25_8(25, 8, Map.of("write_marks_for_substreams_in_compact_parts", Literal.IntegerLiteral.of(0))),
+  V25_8(
+      25,
+      8,
+      Map.of(
+          PartKeys.WRITE_MARKS_FOR_SUBSTREAMS_IN_COMPACT_PARTS.name(),
+          Literal.IntegerLiteral.of(0))),
   /** serialization.json has version 1, and strings have a stream of sizes. */
-  V25_11(25, 11, Map.of("serialization_info_version", new Literal.StringLiteral("basic"))),
+  V25_11(
+      25,
+      11,
+      Map.of(PartKeys.SERIALIZATION_INFO_VERSION.name(), new Literal.StringLiteral("basic"))),
   /** The names of index files are escaped. */
-  V26_1(26, 1, Map.of("escape_index_filenames", Literal.IntegerLiteral.of(0))),
+  V26_1(26, 1, Map.of(PartKeys.ESCAPE_INDEX_FILENAMES.name(), Literal.IntegerLiteral.of(0))),
   /** Strings inside other types have a stream of sizes too. */
   V26_3(
       26,
       3,
       Map.of(
-          "propagate_types_serialization_versions_to_nested_types", Literal.IntegerLiteral.of(0))),
+          PartKeys.PROPAGATE_TYPES_SERIALIZATION_VERSIONS_TO_NESTED_TYPES.name(),
+          Literal.IntegerLiteral.of(0))),
   /** Merges add statistics. Coppice writes none. */
   V26_4(26, 4, Map.of());
 

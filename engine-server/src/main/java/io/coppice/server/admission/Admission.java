@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ServerKeys;
 import io.coppice.language.statement.SetSettings;
 import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.table.RegisteredSetting;
@@ -46,15 +47,15 @@ public final class Admission {
           "session_check",
           "compress",
           "decompress",
-          "enable_http_compression",
+          ServerKeys.ENABLE_HTTP_COMPRESSION.name(),
           "wait_end_of_query",
           "buffer_size",
           "close_session",
           "stacktrace",
           "client_protocol_version",
-          "cancel_http_readonly_queries_on_client_close",
-          "send_progress_in_http_headers",
-          "http_headers_progress_interval_ms");
+          ServerKeys.CANCEL_HTTP_READONLY_QUERIES_ON_CLIENT_CLOSE.name(),
+          ServerKeys.SEND_PROGRESS_IN_HTTP_HEADERS.name(),
+          ServerKeys.HTTP_HEADERS_PROGRESS_INTERVAL_MS.name());
 
   private final Engine engine;
   private final ServerState server;

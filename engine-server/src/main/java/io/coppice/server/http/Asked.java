@@ -2,6 +2,10 @@ package io.coppice.server.http;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.setting.LimitKeys;
+import io.coppice.language.setting.ServerKeys;
+import io.coppice.language.setting.SettingKey;
+import io.coppice.language.setting.SettingType;
 import io.coppice.language.text.ByteText;
 import io.coppice.query.Session;
 import io.coppice.server.admission.Account;
@@ -13,8 +17,10 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -24,7 +30,6 @@ import org.eclipse.jetty.server.Request;
 /** What a request says in its URL and headers. For the request's thread. */
 final class Asked {
   private static final String VALUE_PREFIX = "param_";
-  private static final String CANCEL_ON_CLOSE = "cancel_http_readonly_queries_on_client_close";
 
   private final Request request;
   private final Map<String, String> parameters = new LinkedHashMap<>();
@@ -88,23 +93,26 @@ final class Asked {
 
   /** How long the client may neither send nor take a byte of this request that is waited for. */
   Duration patience() {
-    return Duration.ofSeconds(
-        Math.max(1, Math.max(number("http_receive_timeout", 30), number("http_send_timeout", 30))));
+    return Collections.max(
+        List.of(
+            Duration.ofSeconds(1),
+            setting(ServerKeys.HTTP_RECEIVE_TIMEOUT),
+            setting(ServerKeys.HTTP_SEND_TIMEOUT)));
   }
 
-  private long number(String name, long otherwise) {
-    String text =
-        parameter(name).orElse(user.settings().getOrDefault(name, Long.toString(otherwise)));
-    if (!text.matches("[0-9]{1,9}")) {
-      throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "%s = %s, expected a whole number", name, text);
-    }
-    return Long.parseLong(text);
+  /** A setting of the URL, or else of the user's profile. */
+  <T> T setting(SettingKey<T> key) {
+    return parameter(key.name()).map(key::parse).orElseGet(() -> key.inTexts(user.settings()));
   }
 
   /** The revision of the Native format that the client reads; 0 for that of files. */
   long protocolVersion() {
-    return number("client_protocol_version", 0);
+    String name = "client_protocol_version";
+    String text = parameter(name).orElse("0");
+    if (!text.matches("[0-9]{1,9}")) {
+      throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "%s = %s, expected an integer", name, text);
+    }
+    return Long.parseLong(text);
   }
 
   Account user() {
@@ -123,18 +131,22 @@ final class Asked {
 
   /** Where progress goes, if it is asked for. */
   Optional<ProgressHeaders> progress() {
-    if (!flag("send_progress_in_http_headers")) {
+    if (!setting(ServerKeys.SEND_PROGRESS_IN_HTTP_HEADERS)) {
       return Optional.empty();
     }
     return Optional.of(
         new ProgressHeaders(
             request.getConnectionMetaData().getConnection().getEndPoint(),
-            Duration.ofMillis(number("http_headers_progress_interval_ms", 100))));
+            Duration.ofMillis(
+                Math.min(
+                    Integer.MAX_VALUE, setting(ServerKeys.HTTP_HEADERS_PROGRESS_INTERVAL_MS)))));
   }
 
   /** What tells that the client is gone, if a query is to end then. */
   Optional<HangUp> hangUp() {
-    return flag(CANCEL_ON_CLOSE) ? Optional.of(new HangUp(request)) : Optional.empty();
+    return setting(ServerKeys.CANCEL_HTTP_READONLY_QUERIES_ON_CLIENT_CLOSE)
+        ? Optional.of(new HangUp(request))
+        : Optional.empty();
   }
 
   Optional<String> header(String name) {
@@ -149,17 +161,17 @@ final class Asked {
     return parameter(parameter).or(() -> header(header));
   }
 
+  /** A parameter that is no setting. Any text turns it on, unless it spells false. */
   boolean flag(String name) {
-    return on(parameter(name).orElse(user.settings().get(name)));
-  }
-
-  private static boolean on(String value) {
-    return value != null && !value.equals("0") && !value.equals("false");
+    return parameter(name)
+        .or(() -> Optional.ofNullable(user.settings().get(name)))
+        .map(text -> SettingType.flag(text).orElse(true))
+        .orElse(false);
   }
 
   /** Whether the request itself rules out changes. */
   boolean readOnly() {
-    return !request.getMethod().equals("POST") || flag("readonly");
+    return !request.getMethod().equals("POST") || setting(LimitKeys.READONLY) != 0;
   }
 
   /** The values of {@code {name:Type}}, by name. */

@@ -5,6 +5,7 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.Engine;
 import io.coppice.engine.InsertResult;
+import io.coppice.language.setting.ServerKeys;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.SetSettings;
 import io.coppice.language.statement.Statement;
@@ -181,7 +182,7 @@ final class QueryCall {
     HeldBody body =
         new HeldBody(
             response,
-            asked.flag("wait_end_of_query") || asked.flag("http_wait_end_of_query"),
+            asked.flag("wait_end_of_query") || asked.setting(ServerKeys.HTTP_WAIT_END_OF_QUERY),
             () -> summarize(result));
     try {
       if (result.givesRows()) {
@@ -203,7 +204,10 @@ final class QueryCall {
     List<String> accepted = List.of(asked.header("Accept-Encoding").orElse("").split("\\s*,\\s*"));
     Optional<FileCompression> encoding =
         Stream.of(FileCompression.ZSTD, FileCompression.GZIP, FileCompression.DEFLATE)
-            .filter(one -> asked.flag("enable_http_compression") && accepted.contains(one.text()))
+            .filter(
+                one ->
+                    asked.setting(ServerKeys.ENABLE_HTTP_COMPRESSION)
+                        && accepted.contains(one.text()))
             .findFirst();
     encoding.ifPresent(one -> response.getHeaders().put("Content-Encoding", one.text()));
     response.getHeaders().put("X-ClickHouse-Format", name).put("Content-Type", contentType(format));

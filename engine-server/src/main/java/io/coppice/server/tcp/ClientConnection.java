@@ -7,6 +7,8 @@ import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.setting.QueryKeys;
+import io.coppice.language.setting.ServerKeys;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.UseDatabase;
 import io.coppice.protocol.ClientHello;
@@ -44,7 +46,7 @@ final class ClientConnection implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(ClientConnection.class.getName());
   private static final Duration LOGIN_TIME = Duration.ofSeconds(10);
   private static final int LOGIN_BYTES = 1 << 20;
-  private static final long IDLE_SECONDS = 3600;
+
   private static final int READS_AFTER_REFUSED_LOGIN = 8;
 
   /** A client that is still sending rows reads the error only when it has sent them. */
@@ -169,7 +171,11 @@ final class ClientConnection implements AutoCloseable {
     if (!hello.database().isEmpty()) {
       session.execute(new UseDatabase(hello.database())).close();
     }
-    String zone = session.setting("session_timezone").filter(id -> !id.isEmpty()).orElse("UTC");
+    String zone =
+        session
+            .setting(QueryKeys.SESSION_TIMEZONE.name())
+            .filter(id -> !id.isEmpty())
+            .orElse("UTC");
     connection.send(ServerHello.ofCoppice(hello.revision(), zone, "coppice").packet());
     hello.readAddendum(connection.reader());
     loggedIn = true;
@@ -181,7 +187,11 @@ final class ClientConnection implements AutoCloseable {
       connection.allowBytes(settings.mostRequestBytes());
       connection.timeouts(NativeQuery.timeouts(client.session()));
       Duration idle =
-          NativeQuery.seconds(client.session(), "idle_connection_timeout", IDLE_SECONDS);
+          NativeQuery.limit(
+              Duration.ofSeconds(
+                  Math.min(
+                      Integer.MAX_VALUE,
+                      NativeQuery.value(client.session(), ServerKeys.IDLE_CONNECTION_TIMEOUT))));
       if (!connection.awaitInput(idle) || !begin()) {
         return;
       }

@@ -1,5 +1,6 @@
 package io.coppice.server.tcp;
 
+import io.coppice.language.setting.FormatKeys;
 import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.protocol.ClientInfo;
 import io.coppice.protocol.QueryPacket;
@@ -34,6 +35,11 @@ final class ClientSettings {
   static boolean wantsDefaults(QueryPacket packet, int revision) {
     return revision >= Revision.SETTINGS_AS_STRINGS
         || "1".equals(packet.settings().values().get("insert_sample_with_metadata"))
-        || "1".equals(packet.settings().values().get("input_format_defaults_for_omitted_fields"));
+        || "1"
+            .equals(
+                packet
+                    .settings()
+                    .values()
+                    .get(FormatKeys.INPUT_FORMAT_DEFAULTS_FOR_OMITTED_FIELDS.name()));
   }
 }

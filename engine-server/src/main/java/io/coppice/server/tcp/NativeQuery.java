@@ -5,6 +5,8 @@ import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.InsertResult;
+import io.coppice.language.setting.ServerKeys;
+import io.coppice.language.setting.SettingKey;
 import io.coppice.language.statement.DescribeTable;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.Query;
@@ -61,7 +63,6 @@ import org.apache.arrow.vector.types.pojo.Schema;
  * that was left half read or half written ends it: {@link #run} throws then.
  */
 final class NativeQuery implements AutoCloseable {
-  private static final long TIMEOUT_SECONDS = 300;
 
   /** Less than the time between two looks of the watching thread, so that each sends progress. */
   private static final long MAX_SILENCE_NANOS = Duration.ofMillis(50).toNanos();
@@ -119,19 +120,21 @@ final class NativeQuery implements AutoCloseable {
   static Timeouts timeouts(Session session) {
     return new Timeouts(
         Duration.ZERO,
-        seconds(session, "send_timeout", TIMEOUT_SECONDS),
-        seconds(session, "receive_timeout", TIMEOUT_SECONDS));
+        timeout(session, ServerKeys.SEND_TIMEOUT),
+        timeout(session, ServerKeys.RECEIVE_TIMEOUT));
   }
 
-  /** A setting in seconds, of which 0 means no limit. */
-  static Duration seconds(Session session, String name, long otherwise) {
-    double seconds =
-        session
-            .setting(name)
-            .filter(text -> text.matches("[0-9]+(\\.[0-9]*)?"))
-            .map(Double::parseDouble)
-            .orElse((double) otherwise);
-    return Duration.ofMillis(seconds > 0 ? (long) (seconds * 1000) : Long.MAX_VALUE);
+  /** A timeout of a session, of which 0 means no limit. */
+  static Duration timeout(Session session, SettingKey<Duration> key) {
+    return limit(value(session, key));
+  }
+
+  static <T> T value(Session session, SettingKey<T> key) {
+    return session.setting(key.name()).map(key::parse).orElseGet(key::defaultValue);
+  }
+
+  static Duration limit(Duration time) {
+    return time.isZero() ? Duration.ofMillis(Long.MAX_VALUE) : time;
   }
 
   /** Answers the statement. */

@@ -5,6 +5,8 @@ import com.google.errorprone.annotations.FormatString;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.setting.PartKeys;
+import io.coppice.language.setting.TableKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.Column;
@@ -36,12 +38,12 @@ import java.util.regex.Pattern;
 final class AlterRules {
   private static final Set<String> READ_ONLY_SETTINGS =
       Set.of(
-          "index_granularity",
-          "index_granularity_bytes",
+          PartKeys.INDEX_GRANULARITY.name(),
+          PartKeys.INDEX_GRANULARITY_BYTES.name(),
           "enable_mixed_granularity_parts",
-          "add_minmax_index_for_numeric_columns",
-          "add_minmax_index_for_string_columns",
-          "add_minmax_index_for_temporal_columns");
+          TableKeys.ADD_MINMAX_INDEX_FOR_NUMERIC_COLUMNS.name(),
+          TableKeys.ADD_MINMAX_INDEX_FOR_STRING_COLUMNS.name(),
+          TableKeys.ADD_MINMAX_INDEX_FOR_TEMPORAL_COLUMNS.name());
 
   private final CreateTable create;
   private final TableDefinition table;

@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.CreateTable;
@@ -61,7 +62,7 @@ public final class SessionZone {
    * @throws EngineException NOT_IMPLEMENTED where the zone cannot be written into an expression
    */
   public static Command pin(TableDefinition table, Command command, Map<String, Literal> settings) {
-    if (!(settings.get("session_timezone") instanceof Literal.StringLiteral name)
+    if (!(settings.get(QueryKeys.SESSION_TIMEZONE.name()) instanceof Literal.StringLiteral name)
         || name.value().isEmpty()
         || ZoneId.of(name.value()).getRules().equals(ZoneOffset.UTC.getRules())) {
       return command;

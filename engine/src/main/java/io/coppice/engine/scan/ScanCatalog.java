@@ -6,6 +6,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.PartKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.BackupLocation;
 import io.coppice.language.statement.CreateTable;
@@ -107,7 +108,7 @@ public abstract sealed class ScanCatalog permits DirectoryCatalog, BackupCatalog
 
   /** A replica without adaptive granularity has parts of the old form, as in an engine. */
   static ScanSource.Described described(CreateTable create) {
-    Literal bytes = create.settings().get("index_granularity_bytes");
+    Literal bytes = create.settings().get(PartKeys.INDEX_GRANULARITY_BYTES.name());
     boolean classic = replicated(create) && bytes != null && bytes.text().equals("0");
     return new ScanSource.Described(
         create,

@@ -1,0 +1,74 @@
+package io.coppice.language.setting;
+
+
+/** The query settings of CREATE, ALTER, UPDATE, DELETE and OPTIMIZE. */
+public final class ChangeKeys {
+  static final SettingTopic KEYS = new SettingTopic("Definitions, mutations and OPTIMIZE");
+
+  public static final SettingKey<Boolean> ALLOW_SUSPICIOUS_CODECS =
+      KEYS.flag(
+          "allow_suspicious_codecs",
+          false,
+          "Allows codecs that do not suit their column or each other.");
+  public static final SettingKey<Boolean> ALLOW_SUSPICIOUS_FIXED_STRING_TYPES =
+      KEYS.flag(
+          "allow_suspicious_fixed_string_types", false, "Allows very long FixedString columns.");
+  public static final SettingKey<Boolean> ALLOW_SUSPICIOUS_INDICES =
+      KEYS.flag(
+          "allow_suspicious_indices",
+          false,
+          "Allows a key or a skip index that names an expression twice.");
+  public static final SettingKey<Boolean> ALLOW_SUSPICIOUS_LOW_CARDINALITY_TYPES =
+      KEYS.flag(
+          "allow_suspicious_low_cardinality_types",
+          false,
+          "Allows LowCardinality of numbers, dates and other small values.");
+  public static final SettingKey<Boolean> ALLOW_SUSPICIOUS_TTL_EXPRESSIONS =
+      KEYS.flag(
+          "allow_suspicious_ttl_expressions",
+          false,
+          "Allows a TTL rule that moves parts to an unknown disk or volume. The rule moves nothing here.");
+  public static final SettingKey<Long> ALTER_SYNC =
+      KEYS.count(
+              "alter_sync",
+              1,
+              "Who must finish an ALTER, OPTIMIZE or TRUNCATE before it returns: 0 nobody, 1 this replica, 2 all replicas, 3 the active ones.")
+          .alias("replication_alter_partitions_sync");
+  public static final SettingKey<Long> MUTATIONS_SYNC =
+      KEYS.count(
+          "mutations_sync",
+          1,
+          "Who must finish a mutation before it returns; the values are those of alter_sync.");
+  public static final SettingKey<Long> LIGHTWEIGHT_DELETES_SYNC =
+      KEYS.count(
+              "lightweight_deletes_sync",
+              1,
+              "Who must finish a DELETE FROM before it returns; the values are those of alter_sync.")
+          .clickHouseDefault("2");
+  public static final SettingKey<Long> REPLICATION_WAIT_FOR_INACTIVE_REPLICA_TIMEOUT =
+      KEYS.signed(
+          "replication_wait_for_inactive_replica_timeout",
+          120,
+          "Seconds that a statement waits for replicas that lag; negative for no limit.");
+  public static final SettingKey<Boolean> ENABLE_LIGHTWEIGHT_UPDATE =
+      KEYS.flag("enable_lightweight_update", true, "Allows UPDATE … SET.")
+          .alias("allow_experimental_lightweight_update");
+  public static final SettingKey<String> LIGHTWEIGHT_DELETE_MODE =
+      KEYS.choice(
+          "lightweight_delete_mode",
+          "LightweightDeleteMode",
+          "alter_update|lightweight_update|lightweight_update_force",
+          "Whether DELETE FROM is a mutation, writes patch parts where it can, or fails where it cannot.");
+  public static final SettingKey<Boolean> OPTIMIZE_SKIP_MERGED_PARTITIONS =
+      KEYS.flag(
+          "optimize_skip_merged_partitions",
+          false,
+          "OPTIMIZE FINAL skips a partition whose only part is the result of a merge.");
+  public static final SettingKey<Boolean> OPTIMIZE_THROW_IF_NOOP =
+      KEYS.flag(
+          "optimize_throw_if_noop",
+          false,
+          "An OPTIMIZE that merges nothing fails and gives the reason.");
+
+  private ChangeKeys() {}
+}

@@ -1,0 +1,286 @@
+package io.coppice.language.setting;
+
+import static io.coppice.language.setting.SettingKey.Trait.ANY_CASE;
+import static io.coppice.language.setting.SettingKey.Trait.NOT_SENT_WITH_QUERY;
+import static io.coppice.language.setting.SettingKey.Trait.READONLY_MAY_CHANGE;
+
+import java.util.OptionalLong;
+
+/** The query settings of input and output formats. */
+public final class FormatKeys {
+  static final SettingTopic KEYS =
+      new SettingTopic("Formats", READONLY_MAY_CHANGE, NOT_SENT_WITH_QUERY);
+
+  public static final SettingKey<String> OUTPUT_FORMAT_PARQUET_COMPRESSION_METHOD =
+      KEYS.choice(
+              "output_format_parquet_compression_method",
+              "ParquetCompression",
+              "zstd|none|snappy|lz4|gzip|brotli",
+              "The codec of the pages of Parquet. A file with brotli is not written.")
+          .with(ANY_CASE);
+  public static final SettingKey<Long> OUTPUT_FORMAT_PARQUET_ROW_GROUP_SIZE =
+      KEYS.count(
+          "output_format_parquet_row_group_size",
+          1_000_000,
+          "Rows of a row group of Parquet. More: smaller files, more memory.");
+  public static final SettingKey<Boolean> INPUT_FORMAT_SKIP_UNKNOWN_FIELDS =
+      KEYS.flag(
+          "input_format_skip_unknown_fields",
+          true,
+          "Columns of the input that the table does not have are skipped; else they are an error.");
+  public static final SettingKey<Boolean> INPUT_FORMAT_NULL_AS_DEFAULT =
+      KEYS.flag(
+          "input_format_null_as_default",
+          true,
+          "NULL for a column that is not Nullable stands for its default; else it is an error.");
+  public static final SettingKey<Boolean> INPUT_FORMAT_DEFAULTS_FOR_OMITTED_FIELDS =
+      KEYS.flag(
+          "input_format_defaults_for_omitted_fields",
+          true,
+          "Missing values are filled by DEFAULT expressions; else by the default of the type.");
+  public static final SettingKey<Boolean> INPUT_FORMAT_VALUES_INTERPRET_EXPRESSIONS =
+      KEYS.flag(
+          "input_format_values_interpret_expressions",
+          true,
+          "What is not a literal in VALUES is read as an expression; else it is an error.");
+  public static final SettingKey<Boolean> INPUT_FORMAT_CSV_EMPTY_AS_DEFAULT =
+      KEYS.flag(
+          "input_format_csv_empty_as_default",
+          true,
+          "An empty field of CSV stands for the column's default.");
+  public static final SettingKey<Long> INPUT_FORMAT_CSV_SKIP_FIRST_LINES =
+      KEYS.count(
+          "input_format_csv_skip_first_lines",
+          0,
+          "This many lines at the start of CSV are skipped.");
+  public static final SettingKey<Boolean> INPUT_FORMAT_CSV_DETECT_HEADER =
+      KEYS.flag(
+          "input_format_csv_detect_header",
+          true,
+          "A first line of CSV that has the names of columns is read as such.");
+  public static final SettingKey<Long> INPUT_FORMAT_TSV_SKIP_FIRST_LINES =
+      KEYS.count(
+          "input_format_tsv_skip_first_lines",
+          0,
+          "This many lines at the start of TSV are skipped.");
+  public static final SettingKey<Boolean> INPUT_FORMAT_TSV_DETECT_HEADER =
+      KEYS.flag(
+          "input_format_tsv_detect_header",
+          true,
+          "A first line of TSV that has the names of columns is read as such.");
+  public static final SettingKey<Long> INPUT_FORMAT_ALLOW_ERRORS_NUM =
+      KEYS.count(
+          "input_format_allow_errors_num",
+          0,
+          "This many bad rows of CSV, TSV and JSON lines are skipped; their count is reported.");
+  public static final SettingKey<Double> INPUT_FORMAT_ALLOW_ERRORS_RATIO =
+      KEYS.float32(
+          "input_format_allow_errors_ratio",
+          0,
+          "More bad rows are skipped while they are at most this share of the rows so far.");
+  public static final SettingKey<Boolean> INPUT_FORMAT_CSV_SKIP_TRAILING_EMPTY_LINES =
+      KEYS.flag(
+          "input_format_csv_skip_trailing_empty_lines",
+          false,
+          "Empty lines at the end of CSV with one column are not rows. With more columns they never are.");
+  public static final SettingKey<Boolean> INPUT_FORMAT_TSV_SKIP_TRAILING_EMPTY_LINES =
+      KEYS.flag(
+          "input_format_tsv_skip_trailing_empty_lines",
+          false,
+          "Empty lines at the end of TSV with one column are not rows. With more columns they never are.");
+  public static final SettingKey<Boolean> INPUT_FORMAT_CSV_ALLOW_VARIABLE_NUMBER_OF_COLUMNS =
+      KEYS.flag(
+          "input_format_csv_allow_variable_number_of_columns",
+          false,
+          "Extra fields of a line of CSV are skipped, and missing ones are defaults.");
+  public static final SettingKey<Boolean> INPUT_FORMAT_TSV_ALLOW_VARIABLE_NUMBER_OF_COLUMNS =
+      KEYS.flag(
+          "input_format_tsv_allow_variable_number_of_columns",
+          false,
+          "Extra fields of a line of TSV are skipped, and missing ones are defaults.");
+  public static final SettingKey<Boolean> INPUT_FORMAT_TSV_CRLF_END_OF_LINE =
+      KEYS.flag(
+          "input_format_tsv_crlf_end_of_line",
+          false,
+          "Lines of TSV may end with carriage return and line feed. Unless set, it is detected from the first lines.");
+  public static final SettingKey<Boolean> INPUT_FORMAT_TSV_EMPTY_AS_DEFAULT =
+      KEYS.flag(
+          "input_format_tsv_empty_as_default",
+          false,
+          "An empty field of TSV stands for the column's default.");
+  public static final SettingKey<String> SCHEMA_INFERENCE_HINTS =
+      KEYS.text(
+          "schema_inference_hints",
+          "",
+          "Columns whose types are not inferred, as in a CREATE TABLE: zip String, n UInt8.");
+  public static final SettingKey<Boolean> INPUT_FORMAT_TRY_INFER_INTEGERS =
+      KEYS.flag(
+          "input_format_try_infer_integers",
+          true,
+          "Numbers without a fraction are inferred as integers; else as Float64.");
+  public static final SettingKey<Boolean> INPUT_FORMAT_TRY_INFER_DATES =
+      KEYS.flag(
+          "input_format_try_infer_dates",
+          true,
+          "Dates are inferred as Date or Date32; else as String.");
+  public static final SettingKey<Boolean> INPUT_FORMAT_TRY_INFER_DATETIMES =
+      KEYS.flag(
+          "input_format_try_infer_datetimes",
+          true,
+          "Times are inferred as DateTime or DateTime64; else as String.");
+  public static final SettingKey<Boolean> INPUT_FORMAT_TRY_INFER_DATETIMES_ONLY_DATETIME64 =
+      KEYS.flag(
+          "input_format_try_infer_datetimes_only_datetime64",
+          false,
+          "Times are never inferred as DateTime.");
+  public static final SettingKey<Boolean> INPUT_FORMAT_TRY_INFER_EXPONENT_FLOATS =
+      KEYS.flag(
+          "input_format_try_infer_exponent_floats",
+          false,
+          "12E3 in CSV and TSV is inferred as a number. Unless it is set to 0, 1.2e3 and 1e-3 are.");
+  public static final SettingKey<Boolean> INPUT_FORMAT_CSV_TRY_INFER_NUMBERS_FROM_STRINGS =
+      KEYS.flag(
+          "input_format_csv_try_infer_numbers_from_strings",
+          false,
+          "Numbers in quotes in CSV are inferred as numbers.");
+  public static final SettingKey<Boolean> INPUT_FORMAT_JSON_TRY_INFER_NUMBERS_FROM_STRINGS =
+      KEYS.flag(
+          "input_format_json_try_infer_numbers_from_strings",
+          false,
+          "Numbers in quotes in JSON are inferred as numbers.");
+  public static final SettingKey<Boolean> INPUT_FORMAT_JSON_TRY_INFER_NAMED_TUPLES_FROM_OBJECTS =
+      KEYS.flag(
+          "input_format_json_try_infer_named_tuples_from_objects",
+          true,
+          "Objects in rows of JSON are inferred as named tuples; else as String.");
+  public static final SettingKey<String> FORMAT_CSV_DELIMITER =
+      KEYS.character(
+          "format_csv_delimiter",
+          ",",
+          "The one character between the fields of CSV. Unless set, a semicolon, tab or bar is detected.");
+  public static final SettingKey<String> FORMAT_CSV_NULL_REPRESENTATION =
+      KEYS.text("format_csv_null_representation", "\\N", "The text for NULL in CSV.");
+  public static final SettingKey<String> FORMAT_TSV_NULL_REPRESENTATION =
+      KEYS.text("format_tsv_null_representation", "\\N", "The text for NULL in TSV.");
+  public static final SettingKey<Boolean> OUTPUT_FORMAT_CSV_CRLF_END_OF_LINE =
+      KEYS.flag(
+          "output_format_csv_crlf_end_of_line",
+          false,
+          "Lines of CSV end with carriage return and line feed.");
+  public static final SettingKey<Boolean> OUTPUT_FORMAT_TSV_CRLF_END_OF_LINE =
+      KEYS.flag(
+          "output_format_tsv_crlf_end_of_line",
+          false,
+          "Lines of TSV end with carriage return and line feed.");
+  public static final SettingKey<Boolean> OUTPUT_FORMAT_JSON_QUOTE_64BIT_INTEGERS =
+      KEYS.flag(
+          "output_format_json_quote_64bit_integers",
+          false,
+          "Integers of 64 bits and more are quoted in JSON.");
+  public static final SettingKey<Boolean> OUTPUT_FORMAT_JSON_QUOTE_64BIT_FLOATS =
+      KEYS.flag("output_format_json_quote_64bit_floats", false, "Float64 is quoted in JSON.");
+  public static final SettingKey<Boolean> OUTPUT_FORMAT_JSON_QUOTE_DENORMALS =
+      KEYS.flag(
+          "output_format_json_quote_denormals",
+          false,
+          "nan and inf are written in quotes in JSON; else as null.");
+  public static final SettingKey<Boolean> OUTPUT_FORMAT_JSON_QUOTE_DECIMALS =
+      KEYS.flag("output_format_json_quote_decimals", false, "Decimals are quoted in JSON.");
+  public static final SettingKey<Boolean> OUTPUT_FORMAT_JSON_ESCAPE_FORWARD_SLASHES =
+      KEYS.flag(
+          "output_format_json_escape_forward_slashes",
+          true,
+          "Slashes in strings of JSON have a backslash before them.");
+  public static final SettingKey<Boolean> OUTPUT_FORMAT_JSON_NAMED_TUPLES_AS_OBJECTS =
+      KEYS.flag(
+          "output_format_json_named_tuples_as_objects",
+          true,
+          "Tuples whose elements have names are objects in JSON; else arrays.");
+  public static final SettingKey<Boolean> OUTPUT_FORMAT_JSON_ARRAY_OF_ROWS =
+      KEYS.flag(
+          "output_format_json_array_of_rows",
+          false,
+          "The rows of JSONEachRow are the elements of one array.");
+  public static final SettingKey<Boolean> OUTPUT_FORMAT_WRITE_STATISTICS =
+      KEYS.flag(
+          "output_format_write_statistics",
+          true,
+          "Time, rows and bytes read are printed at the end of JSON.");
+  public static final SettingKey<String> DATE_TIME_INPUT_FORMAT =
+      KEYS.choice(
+          "date_time_input_format",
+          "DateTimeInputFormat",
+          "best_effort|basic|best_effort_us",
+          "Set it to read 03/04/2024: best_effort has the day first, best_effort_us the month, and basic refuses it. All read the other forms.");
+  public static final SettingKey<String> DATE_TIME_OUTPUT_FORMAT =
+      KEYS.choice(
+          "date_time_output_format",
+          "DateTimeOutputFormat",
+          "simple|iso|unix_timestamp",
+          "How times are written: 2024-01-02 03:04:05, 2024-01-02T03:04:05Z or seconds since 1970.");
+  public static final SettingKey<String> BOOL_TRUE_REPRESENTATION =
+      KEYS.text("bool_true_representation", "true", "The text for true in TSV and CSV.");
+  public static final SettingKey<String> BOOL_FALSE_REPRESENTATION =
+      KEYS.text("bool_false_representation", "false", "The text for false in TSV and CSV.");
+  public static final SettingKey<Long> OUTPUT_FORMAT_PRETTY_MAX_ROWS =
+      KEYS.count("output_format_pretty_max_rows", 1000, "The most rows that Pretty formats print.");
+  public static final SettingKey<Boolean> OUTPUT_FORMAT_PRETTY_ROW_NUMBERS =
+      KEYS.flag("output_format_pretty_row_numbers", true, "Rows have numbers in Pretty formats.");
+  public static final SettingKey<Long> OUTPUT_FORMAT_PRETTY_MAX_COLUMN_PAD_WIDTH =
+      KEYS.count(
+          "output_format_pretty_max_column_pad_width",
+          250,
+          "The width up to which Pretty formats pad values.");
+  public static final SettingKey<Long> OUTPUT_FORMAT_PRETTY_MAX_VALUE_WIDTH =
+      KEYS.count(
+          "output_format_pretty_max_value_width",
+          10_000,
+          "Longer values are cut in Pretty formats.");
+  public static final SettingKey<OptionalLong> OUTPUT_FORMAT_PRETTY_COLOR =
+      KEYS.countOrAuto(
+          "output_format_pretty_color",
+          "auto",
+          "Names are bold in Pretty formats: 1, 0, or auto for terminals only.");
+  public static final SettingKey<String> OUTPUT_FORMAT_PRETTY_GRID_CHARSET =
+      KEYS.text(
+          "output_format_pretty_grid_charset",
+          "UTF-8",
+          "The characters of the grid in Pretty formats: UTF-8 or ASCII.");
+  public static final SettingKey<Boolean> OUTPUT_FORMAT_PRETTY_FALLBACK_TO_VERTICAL =
+      KEYS.flag(
+          "output_format_pretty_fallback_to_vertical",
+          true,
+          "A few rows of a wide table are printed as Vertical by Pretty formats.");
+  public static final SettingKey<Long> OUTPUT_FORMAT_PRETTY_SINGLE_LARGE_NUMBER_TIP_THRESHOLD =
+      KEYS.count(
+          "output_format_pretty_single_large_number_tip_threshold",
+          1_000_000,
+          "Larger numbers are spelled out beside Pretty and Vertical; 0 for never.");
+  public static final SettingKey<String> OUTPUT_FORMAT_SQL_INSERT_TABLE_NAME =
+      KEYS.text(
+          "output_format_sql_insert_table_name",
+          "table",
+          "The table named by the statements of SQLInsert.");
+  public static final SettingKey<Long> OUTPUT_FORMAT_SQL_INSERT_MAX_BATCH_SIZE =
+      KEYS.count(
+          "output_format_sql_insert_max_batch_size",
+          65_409,
+          "The most rows in one SQLInsert statement.");
+  public static final SettingKey<Boolean> OUTPUT_FORMAT_SQL_INSERT_INCLUDE_COLUMN_NAMES =
+      KEYS.flag(
+          "output_format_sql_insert_include_column_names",
+          true,
+          "The statements of SQLInsert list the columns.");
+  public static final SettingKey<Boolean> OUTPUT_FORMAT_SQL_INSERT_USE_REPLACE =
+      KEYS.flag(
+          "output_format_sql_insert_use_replace",
+          false,
+          "The statements of SQLInsert are REPLACE INTO.");
+  public static final SettingKey<Boolean> OUTPUT_FORMAT_SQL_INSERT_QUOTE_NAMES =
+      KEYS.flag(
+          "output_format_sql_insert_quote_names",
+          true,
+          "Names of columns are backquoted in SQLInsert.");
+
+  private FormatKeys() {}
+}

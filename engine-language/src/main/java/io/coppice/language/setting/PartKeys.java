@@ -1,0 +1,147 @@
+package io.coppice.language.setting;
+
+
+/** The table settings that decide the form of a part. */
+public final class PartKeys {
+  static final SettingTopic KEYS = new SettingTopic("Parts");
+
+  public static final SettingKey<Long> INDEX_GRANULARITY =
+      KEYS.count("index_granularity", 8192, "The most rows of a granule.");
+  public static final SettingKey<Long> INDEX_GRANULARITY_BYTES =
+      KEYS.count(
+          "index_granularity_bytes",
+          10_485_760,
+          "The most bytes of a granule; 0 for granules of a fixed number of rows, as in ClickHouse 18.16.");
+  public static final SettingKey<Long> MIN_INDEX_GRANULARITY_BYTES =
+      KEYS.count(
+          "min_index_granularity_bytes",
+          1024,
+          "The lowest allowed index_granularity_bytes other than 0.");
+  public static final SettingKey<Boolean> USE_CONST_ADAPTIVE_GRANULARITY =
+      KEYS.flag(
+          "use_const_adaptive_granularity",
+          false,
+          "All granules of a part have the same number of rows.");
+  public static final SettingKey<Long> MIN_BYTES_FOR_WIDE_PART =
+      KEYS.count("min_bytes_for_wide_part", 10_485_760, "Bytes below which a part is Compact.");
+  public static final SettingKey<Long> MIN_ROWS_FOR_WIDE_PART =
+      KEYS.count("min_rows_for_wide_part", 0, "Rows below which a part is Compact.");
+  public static final SettingKey<Long> MIN_COMPRESS_BLOCK_SIZE =
+      KEYS.count(
+          "min_compress_block_size",
+          0,
+          "Bytes from which a compressed frame ends at the next mark; 0 for 64 KiB.");
+  public static final SettingKey<Long> MAX_COMPRESS_BLOCK_SIZE =
+      KEYS.count(
+          "max_compress_block_size",
+          0,
+          "The most bytes of data in a compressed frame; 0 for 1 MiB.");
+  public static final SettingKey<String> DEFAULT_COMPRESSION_CODEC =
+      KEYS.text(
+          "default_compression_codec", "", "The codec of columns that name none; empty for LZ4.");
+  public static final SettingKey<Boolean> COMPRESS_MARKS =
+      KEYS.flag("compress_marks", true, "The files of marks are compressed.");
+  public static final SettingKey<String> MARKS_COMPRESSION_CODEC =
+      KEYS.text("marks_compression_codec", "ZSTD(3)", "The codec of the files of marks.");
+  public static final SettingKey<Long> MARKS_COMPRESS_BLOCK_SIZE =
+      KEYS.positive("marks_compress_block_size", 65_536, "Bytes of marks in a compressed frame.");
+  public static final SettingKey<Boolean> COMPRESS_PRIMARY_KEY =
+      KEYS.flag("compress_primary_key", true, "The primary index is compressed.");
+  public static final SettingKey<String> PRIMARY_KEY_COMPRESSION_CODEC =
+      KEYS.text("primary_key_compression_codec", "ZSTD(3)", "The codec of the primary index.");
+  public static final SettingKey<Long> PRIMARY_KEY_COMPRESS_BLOCK_SIZE =
+      KEYS.positive(
+          "primary_key_compress_block_size",
+          65_536,
+          "Bytes of the primary index in a compressed frame.");
+  public static final SettingKey<Double> RATIO_OF_DEFAULTS_FOR_SPARSE_SERIALIZATION =
+      KEYS.float32(
+          "ratio_of_defaults_for_sparse_serialization",
+          0.9375,
+          "The share of default values above which a column is stored sparse; 1 for never.");
+  public static final SettingKey<Boolean> COMPUTE_EXACT_NUM_DEFAULTS_FOR_SPARSE_COLUMNS =
+      KEYS.flag(
+          "compute_exact_num_defaults_for_sparse_columns",
+          false,
+          "The default values of a column are counted, instead of sampled.");
+  public static final SettingKey<String> SERIALIZATION_INFO_VERSION =
+      KEYS.choice(
+          "serialization_info_version",
+          "MergeTreeSerializationInfoVersion",
+          "with_types|basic",
+          "Whether serialization.json names the forms of types. With basic, strings and Nullable columns have their old forms.");
+  public static final SettingKey<String> STRING_SERIALIZATION_VERSION =
+      KEYS.choice(
+          "string_serialization_version",
+          "MergeTreeStringSerializationVersion",
+          "with_size_stream|single_stream",
+          "Whether the sizes of strings have a stream of their own.");
+  public static final SettingKey<String> NULLABLE_SERIALIZATION_VERSION =
+      KEYS.choice(
+          "nullable_serialization_version",
+          "MergeTreeNullableSerializationVersion",
+          "basic|allow_sparse",
+          "Whether Nullable columns may be stored sparse.");
+  public static final SettingKey<Boolean> PROPAGATE_TYPES_SERIALIZATION_VERSIONS_TO_NESTED_TYPES =
+      KEYS.flag(
+          "propagate_types_serialization_versions_to_nested_types",
+          true,
+          "The form of strings also holds inside arrays, maps and Nullable.");
+  public static final SettingKey<Boolean> WRITE_MARKS_FOR_SUBSTREAMS_IN_COMPACT_PARTS =
+      KEYS.flag(
+          "write_marks_for_substreams_in_compact_parts",
+          true,
+          "A Compact part has a mark for each stream, instead of each column.");
+  public static final SettingKey<Boolean> COMPRESS_PER_COLUMN_IN_COMPACT_PARTS =
+      KEYS.flag(
+          "compress_per_column_in_compact_parts",
+          true,
+          "Each column of a granule in a Compact part begins a compressed frame.");
+  public static final SettingKey<Long> PACKED_SKIP_INDEX_MAX_BYTES =
+      KEYS.count(
+          "packed_skip_index_max_bytes",
+          0,
+          "Bytes up to which the files of a skip index are packed into one shared file; 0 for never.");
+  public static final SettingKey<Boolean> ESCAPE_INDEX_FILENAMES =
+      KEYS.flag(
+          "escape_index_filenames",
+          true,
+          "The names of skip indexes are escaped in their files' names.");
+  public static final SettingKey<Boolean> REPLACE_LONG_FILE_NAME_TO_HASH =
+      KEYS.flag(
+          "replace_long_file_name_to_hash",
+          true,
+          "A file whose name would be too long is named by a hash.");
+  public static final SettingKey<Long> MAX_FILE_NAME_LENGTH =
+      KEYS.count("max_file_name_length", 127, "The length above which a file's name is too long.");
+  public static final SettingKey<Long> MIN_COLUMNS_TO_ACTIVATE_ADAPTIVE_WRITE_BUFFER =
+      KEYS.count(
+          "min_columns_to_activate_adaptive_write_buffer",
+          500,
+          "Columns from which a part's write buffers start small and grow; 0 for never.");
+  public static final SettingKey<Long> ADAPTIVE_WRITE_BUFFER_INITIAL_SIZE =
+      KEYS.positive(
+          "adaptive_write_buffer_initial_size", 16_384, "Bytes with which such a buffer starts.");
+  public static final SettingKey<Boolean> FSYNC_AFTER_INSERT =
+      KEYS.flag(
+          "fsync_after_insert",
+          false,
+          "The files of an inserted part are synced. A durable engine turns this on by default.");
+  public static final SettingKey<Boolean> FSYNC_PART_DIRECTORY =
+      KEYS.flag(
+          "fsync_part_directory",
+          false,
+          "The directory of a part is synced. A durable engine turns this on by default.");
+  public static final SettingKey<Boolean> ENABLE_BLOCK_NUMBER_COLUMN =
+      KEYS.flag(
+          "enable_block_number_column",
+          false,
+          "Merged and mutated parts store _block_number, the block that each row came in.");
+  public static final SettingKey<Boolean> ENABLE_BLOCK_OFFSET_COLUMN =
+      KEYS.flag(
+          "enable_block_offset_column",
+          false,
+          "Merged and mutated parts store _block_offset, the position of each row in its block.");
+
+  private PartKeys() {}
+}

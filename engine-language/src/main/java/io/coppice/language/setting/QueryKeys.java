@@ -1,0 +1,120 @@
+package io.coppice.language.setting;
+
+import static io.coppice.language.setting.SettingKey.Trait.ANY_CASE;
+import static io.coppice.language.setting.SettingKey.Trait.READONLY_MAY_CHANGE;
+import static io.coppice.language.setting.SettingKey.Trait.SENT_WITH_ROWS;
+import static io.coppice.language.setting.SettingKey.Trait.WHOLE_STATEMENT;
+
+import io.coppice.base.error.ErrorCode;
+import java.util.OptionalLong;
+
+/** The query settings of SELECT and of the statements that only read. */
+public final class QueryKeys {
+  static final SettingTopic KEYS = new SettingTopic("Queries");
+
+  public static final SettingKey<String> SESSION_TIMEZONE =
+      KEYS.zone("session_timezone", "", "The time zone of times that name none; empty for UTC.")
+          .with(READONLY_MAY_CHANGE, WHOLE_STATEMENT, SENT_WITH_ROWS);
+  public static final SettingKey<OptionalLong> MAX_THREADS =
+      KEYS.threads(
+              "max_threads",
+              "auto",
+              "Threads of a query, at most those of the engine; 0 or auto for all of them.")
+          .with(READONLY_MAY_CHANGE);
+  public static final SettingKey<Long> MAX_BLOCK_SIZE =
+      KEYS.positive("max_block_size", 65_409, "Rows of a batch that a query reads and returns.");
+  public static final SettingKey<Boolean> FINAL =
+      KEYS.flag("final", false, "Adds FINAL to every table whose engine combines rows.");
+  public static final SettingKey<Boolean> DO_NOT_MERGE_ACROSS_PARTITIONS_SELECT_FINAL =
+      KEYS.flag(
+          "do_not_merge_across_partitions_select_final",
+          false,
+          "FINAL combines rows only within each partition.");
+  public static final SettingKey<Boolean> JOIN_USE_NULLS =
+      KEYS.flag(
+          "join_use_nulls",
+          false,
+          "The columns of a side without a match are NULL, instead of their type's default.");
+  public static final SettingKey<String> JOIN_DEFAULT_STRICTNESS =
+      KEYS.choice(
+              "join_default_strictness",
+              "JoinStrictness",
+              "ALL|ANY|",
+              "The strictness of a join that names none; empty refuses such a join.")
+          .refusing(ErrorCode.UNKNOWN_JOIN)
+          .with(ANY_CASE);
+  public static final SettingKey<Boolean> GROUP_BY_USE_NULLS =
+      KEYS.flag(
+          "group_by_use_nulls",
+          false,
+          "The keys that a subtotal leaves out are NULL, instead of their type's default.");
+  public static final SettingKey<String> TOTALS_MODE =
+      KEYS.choice(
+              "totals_mode",
+              "TotalsMode",
+              "after_having_exclusive|before_having|after_having_inclusive|after_having_auto",
+              "With before_having, WITH TOTALS also counts the groups that HAVING removes.")
+          .refusing(ErrorCode.UNKNOWN_TOTALS_MODE);
+  public static final SettingKey<Boolean> OPTIMIZE_AGGREGATION_IN_ORDER =
+      KEYS.flag(
+          "optimize_aggregation_in_order",
+          false,
+          "A GROUP BY of the sorting key's first columns reads in key order and holds few groups.");
+  public static final SettingKey<Boolean> USE_QUERY_CONDITION_CACHE =
+      KEYS.flag(
+          "use_query_condition_cache",
+          true,
+          "A scan skips the granules in which its condition has found no row before.");
+  public static final SettingKey<Boolean> OPTIMIZE_USE_PROJECTIONS =
+      KEYS.flag("optimize_use_projections", true, "Queries may read projections.")
+          .alias("allow_experimental_projection_optimization");
+  public static final SettingKey<Boolean> FORCE_OPTIMIZE_PROJECTION =
+      KEYS.flag(
+          "force_optimize_projection",
+          false,
+          "A query reads a projection even if the table is cheaper, and fails if none fits.");
+  public static final SettingKey<String> FORCE_OPTIMIZE_PROJECTION_NAME =
+      KEYS.text("force_optimize_projection_name", "", "The projection that a query must read.");
+  public static final SettingKey<String> PREFERRED_OPTIMIZE_PROJECTION_NAME =
+      KEYS.text(
+          "preferred_optimize_projection_name",
+          "",
+          "The only projection that a query considers, if it fits.");
+  public static final SettingKey<Long> MAX_BYTES_BEFORE_EXTERNAL_SORT =
+      KEYS.count(
+          "max_bytes_before_external_sort",
+          0,
+          "Bytes in memory above which ORDER BY spills to disk; 0 for no such limit.");
+  public static final SettingKey<Double> MAX_BYTES_RATIO_BEFORE_EXTERNAL_SORT =
+      KEYS.float64(
+          "max_bytes_ratio_before_external_sort",
+          0.5,
+          "The share of the available memory above which ORDER BY spills to disk; 0 for no such limit.");
+  public static final SettingKey<Long> MAX_BYTES_BEFORE_EXTERNAL_GROUP_BY =
+      KEYS.count(
+          "max_bytes_before_external_group_by",
+          0,
+          "Bytes in memory above which GROUP BY and DISTINCT spill to disk; 0 for no such limit.");
+  public static final SettingKey<Double> MAX_BYTES_RATIO_BEFORE_EXTERNAL_GROUP_BY =
+      KEYS.float64(
+          "max_bytes_ratio_before_external_group_by",
+          0.5,
+          "The share of the available memory above which GROUP BY and DISTINCT spill to disk; 0 for no such limit.");
+  public static final SettingKey<Long> SELECT_SEQUENTIAL_CONSISTENCY =
+      KEYS.count(
+          "select_sequential_consistency",
+          0,
+          "Above 0, a replicated table hides the parts that await their quorum, and a replica that lacks a confirmed part refuses the read.");
+  public static final SettingKey<Boolean> CHECK_QUERY_SINGLE_VALUE_RESULT =
+      KEYS.flag(
+          "check_query_single_value_result",
+          false,
+          "CHECK TABLE returns one value, instead of a row for each part.");
+  public static final SettingKey<Boolean> SHOW_TABLE_UUID_IN_TABLE_CREATE_QUERY_IF_NOT_NIL =
+      KEYS.flag(
+          "show_table_uuid_in_table_create_query_if_not_nil",
+          false,
+          "SHOW CREATE TABLE and system.tables include the table's UUID.");
+
+  private QueryKeys() {}
+}

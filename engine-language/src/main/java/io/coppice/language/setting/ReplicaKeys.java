@@ -1,0 +1,111 @@
+package io.coppice.language.setting;
+
+import static io.coppice.language.setting.SettingKey.Trait.OWN;
+
+import java.time.Duration;
+
+/** The table settings of replication. */
+public final class ReplicaKeys {
+  static final SettingTopic KEYS = new SettingTopic("Replication");
+
+  public static final SettingKey<Long> REPLICATED_FORMAT_VERSION =
+      KEYS.count(
+              "replicated_format_version",
+              8,
+              "The newest version of log entries that is written, from 4 to 8. With 4, all znodes are those of ClickHouse 18.16.")
+          .with(OWN);
+  public static final SettingKey<String> COMPATIBILITY =
+      KEYS.text(
+              "compatibility",
+              "",
+              "The oldest ClickHouse release that must read the parts, such as 25.3.")
+          .with(OWN);
+  public static final SettingKey<String> AUTO_STATISTICS_TYPES =
+      KEYS.text(
+          "auto_statistics_types",
+          "basic, uniq_v2",
+          "Empty says that the merges of ClickHouse replicas add no statistics, so Coppice need not leave merges to them.");
+  public static final SettingKey<Long> REPLICATED_DEDUPLICATION_WINDOW =
+      KEYS.count(
+          "replicated_deduplication_window",
+          10_000,
+          "Blocks that are remembered for deduplication.");
+  public static final SettingKey<Long> REPLICATED_DEDUPLICATION_WINDOW_SECONDS =
+      KEYS.count(
+          "replicated_deduplication_window_seconds",
+          3600,
+          "How long a block is remembered for deduplication.");
+  public static final SettingKey<Long> REPLICATED_DEDUPLICATION_WINDOW_FOR_ASYNC_INSERTS =
+      KEYS.count(
+          "replicated_deduplication_window_for_async_inserts",
+          10_000,
+          "Asynchronous inserts that are remembered for deduplication.");
+  public static final SettingKey<Long> REPLICATED_DEDUPLICATION_WINDOW_SECONDS_FOR_ASYNC_INSERTS =
+      KEYS.count(
+          "replicated_deduplication_window_seconds_for_async_inserts",
+          604_800,
+          "How long an asynchronous insert is remembered for deduplication.");
+  public static final SettingKey<Long> MIN_REPLICATED_LOGS_TO_KEEP =
+      KEYS.count(
+          "min_replicated_logs_to_keep",
+          10,
+          "Log entries that are kept after all replicas have them.");
+  public static final SettingKey<Long> MAX_REPLICATED_LOGS_TO_KEEP =
+      KEYS.count(
+          "max_replicated_logs_to_keep", 1000, "Log entries that are kept for an offline replica.");
+  public static final SettingKey<Long> FINISHED_MUTATIONS_TO_KEEP =
+      KEYS.count("finished_mutations_to_keep", 100, "Finished mutations that are kept; 0 for all.");
+  public static final SettingKey<Long> CLEANUP_DELAY_PERIOD =
+      KEYS.count("cleanup_delay_period", 30, "Seconds between two cleanups.");
+  public static final SettingKey<Long> MAX_REPLICATED_MERGES_IN_QUEUE =
+      KEYS.count("max_replicated_merges_in_queue", 1000, "Queued merges at which planning pauses.");
+  public static final SettingKey<Long> MAX_REPLICATED_MUTATIONS_IN_QUEUE =
+      KEYS.count(
+          "max_replicated_mutations_in_queue", 8, "Mutations of parts that are queued at a time.");
+  public static final SettingKey<Duration> EXECUTE_MERGES_ON_SINGLE_REPLICA_TIME_THRESHOLD =
+      KEYS.seconds(
+          "execute_merges_on_single_replica_time_threshold",
+          0,
+          "Seconds for which a merge is left to one replica.");
+  public static final SettingKey<Duration> PREFER_FETCH_MERGED_PART_TIME_THRESHOLD =
+      KEYS.seconds(
+          "prefer_fetch_merged_part_time_threshold",
+          3600,
+          "Seconds after which the result of a large merge is fetched, instead of merged here.");
+  public static final SettingKey<Long> PREFER_FETCH_MERGED_PART_SIZE_THRESHOLD =
+      KEYS.count(
+          "prefer_fetch_merged_part_size_threshold",
+          10_737_418_240L,
+          "Bytes from which the result of an old merge is fetched, instead of merged here.");
+  public static final SettingKey<Long> MAX_POSTPONE_TIME_FOR_FAILED_REPLICATED_FETCHES_MS =
+      KEYS.count(
+          "max_postpone_time_for_failed_replicated_fetches_ms",
+          60_000,
+          "The longest wait after a failed fetch.");
+  public static final SettingKey<Long> MAX_POSTPONE_TIME_FOR_FAILED_REPLICATED_MERGES_MS =
+      KEYS.count(
+          "max_postpone_time_for_failed_replicated_merges_ms",
+          60_000,
+          "The longest wait after a failed merge or mutation.");
+  public static final SettingKey<Long> MAX_POSTPONE_TIME_FOR_FAILED_REPLICATED_TASKS_MS =
+      KEYS.count(
+          "max_postpone_time_for_failed_replicated_tasks_ms",
+          300_000,
+          "The longest wait after any other failed queue entry.");
+  public static final SettingKey<Boolean> ALWAYS_FETCH_MERGED_PART =
+      KEYS.flag("always_fetch_merged_part", false, "Leaves all merging to other replicas.");
+  public static final SettingKey<Boolean> REPLICATED_CAN_BECOME_LEADER =
+      KEYS.flag("replicated_can_become_leader", true, "This replica plans merges.");
+  public static final SettingKey<Double> REPLICATED_MAX_RATIO_OF_WRONG_PARTS =
+      KEYS.float32(
+          "replicated_max_ratio_of_wrong_parts",
+          0.5,
+          "The share of rows in parts that ZooKeeper does not list above which the table stays read-only.");
+  public static final SettingKey<Boolean> ENABLE_THE_ENDPOINT_ID_WITH_ZOOKEEPER_NAME_PREFIX =
+      KEYS.flag(
+          "enable_the_endpoint_id_with_zookeeper_name_prefix",
+          false,
+          "Requests for parts include the ZooKeeper's name. It must be equal on all replicas.");
+
+  private ReplicaKeys() {}
+}

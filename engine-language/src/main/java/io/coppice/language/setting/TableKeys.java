@@ -1,0 +1,143 @@
+package io.coppice.language.setting;
+
+import java.time.Duration;
+
+/** The table settings of definitions, inserts, projections and limits. */
+public final class TableKeys {
+  static final SettingTopic KEYS = new SettingTopic("Definitions, inserts and limits");
+
+  public static final SettingKey<Boolean> ALLOW_NULLABLE_KEY =
+      KEYS.flag("allow_nullable_key", false, "Allows Nullable columns in keys.");
+  public static final SettingKey<Boolean> ALLOW_FLOATING_POINT_PARTITION_KEY =
+      KEYS.flag("allow_floating_point_partition_key", false, "Allows floats in the partition key.");
+  public static final SettingKey<Boolean> ALLOW_SUSPICIOUS_INDICES =
+      KEYS.flag(
+          "allow_suspicious_indices",
+          false,
+          "Allows a key or a skip index that names an expression twice.");
+  public static final SettingKey<Boolean> ALLOW_DIMENSIONS_OUTSIDE_SORTING_KEY =
+      KEYS.flag(
+          "allow_dimensions_outside_sorting_key",
+          false,
+          "Allows columns of an AggregatingMergeTree that are neither keys nor states. A merge keeps any one of their values.");
+  public static final SettingKey<Boolean> ALLOW_SUMMING_COLUMNS_IN_PARTITION_OR_ORDER_KEY =
+      KEYS.flag(
+          "allow_summing_columns_in_partition_or_order_key",
+          false,
+          "Allows the engine's arguments to name a column of a key.");
+  public static final SettingKey<Boolean> ADD_MINMAX_INDEX_FOR_NUMERIC_COLUMNS =
+      KEYS.flag(
+          "add_minmax_index_for_numeric_columns", false, "Each numeric column has a minmax index.");
+  public static final SettingKey<Boolean> ADD_MINMAX_INDEX_FOR_STRING_COLUMNS =
+      KEYS.flag(
+          "add_minmax_index_for_string_columns", false, "Each string column has a minmax index.");
+  public static final SettingKey<Boolean> ADD_MINMAX_INDEX_FOR_TEMPORAL_COLUMNS =
+      KEYS.flag(
+          "add_minmax_index_for_temporal_columns",
+          false,
+          "Each date and time column has a minmax index.");
+  public static final SettingKey<Boolean> ENFORCE_INDEX_STRUCTURE_MATCH_ON_PARTITION_MANIPULATION =
+      KEYS.flag(
+          "enforce_index_structure_match_on_partition_manipulation",
+          false,
+          "A partition is copied from another table only if both have the same skip indexes and projections.");
+  public static final SettingKey<Boolean> TABLE_READONLY =
+      KEYS.flag(
+          "table_readonly",
+          false,
+          "Refuses every change of rows or parts, and stops merges. Replicated tables do not have it.");
+  public static final SettingKey<Long> MAX_PARTITIONS_TO_READ =
+      KEYS.signed(
+          "max_partitions_to_read",
+          -1,
+          "Partitions that a query may read; 0 or less for no limit.");
+  public static final SettingKey<Long> NUMBER_OF_MUTATIONS_TO_THROW =
+      KEYS.count(
+          "number_of_mutations_to_throw",
+          1000,
+          "Unfinished mutations at which another is refused; 0 for no limit.");
+  public static final SettingKey<Long> MIN_FREE_DISK_BYTES_TO_PERFORM_INSERT =
+      KEYS.count(
+          "min_free_disk_bytes_to_perform_insert",
+          0,
+          "Free bytes on the disk below which an insert is refused.");
+  public static final SettingKey<Long> NON_REPLICATED_DEDUPLICATION_WINDOW =
+      KEYS.count(
+          "non_replicated_deduplication_window",
+          0,
+          "Blocks that a table which is not replicated remembers for deduplication; 0 for none.");
+  public static final SettingKey<Long> PARTS_TO_DELAY_INSERT =
+      KEYS.count(
+          "parts_to_delay_insert",
+          1000,
+          "Active parts in a partition at which inserts are delayed.");
+  public static final SettingKey<Long> PARTS_TO_THROW_INSERT =
+      KEYS.count(
+          "parts_to_throw_insert",
+          3000,
+          "Active parts in a partition at which inserts are refused. Merges become more eager before that.");
+  public static final SettingKey<Long> INACTIVE_PARTS_TO_DELAY_INSERT =
+      KEYS.count(
+          "inactive_parts_to_delay_insert",
+          0,
+          "Outdated parts in a partition at which inserts are delayed; 0 for no limit.");
+  public static final SettingKey<Long> INACTIVE_PARTS_TO_THROW_INSERT =
+      KEYS.count(
+          "inactive_parts_to_throw_insert",
+          0,
+          "Outdated parts in a partition at which inserts are refused; 0 for no limit.");
+  public static final SettingKey<Long> MAX_AVG_PART_SIZE_FOR_TOO_MANY_PARTS =
+      KEYS.count(
+          "max_avg_part_size_for_too_many_parts",
+          1_073_741_824,
+          "The mean size of parts above which their number neither delays nor refuses inserts.");
+  public static final SettingKey<Long> MAX_PARTS_IN_TOTAL =
+      KEYS.count(
+          "max_parts_in_total",
+          100_000,
+          "Active parts in all partitions at which inserts are refused.");
+  public static final SettingKey<Long> MIN_DELAY_TO_INSERT_MS =
+      KEYS.count("min_delay_to_insert_ms", 10, "The shortest delay of an insert.");
+  public static final SettingKey<Long> MAX_DELAY_TO_INSERT =
+      KEYS.count("max_delay_to_insert", 1, "The longest delay of an insert, in seconds.");
+  public static final SettingKey<Duration> OLD_PARTS_LIFETIME =
+      KEYS.seconds(
+          "old_parts_lifetime",
+          480,
+          "Seconds that a part stays on the disk after a merge has covered it. A longer time protects unsynced results from a power cut, and takes space.");
+  public static final SettingKey<Boolean> REMOVE_EMPTY_PARTS =
+      KEYS.flag("remove_empty_parts", true, "Parts without rows are dropped.");
+  public static final SettingKey<Long> MAX_SUSPICIOUS_BROKEN_PARTS =
+      KEYS.count(
+          "max_suspicious_broken_parts",
+          100,
+          "Broken parts that are moved to detached/ when the table is loaded. With more, it is not loaded.");
+  public static final SettingKey<Long> MAX_SUSPICIOUS_BROKEN_PARTS_BYTES =
+      KEYS.count(
+          "max_suspicious_broken_parts_bytes",
+          1_073_741_824,
+          "Bytes of broken parts that are moved to detached/ when the table is loaded. With more, it is not loaded.");
+  public static final SettingKey<Long> MAX_PROJECTIONS =
+      KEYS.count("max_projections", 25, "Projections that the table may have.");
+  public static final SettingKey<Boolean> MATERIALIZE_PROJECTIONS_ON_INSERT =
+      KEYS.flag("materialize_projections_on_insert", true, "Inserts write the projections.");
+  public static final SettingKey<Boolean> MATERIALIZE_PROJECTIONS_ON_MERGE =
+      KEYS.flag(
+          "materialize_projections_on_merge",
+          false,
+          "Merges also build the projections that no source part has.");
+  public static final SettingKey<String> DEDUPLICATE_MERGE_PROJECTION_MODE =
+      KEYS.choice(
+          "deduplicate_merge_projection_mode",
+          "DeduplicateMergeProjectionMode",
+          "throw|drop|rebuild|ignore",
+          "What a merge that combines or deduplicates rows does with projections; throw refuses them for such tables.");
+  public static final SettingKey<String> LIGHTWEIGHT_MUTATION_PROJECTION_MODE =
+      KEYS.choice(
+          "lightweight_mutation_projection_mode",
+          "LightweightMutationProjectionMode",
+          "throw|drop|rebuild",
+          "What DELETE FROM does with projections; throw refuses the statement.");
+
+  private TableKeys() {}
+}
