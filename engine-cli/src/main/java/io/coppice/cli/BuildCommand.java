@@ -389,7 +389,7 @@ final class BuildCommand implements Callable<Integer> {
                   () ->
                       EngineException.of(
                           ErrorCode.UNKNOWN_SETTING,
-                          "--setting %s is not a format setting; docs/reference/formats.md lists them",
+                          "--setting %s is not a format setting; docs/reference/settings.md lists them",
                           given.getKey()));
       if (setting == FormatSetting.SKIP_UNKNOWN_FIELDS) {
         throw EngineException.of(

@@ -18,10 +18,13 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,6 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** The documents say what is so. */
 class DocumentsTest {
   private static final Path ROOT = Path.of(System.getProperty("coppice.root", ".."));
+
+  private static final Pattern LINK = Pattern.compile("\\]\\(([^)#: ]*)(?:#([^) ]*))?\\)");
 
   @TempDir Path directory;
 
@@ -186,27 +191,76 @@ class DocumentsTest {
   }
 
   @Test
-  void linksBetweenDocumentsLeadSomewhere() throws IOException {
+  void everyLinkLeadsToAPageAndAHeading() throws IOException {
     List<String> broken = new ArrayList<>();
     int links = 0;
-    List<Path> documents = new ArrayList<>();
-    for (String name : List.of("README.md", "CONTRIBUTING.md", "CHANGES.md")) {
-      documents.add(ROOT.resolve(name));
-    }
-    try (Stream<Path> docs = Files.walk(ROOT.resolve("docs"))) {
-      docs.filter(f -> f.toString().endsWith(".md")).forEach(documents::add);
+    List<Path> documents = new ArrayList<>(pages());
+    try (Stream<Path> files = Files.list(ROOT)) {
+      files.filter(file -> file.toString().endsWith(".md")).forEach(documents::add);
     }
     for (Path document : documents) {
-      Matcher link =
-          Pattern.compile("\\]\\(([^)#:]+)(#[^)]*)?\\)").matcher(Files.readString(document));
-      while (link.find()) {
-        links++;
-        if (!Files.exists(document.resolveSibling(link.group(1)))) {
-          broken.add(document + ": " + link.group(1));
+      Matcher link = LINK.matcher(Files.readString(document).replaceAll("(?s)```.*?```", ""));
+      for (; link.find(); links++) {
+        Path target = link.group(1).isEmpty() ? document : document.resolveSibling(link.group(1));
+        if (!Files.exists(target)
+            || (link.group(2) != null && !anchors(target).contains(link.group(2)))) {
+          broken.add(ROOT.relativize(document) + ": " + link.group());
         }
       }
     }
-    System.out.printf("docs: %d links in %d documents%n", links, documents.size());
     assertThat(broken).isEmpty();
+    assertThat(links).isGreaterThan(200);
+  }
+
+  @Test
+  void theIndexListsEveryPage() throws IOException {
+    Path index = ROOT.resolve("docs/README.md");
+    List<Path> listed =
+        LINK.matcher(Files.readString(index))
+            .results()
+            .map(link -> index.resolveSibling(link.group(1)))
+            .toList();
+    assertThat(pages()).filteredOn(page -> !page.equals(index)).isSubsetOf(listed);
+  }
+
+  @Test
+  void theSyntaxOfStatementsHasEveryKeywordOfTheGrammar() throws IOException {
+    String grammar =
+        Files.readString(
+            ROOT.resolve(
+                "engine-language/src/main/antlr4/io/coppice/language/parse/ClickHouse.g4"));
+    String rules =
+        grammar
+            .substring(grammar.indexOf("\nstatement"), grammar.indexOf("\ndataType"))
+            .replaceAll("//.*", "")
+            .replaceAll("(?ms)^(alias|columnName)\\b.*?;", ""); // keywords that may be names
+    List<String> keywords = words(rules);
+    keywords.removeAll(List.of("ID", "ID_WORD", "NUMBER", "STRING"));
+    assertThat(keywords)
+        .hasSizeGreaterThan(100)
+        .isSubsetOf(words(Files.readString(ROOT.resolve("docs/reference/statements.md"))));
+  }
+
+  private static List<String> words(String text) {
+    return Pattern.compile("\\b[A-Z_]{2,}\\b")
+        .matcher(text)
+        .results()
+        .map(MatchResult::group)
+        .distinct()
+        .collect(Collectors.toCollection(ArrayList::new));
+  }
+
+  private static List<Path> pages() throws IOException {
+    try (Stream<Path> files = Files.walk(ROOT.resolve("docs"))) {
+      return files.filter(file -> file.toString().endsWith(".md")).toList();
+    }
+  }
+
+  private static List<String> anchors(Path page) throws IOException {
+    return Files.readAllLines(page).stream()
+        .filter(line -> line.matches("#+ .*"))
+        .map(
+            line -> line.replaceAll("^#+ |[^\\w -]", "").toLowerCase(Locale.ROOT).replace(' ', '-'))
+        .toList();
   }
 }

@@ -22,7 +22,8 @@ class CompatibilityPageTest {
         "Written by `CompatibilityPageTest` from parts that real engines wrote (`data-fixtures`). *Read*: the"
             + " rows are those that the\nengine printed. *Rebuilt*: the inserted rows, built here with the"
             + " table's settings, give the same files, byte for byte.\nThe tests `GoldenReadTest` and"
-            + " `GoldenRebuildTest` fail when a line of this page is not so.\n");
+            + " `GoldenRebuildTest` fail when a line of this page is not so.\n"
+            + "*Not compared* is a limit of the first test, not of Coppice. `GoldenMergeTest` repeats several of those merges and compares the bytes.\n");
     for (Golden.Engine engine : Golden.Engine.values()) {
       int read = 0;
       int rebuilt = 0;
@@ -37,7 +38,7 @@ class CompatibilityPageTest {
             .append("| `")
             .append(golden.name())
             .append("` | ")
-            .append(unread.map(r -> "no: " + r).orElse("yes"))
+            .append(unread.orElse("yes"))
             .append(" | ")
             .append(!rebuilds ? "" : exception == null ? "equal bytes" : "differs: " + exception)
             .append(" |\n");
@@ -48,7 +49,7 @@ class CompatibilityPageTest {
           .append(Golden.all(engine).size())
           .append(" goldens, ")
           .append(read)
-          .append(" read, ")
+          .append(" read and compared, ")
           .append(rebuilt)
           .append(" rebuilt to equal bytes.\n\n| golden | read | rebuilt |\n| --- | --- | --- |\n")
           .append(table);

@@ -56,26 +56,26 @@ class GoldenReadTest {
         .map(g -> DynamicTest.dynamicTest(g.name(), () -> check(g, false)));
   }
 
-  /** Why the rows of a golden are not read, if they are not. */
+  /** Why this test does not compare the rows of a golden: a limit of Coppice, or of the test. */
   static Optional<String> unread(Golden golden) {
     if (golden.name().startsWith("c_")) {
-      return Optional.of(
-          "Variant, Dynamic and JSON columns are carried along; the others are read");
+      return Optional.of("no: its Variant, Dynamic or JSON columns are kept; the others are read");
     }
     if (golden.name().matches("d_map_buckets.*")) {
-      return Optional.of("maps in buckets are not read");
+      return Optional.of("no: maps in buckets are not read");
     }
     if (golden.name().matches("e_codec_(alp|zxc).*")) {
-      return Optional.of("the codec is not supported; the error names it");
+      return Optional.of("no: the codec is not supported; the error names it");
     }
     if (golden.name().matches("k_lw_update|k_lw_update_(compact|delete|part)")) {
-      return Optional.of("rows changed by patch parts are not in the part alone");
+      return Optional.of("not compared: it reads single parts, without their patches");
     }
     if (golden.createSql().contains(" AggregateFunction(")) {
-      return Optional.of("states are compared by their bytes, see StatesGoldenTest");
+      return Optional.of("not compared: `StatesGoldenTest` compares the bytes of states");
     }
     if (golden.name().matches("[jl]_.*")) {
-      return Optional.of("what a merge folds or a TTL drops is not applied");
+      return Optional.of(
+          "not compared: it expects the inserted rows, which a merge or TTL may change");
     }
     return Optional.empty();
   }

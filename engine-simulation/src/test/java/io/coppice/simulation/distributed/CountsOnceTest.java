@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The table "What counts once" of docs/cluster/distributed.md, for every way of sending. */
+/** The table "Delivery guarantees" of docs/cluster/distributed.md, for every way of sending. */
 @Tag("simulation")
 class CountsOnceTest {
   private static final Cluster CLUSTER =
