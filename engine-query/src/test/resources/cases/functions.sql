@@ -86,6 +86,31 @@ SELECT count() - uniqExact(name) FROM system.functions;
 -- version	0
 -- 0
 
+-- case described_functions: system.functions has aliases, and what a function declares
+SELECT name, alias_to, case_insensitive, deterministic, higher_order, syntax, categories FROM system.functions WHERE name IN ('arrayMap', 'lcase', 'UTCTimestamp') ORDER BY name;
+-- expect:
+-- UTCTimestamp		1	0	0	UTCTimestamp()	Clock, random values and host
+-- arrayMap		0	1	1	arrayMap(x -> x * 2, Array(Int32))	Higher-order functions
+-- lcase	lower	1	1	0		
+
+-- case null_as_key: a NULL key gave a map's default value instead of NULL
+SELECT map('a', 1)[k] AS v, toTypeName(v), map('a', [1])[k] FROM (SELECT arrayJoin(['a', NULL, 'b']) AS k);
+SELECT map('a', 1)[NULL], arraySort(NULL), mapKeys(NULL);
+-- expect:
+-- 1	Nullable(UInt8)	[1]
+-- \N	Nullable(UInt8)	[]
+-- 0	Nullable(UInt8)	[]
+-- \N	\N	\N
+
+-- case zone_of_mutations: a mutation read timestamps, and found the start of a date, in UTC
+CREATE TABLE t (n UInt32, d Date, text String, day Date, seconds UInt32) ENGINE = MergeTree ORDER BY n;
+INSERT INTO t (n, d) VALUES (1704067190, '2024-01-01');
+SET session_timezone = 'Asia/Tokyo';
+ALTER TABLE t UPDATE text = fromUnixTimestamp(n, '%F'), day = CAST(n AS Date), seconds = toRelativeSecondNum(d) WHERE mapExists((k, v) -> v > 0, map('n', n)) SETTINGS mutations_sync = 1;
+SELECT text, day, seconds FROM t;
+-- expect:
+-- 2024-01-01	2024-01-01	1704034800
+
 -- case runs_of_groups: groups that come in long runs have the sums of their own rows
 CREATE TABLE t (g UInt8, v Int64, f Float64, n Nullable(Int32)) ENGINE = MergeTree ORDER BY g;
 INSERT INTO t SELECT intDiv(number, 5000), number, number / 2, if(number % 5000 < 2500, NULL, -number) FROM numbers(15000);

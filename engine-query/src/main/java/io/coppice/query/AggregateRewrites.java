@@ -13,8 +13,6 @@ import java.util.Set;
 
 /** Moves work of a GROUP BY from each row to each group, with the same results. */
 final class AggregateRewrites {
-  /** Their results depend on more than the values of their arguments. */
-  private static final Set<String> NO_FUNCTIONS_OF_VALUES = Set.of("arrayJoin", "isConstant");
 
   private static final Set<String> LINEAR = Set.of("plus", "minus");
 
@@ -48,9 +46,7 @@ final class AggregateRewrites {
     if (!(expression instanceof FunctionCall call)) {
       return false;
     }
-    String name = ExpressionCompiler.canonicalName(call.name());
-    return ExpressionCompiler.deterministic(name)
-        && !NO_FUNCTIONS_OF_VALUES.contains(name)
+    return ExpressionCompiler.deterministic(call.name())
         && call.arguments().stream().allMatch(argument -> follows(argument, keys));
   }
 

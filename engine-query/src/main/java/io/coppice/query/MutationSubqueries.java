@@ -12,7 +12,9 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.expression.Functions;
 import io.coppice.parts.expression.ValueSet;
+import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.shard.Trees;
@@ -34,7 +36,6 @@ import org.apache.arrow.vector.FieldVector;
  * Used for one statement.
  */
 final class MutationSubqueries {
-  private static final Set<String> IN = Set.of("in", "notIn", "globalIn", "globalNotIn");
 
   /** A mutation's text is parsed again at every start, and compiled for every part. */
   private static final int MOST_BYTES = 4 << 20;
@@ -101,7 +102,7 @@ final class MutationSubqueries {
       return Optional.of(counted(subquery.exists() ? exists(subquery) : scalar(subquery)));
     }
     if (part instanceof FunctionCall call
-        && IN.contains(call.name())
+        && Functions.has(call.name(), Trait.TAKES_SET)
         && call.arguments().size() == 2) {
       return query(call.arguments().get(1).bare(), parameters)
           .map(

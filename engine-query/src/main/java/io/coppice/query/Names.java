@@ -15,7 +15,9 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.expression.Window;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.aggregate.AggregateFunctions;
+import io.coppice.parts.expression.Functions;
 import io.coppice.parts.expression.Regex;
+import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.plan.Needed;
 import io.coppice.query.plan.Relation;
@@ -26,7 +28,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -35,7 +36,6 @@ import java.util.stream.Collectors;
  * aliases and subqueries are gone from them, so that equal ones are equal objects.
  */
 final class Names {
-  private static final Set<String> IN = Set.of("in", "notIn", "globalIn", "globalNotIn");
 
   private final Relation source;
   private final Subqueries subqueries;
@@ -259,7 +259,7 @@ final class Names {
 
   private Expression call(FunctionCall call) {
     List<Expression> arguments = call.arguments();
-    if (IN.contains(call.name()) && arguments.size() == 2) {
+    if (Functions.has(call.name(), Trait.TAKES_SET) && arguments.size() == 2) {
       Expression left = resolve(arguments.get(0));
       Optional<Expression> set = set(arguments.get(1), left);
       if (set.isPresent()) {

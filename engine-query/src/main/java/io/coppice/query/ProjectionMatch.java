@@ -16,8 +16,6 @@ import java.util.Set;
 
 /** Rewrites expressions over a table as expressions over an aggregating projection. Immutable. */
 final class ProjectionMatch {
-  /** They see the rows themselves, and not only their values. */
-  private static final Set<String> OF_ROWS = Set.of("arrayJoin", "isConstant");
 
   private final Context context;
   private final Projection projection;
@@ -68,7 +66,7 @@ final class ProjectionMatch {
     if (!(expression instanceof FunctionCall call)) {
       return Optional.of(expression);
     }
-    if (!ExpressionCompiler.deterministic(call.name()) || OF_ROWS.contains(call.name())) {
+    if (!ExpressionCompiler.deterministic(call.name())) {
       return Optional.empty();
     }
     List<Expression> arguments = new ArrayList<>();

@@ -2,7 +2,8 @@ package io.coppice.query;
 
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
-import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.Functions;
+import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.exec.ColumnNames;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.plan.Expressions;
@@ -34,7 +35,7 @@ final class RandomColumns {
 
   private static void collect(Expression expression, Set<Expression> calls) {
     if (expression instanceof FunctionCall call
-        && isRandom(ExpressionCompiler.canonicalName(call.name()))
+        && isRandom(call.name())
         && !Expressions.any(
             call, part -> part instanceof Expression.Over || ArrayExpansions.in(part))
         && !AggregatePlan.in(call)) {
@@ -45,8 +46,7 @@ final class RandomColumns {
   }
 
   private static boolean isRandom(String function) {
-    return !ExpressionCompiler.deterministic(function)
-        && (function.startsWith("rand") || function.startsWith("generate"));
+    return Functions.has(function, Trait.RANDOM) || Functions.has(function, Trait.RANDOM_ONCE);
   }
 
   /** The rows with a column for each of these calls that has none yet. */

@@ -15,7 +15,10 @@ import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.parts.aggregate.Reserved;
+import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.Functions;
 import io.coppice.parts.expression.ValueSet;
+import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.plan.Relation;
@@ -158,6 +161,9 @@ final class Subqueries implements AutoCloseable {
         && call.arguments().get(0) instanceof Literal.StringLiteral name) {
       return sentScalar(name.value());
     }
+    if (!Functions.has(call.name(), Trait.SERVER)) {
+      return Optional.empty();
+    }
     if (call.arguments().isEmpty() && SHARD_SCALARS.containsKey(call.name())) {
       return Optional.of(ofShard(call.name()));
     }
@@ -166,10 +172,10 @@ final class Subqueries implements AutoCloseable {
     }
     ZoneId zone = context.surroundings().zone();
     String value =
-        switch (call.arguments().isEmpty() ? call.name() : "") {
+        switch (call.arguments().isEmpty() ? ExpressionCompiler.canonicalName(call.name()) : "") {
           case "currentDatabase" -> context.database();
           case "currentUser" -> context.client().map(Caller::user).orElse("default");
-          case "timezone", "timeZone" -> zone.equals(ZoneOffset.UTC) ? "UTC" : zone.getId();
+          case "timezone" -> zone.equals(ZoneOffset.UTC) ? "UTC" : zone.getId();
           case "version" -> DIALECT;
           default -> null;
         };

@@ -12,7 +12,9 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ConstantText;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.Functions;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.function.FunctionDeclaration;
 import io.coppice.query.exec.GroupRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.ProjectRows;
@@ -25,7 +27,6 @@ import io.coppice.query.plan.JoinCondition;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
@@ -37,23 +38,6 @@ final class WindowPlan {
       new WindowCall.Frame(true, WindowCall.Frame.FIRST, WindowCall.Frame.LAST);
   private static final WindowCall.Frame UP_TO_PEERS =
       new WindowCall.Frame(false, WindowCall.Frame.FIRST, 0);
-
-  /** By their names in lower case. */
-  private static final Map<String, WindowCall.Kind> KINDS =
-      Map.ofEntries(
-          Map.entry("row_number", WindowCall.Kind.ROW_NUMBER),
-          Map.entry("rank", WindowCall.Kind.RANK),
-          Map.entry("dense_rank", WindowCall.Kind.DENSE_RANK),
-          Map.entry("denserank", WindowCall.Kind.DENSE_RANK),
-          Map.entry("percent_rank", WindowCall.Kind.PERCENT_RANK),
-          Map.entry("percentrank", WindowCall.Kind.PERCENT_RANK),
-          Map.entry("cume_dist", WindowCall.Kind.CUME_DIST),
-          Map.entry("ntile", WindowCall.Kind.NTILE),
-          Map.entry("lag", WindowCall.Kind.LAG),
-          Map.entry("laginframe", WindowCall.Kind.LAG),
-          Map.entry("lead", WindowCall.Kind.LEAD),
-          Map.entry("leadinframe", WindowCall.Kind.LEAD),
-          Map.entry("nth_value", WindowCall.Kind.NTH_VALUE));
 
   private final Context context;
   private final Map<String, DataType> types;
@@ -86,7 +70,22 @@ final class WindowPlan {
 
   /** Whether a function can only be used with OVER. */
   static boolean needsWindow(String function) {
-    return KINDS.containsKey(function.toLowerCase(Locale.ROOT));
+    return Functions.window(function).isPresent();
+  }
+
+  private static WindowCall.Kind kind(FunctionDeclaration function) {
+    return switch (function.name()) {
+      case "row_number" -> WindowCall.Kind.ROW_NUMBER;
+      case "rank" -> WindowCall.Kind.RANK;
+      case "denseRank" -> WindowCall.Kind.DENSE_RANK;
+      case "percentRank" -> WindowCall.Kind.PERCENT_RANK;
+      case "cume_dist" -> WindowCall.Kind.CUME_DIST;
+      case "ntile" -> WindowCall.Kind.NTILE;
+      case "lag", "lagInFrame" -> WindowCall.Kind.LAG;
+      case "lead", "leadInFrame" -> WindowCall.Kind.LEAD;
+      case "nth_value" -> WindowCall.Kind.NTH_VALUE;
+      default -> throw new AssertionError(function);
+    };
   }
 
   /** The type of a function's values. */
@@ -119,7 +118,7 @@ final class WindowPlan {
     FunctionCall function = over.function();
     List<Expression> arguments = function.arguments();
     Optional<WindowCall.Frame> frame = over.window().frame().map(this::frame);
-    WindowCall.Kind kind = KINDS.get(function.name().toLowerCase(Locale.ROOT));
+    WindowCall.Kind kind = Functions.window(function.name()).map(WindowPlan::kind).orElse(null);
     if (kind == null) {
       AggregatePlan one = new AggregatePlan(context, types, List.of());
       GroupRows.Aggregate aggregate = one.resolved(function);

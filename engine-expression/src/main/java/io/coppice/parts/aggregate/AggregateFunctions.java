@@ -9,21 +9,20 @@ import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.SomeRows.Said;
 import io.coppice.parts.function.FunctionCatalog;
+import io.coppice.parts.function.FunctionDeclaration;
 import io.coppice.parts.state.StateLayout;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 
 /**
- * ClickHouse's aggregate functions by name, with the combinators If and Distinct: {@code count},
- * {@code sum}, {@code avg}, {@code min}, {@code max}, {@code any}, {@code anyLast}, {@code
- * uniqExact}, {@code uniq}, {@code groupArray}, {@code groupUniqArray}, {@code argMin}, {@code
- * argMax}, quantiles, variances and deviations, covariances. Rows with NULL in an argument are left
- * out; the result is then Nullable, except that of count, uniqExact and groupArray. A condition of
- * If that is NULL does not hold.
+ * ClickHouse's aggregate functions by name, with their combinators. {@link BaseFunctions} declares
+ * them. Rows with NULL in an argument are left out; the result is then Nullable, except that of
+ * count, uniqExact and groupArray. A condition of If that is NULL does not hold.
  *
  * <p>Stateless; any thread may call it.
  */
@@ -81,26 +80,17 @@ public final class AggregateFunctions {
                 c -> name.endsWith(c) && name.length() > c.length() && known(without(name, c)));
   }
 
-  /** The names of the functions that are served, without combinators, sorted. */
+  /** The names and aliases of the supported functions, without combinators, sorted. */
   public static List<String> served() {
-    return FunctionCatalog.aggregates().stream().filter(AggregateFunctions::served).toList();
+    return declarations().stream()
+        .flatMap(one -> Stream.concat(Stream.of(one.name()), one.aliases().stream()))
+        .sorted()
+        .toList();
   }
 
-  private static boolean served(String name) {
-    for (List<DataType> types :
-        List.<List<DataType>>of(
-            List.of(PlainType.UINT8), List.of(PlainType.UINT8, PlainType.UINT8), List.of())) {
-      try {
-        resolve(name, List.of(), types);
-        return true;
-      } catch (EngineException e) {
-        if (e.code() == ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH) {
-          continue;
-        }
-        return e.code() != ErrorCode.NOT_IMPLEMENTED;
-      }
-    }
-    return true;
+  /** The supported functions, without combinators. */
+  public static List<FunctionDeclaration> declarations() {
+    return BaseFunctions.declarations();
   }
 
   private static String without(String name, String combinator) {

@@ -7,17 +7,241 @@ import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.AggregateFunctions.Resolved;
 import io.coppice.parts.aggregate.ChosenValues.Choice;
+import io.coppice.parts.function.FunctionDeclaration;
 import io.coppice.parts.state.StateLayout;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /** The aggregate functions themselves, without combinators. Stateless. */
 final class BaseFunctions {
-  private static final Set<String> PARAMETRIC =
-      Set.of("groupArray", "groupUniqArray", "uniqUpTo", "uniqCombined", "uniqCombined64");
+  /** Resolves a function for arguments that have no NULL. */
+  private interface Resolver {
+    Resolved resolve(Call call);
+  }
+
+  /** The arguments of {@link #resolve}. */
+  private record Call(
+      String name, List<? extends Number> parameters, List<DataType> types, boolean states) {
+    DataType one() {
+      return BaseFunctions.one(name, types);
+    }
+  }
+
+  private record Entry(FunctionDeclaration declaration, Resolver resolver) {}
+
+  private static final Map<String, Entry> FUNCTIONS = new LinkedHashMap<>();
+
+  static {
+    add(
+        "count() | (Nullable(Int32))",
+        "Counts the rows, or the values that are not NULL.",
+        "count(number) => 5",
+        BaseFunctions::count);
+    add(
+        "sum(Int32) | (Float64) | (Decimal)",
+        "The sum, in at least 64 bits.",
+        "sum(number) => 10",
+        call -> sum(call.name(), number(call.one())));
+    add(
+        "sumWithOverflow(Int64)",
+        "The sum of integers in their own type.",
+        "sumWithOverflow(toUInt8(number + 100)) => 254",
+        BaseFunctions::fold);
+    add(
+        "sumCount(Int32)",
+        "The sum and the count.",
+        "sumCount(number) => (10,5)",
+        BaseFunctions::sumCount);
+    add(
+        "avg(Int32) | (Float64) | (Decimal)",
+        "The arithmetic mean.",
+        "avg(number) => 2",
+        call -> average(call.name(), call.one()));
+    add(
+        "min(Int32) | (Float64) | (String)",
+        "The smallest value.",
+        "min(number) => 0",
+        call -> extreme(call.name(), call.one(), false));
+    add(
+        "max(Int32) | (Float64) | (String)",
+        "The largest value.",
+        "max(number) => 4",
+        call -> extreme(call.name(), call.one(), true));
+    add(
+        "any(Int32) | (String)",
+        "The first value that is read.",
+        "any(number) => 0",
+        call -> chosen(call, Choice.FIRST));
+    add(
+        "anyLast(Int32) | (String)",
+        "The last value that is read.",
+        "anyLast(number) => 4",
+        call -> chosen(call, Choice.LAST));
+    add(
+        "argMin(String, DateTime)",
+        "The first argument in the row where the second is smallest.",
+        "argMin(number, -number) => 4",
+        call -> chosenBy(call, Choice.LEAST));
+    add(
+        "argMax(String, DateTime)",
+        "The first argument in the row where the second is largest.",
+        "argMax(number, -number) => 0",
+        call -> chosenBy(call, Choice.GREATEST));
+    add(
+        "groupArray(Int32) | (10)(String)",
+        "The values as an array. A parameter limits its size.",
+        "groupArray(3)(number) => [0,1,2]",
+        BaseFunctions::groupArray);
+    add(
+        "groupUniqArray(small) | (10)(word)",
+        "The distinct values as an array. A parameter limits its size.",
+        "arraySort(groupUniqArray(number % 2)) => [0,1]",
+        BaseFunctions::groupUniqArray);
+    add(
+        "groupBitAnd(UInt32)",
+        "Bitwise AND of all values.",
+        "groupBitAnd(number + 8) => 8",
+        BaseFunctions::fold);
+    add(
+        "groupBitOr(UInt32)",
+        "Bitwise OR of all values.",
+        "groupBitOr(number) => 7",
+        BaseFunctions::fold);
+    add(
+        "groupBitXor(UInt32)",
+        "Bitwise XOR of all values.",
+        "groupBitXor(number) => 4",
+        BaseFunctions::fold);
+    add(
+        "groupBitmap(UInt32)",
+        "Counts distinct integers in a Roaring bitmap.",
+        "groupBitmap(number % 2) => 2",
+        BaseFunctions::groupBitmap);
+    add(
+        "sumMap(Array(String), Array(Int32)) | (Map(String, Int32))",
+        "The sum for each key, of arrays of keys and values or of a map.",
+        "sumMap([number % 2], [number]) => ([0,1],[6,4])",
+        call -> keyed(call.name(), KeyedFolds.Fold.SUM, call.types()));
+    add(
+        "minMap(Array(String), Array(Int32))",
+        "The smallest value for each key.",
+        "minMap([number % 2], [number]) => ([0,1],[0,1])",
+        call -> keyed(call.name(), KeyedFolds.Fold.LEAST, call.types()));
+    add(
+        "maxMap(Array(String), Array(Int32))",
+        "The largest value for each key.",
+        "maxMap([number % 2], [number]) => ([0,1],[4,3])",
+        call -> keyed(call.name(), KeyedFolds.Fold.GREATEST, call.types()));
+    add(
+        "uniqExact(UInt64) | (String)",
+        "Counts the distinct values or combinations.",
+        "uniqExact(number % 2) => 2",
+        BaseFunctions::uniqExact);
+    add(
+        "uniq(UInt64) | (String)",
+        "Estimates the distinct values from a sample of hashes.",
+        "uniq(number % 2) => 2",
+        BaseFunctions::uniq);
+    Resolver counted = call -> counted(call.name(), call.parameters(), call.types());
+    add(
+        "uniqCombined(UInt64) | (15)(String)",
+        "Estimates the distinct values with a set, then a HyperLogLog of a precision (17).",
+        "uniqCombined(number % 2) => 2",
+        counted);
+    add(
+        "uniqCombined64(UInt64) | (15)(String)",
+        "As `uniqCombined`, with 64-bit hashes for all types.",
+        "uniqCombined64(number % 2) => 2",
+        counted);
+    add(
+        "uniqHLL12(UInt64) | (String)",
+        "Estimates the distinct values with a HyperLogLog of 4096 registers.",
+        "uniqHLL12(number % 2) => 2",
+        counted);
+    add(
+        "uniqUpTo(3)(small)",
+        "Counts the distinct values up to a limit (5); more give the limit plus 1.",
+        "uniqUpTo(3)(number) => 4",
+        call -> few(call.name(), call.parameters(), call.types()));
+    Resolver moments = call -> moments(call.name(), call.types());
+    add("varPop(Float64)", "The population variance.", "varPop(number) => 2", moments);
+    add("varSamp(Float64)", "The sample variance.", "varSamp(number) => 2.5", moments);
+    add(
+        "stddevPop(Float64)",
+        "The population standard deviation.",
+        "stddevPop(number) => 1.4142135623730951",
+        moments);
+    add(
+        "stddevSamp(Float64)",
+        "The sample standard deviation.",
+        "stddevSamp(number) => 1.5811388300841898",
+        moments);
+    add(
+        "covarPop(Float64, Float64)",
+        "The population covariance.",
+        "covarPop(number, number) => 2",
+        moments);
+    add(
+        "covarSamp(Float64, Float64)",
+        "The sample covariance.",
+        "covarSamp(number, number) => 2.5",
+        moments);
+    add(
+        "corr(Float64, Float64)",
+        "Pearson's correlation coefficient.",
+        "corr(number, -number) => -1",
+        moments);
+    addQuantiles("", "interpolated in a sample of the values");
+    addQuantiles("Exact", "chosen from all values");
+    addQuantiles("TDigest", "estimated with a t-digest");
+    addQuantiles("TDigestWeighted", "of weighted values, estimated with a t-digest");
+    addQuantiles("BFloat16", "of the values rounded to BFloat16");
+    addQuantiles("BFloat16Weighted", "of weighted values rounded to BFloat16");
+    addQuantiles("DD", "estimated with a DDSketch. The first parameter is its relative accuracy");
+  }
 
   private BaseFunctions() {}
+
+  /** Declares a function. {@link FunctionDeclaration} has the syntax of signatures and examples. */
+  private static void add(
+      String signatures, String description, String example, Resolver resolver) {
+    FunctionDeclaration declaration =
+        new FunctionDeclaration(
+            FunctionDeclaration.Kind.AGGREGATE,
+            "Aggregate functions",
+            signatures,
+            description,
+            example,
+            Set.of());
+    FUNCTIONS.put(declaration.name(), new Entry(declaration, resolver));
+  }
+
+  private static void addQuantiles(String method, String how) {
+    Resolver resolver =
+        call ->
+            QuantileFunctions.resolve(call.name(), call.parameters(), call.types(), call.states());
+    String start = method + (method.equals("DD") ? "(0.01, " : "(");
+    boolean weighted = method.endsWith("Weighted");
+    String columns = weighted ? ")(Float64, small)" : ")(Float64)";
+    String numbers = weighted ? ")(number, 1)" : ")(number)";
+    add(
+        "quantile" + start + "0.9" + columns,
+        "The quantile of a level (0.5), " + how + ".",
+        "round(quantile" + start + "0.5" + numbers + ") => 2",
+        resolver);
+    add(
+        "quantiles" + start + "0.5, 0.9" + columns,
+        "As `quantile" + method + "`, an array for several levels.",
+        "round(quantiles" + start + "0.5, 1" + numbers + "[2]) => 4",
+        resolver);
+  }
+
+  static List<FunctionDeclaration> declarations() {
+    return FUNCTIONS.values().stream().map(Entry::declaration).toList();
+  }
 
   /**
    * The function of that name for arguments that have no NULL.
@@ -27,112 +251,105 @@ final class BaseFunctions {
    */
   static Resolved resolve(
       String name, List<? extends Number> parameters, List<DataType> types, boolean states) {
-    if (QuantileFunctions.has(name)) {
-      return QuantileFunctions.resolve(name, parameters, types, states);
+    Entry entry = FUNCTIONS.get(name);
+    if (entry == null) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED, "aggregate function %s is not supported yet", name);
     }
-    if (!parameters.isEmpty() && !PARAMETRIC.contains(name)) {
-      resolve(name, List.of(), types, states); // fails if the function itself is not supported
+    boolean refused = !parameters.isEmpty() && !entry.declaration().parametric();
+    Resolved resolved =
+        entry
+            .resolver()
+            .resolve(new Call(name, refused ? List.of() : parameters, List.copyOf(types), states));
+    if (refused) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED, "%s: parameters of this function are not supported yet", name);
     }
-    return switch (name) {
-      case "count" -> {
-        if (types.size() > 1) {
-          throw wrongCount(name, types, "none or one");
-        }
-        yield new Resolved(name, PlainType.UINT64, allocator -> new Counts());
-      }
-      case "uniqExact" -> {
-        if (types.isEmpty()) {
-          throw wrongCount(name, types, "one or more");
-        }
-        List<DataType> arguments = List.copyOf(types);
-        if (states) {
-          yield new Resolved(name, PlainType.UINT64, allocator -> new ExactSets(arguments));
-        }
-        if (types.stream().allMatch(DistinctValues::takes)) {
-          yield new Resolved(name, PlainType.UINT64, allocator -> new DistinctValues(arguments));
-        }
-        yield new Resolved(
-            name,
-            PlainType.UINT64,
-            allocator -> new DistinctRows(new Counts(), arguments, allocator));
-      }
-      case "sum" -> sum(name, number(one(name, types)));
-      case "sumCount" -> {
-        Resolved sum = sum(name, one(name, types));
-        yield new Resolved(
-            name, SumCounts.type(sum.type()), allocator -> new SumCounts(sum.create(allocator)));
-      }
-      case "avg" -> average(name, one(name, types));
-      case "min" -> extreme(name, one(name, types), false);
-      case "max" -> extreme(name, one(name, types), true);
-      case "any", "anyLast" -> {
-        DataType type = one(name, types);
-        Choice choice = name.equals("any") ? Choice.FIRST : Choice.LAST;
-        yield new Resolved(name, type, allocator -> ChosenValues.of(type, choice, allocator));
-      }
-      case "argMin", "argMax" -> {
-        if (types.size() != 2) {
-          throw wrongCount(name, types, "two");
-        }
-        Choice choice = name.equals("argMin") ? Choice.LEAST : Choice.GREATEST;
-        DataType type = types.get(0);
-        DataType by = types.get(1);
-        yield new Resolved(name, type, allocator -> ChosenValues.by(type, by, choice, allocator));
-      }
-      case "groupArray" -> {
-        DataType element = one(name, types);
-        long most = most(name, parameters);
-        yield new Resolved(
-            name,
-            new DataType.ArrayType(element),
-            allocator -> new GroupArrays(element, most, allocator));
-      }
-      case "groupUniqArray" -> {
-        DataType element = one(name, types);
-        long most = most(name, parameters);
-        yield new Resolved(
-            name, new DataType.ArrayType(element), allocator -> new UniqueArrays(element, most));
-      }
-      case "uniq" -> {
-        if (types.isEmpty()) {
-          throw wrongCount(name, types, "one or more");
-        }
-        List<DataType> arguments = List.copyOf(types);
-        yield new Resolved(name, PlainType.UINT64, allocator -> new Uniques(arguments));
-      }
-      case "groupBitAnd", "groupBitOr", "groupBitXor", "sumWithOverflow" -> {
-        boolean sum = name.startsWith("sum");
-        DataType type = sum ? number(one(name, types)) : one(name, types);
-        if (!Kinds.integer(type)) {
-          throw wide(type) || Kinds.floating(type) && sum
-              ? EngineException.of(
-                  ErrorCode.NOT_IMPLEMENTED, "%s of %s is not supported yet", name, type.text())
-              : illegal(name, type);
-        }
-        DataType result = type == PlainType.BOOL ? PlainType.UINT8 : type;
-        yield new Resolved(name, result, allocator -> WholeFolds.of(name, result));
-      }
-      case "sumMap" -> keyed(name, KeyedFolds.Fold.SUM, types);
-      case "minMap" -> keyed(name, KeyedFolds.Fold.LEAST, types);
-      case "maxMap" -> keyed(name, KeyedFolds.Fold.GREATEST, types);
-      case "groupBitmap" -> {
-        DataType type = one(name, types);
-        if (!Kinds.integer(type)) {
-          throw illegal(name, type);
-        }
-        DataType number = type == PlainType.BOOL ? PlainType.UINT8 : type;
-        yield new Resolved(name, number, allocator -> new Bitmaps(number));
-      }
-      case "uniqCombined", "uniqCombined64", "uniqHLL12" -> counted(name, parameters, types);
-      case "uniqUpTo" -> few(name, parameters, types);
-      case "varPop", "varSamp", "stddevPop", "stddevSamp", "covarPop", "covarSamp", "corr" ->
-          moments(name, types);
-      default ->
-          throw EngineException.of(
-              ErrorCode.NOT_IMPLEMENTED, "aggregate function %s is not supported yet", name);
-    };
+    return resolved;
+  }
+
+  private static Resolved count(Call call) {
+    if (call.types().size() > 1) {
+      throw wrongCount(call.name(), call.types(), "none or one");
+    }
+    return new Resolved(call.name(), PlainType.UINT64, allocator -> new Counts());
+  }
+
+  private static Resolved uniqExact(Call call) {
+    List<DataType> types = some(call.name(), call.types());
+    return new Resolved(
+        call.name(),
+        PlainType.UINT64,
+        call.states()
+            ? allocator -> new ExactSets(types)
+            : types.stream().allMatch(DistinctValues::takes)
+                ? allocator -> new DistinctValues(types)
+                : allocator -> new DistinctRows(new Counts(), types, allocator));
+  }
+
+  private static Resolved uniq(Call call) {
+    List<DataType> types = some(call.name(), call.types());
+    return new Resolved(call.name(), PlainType.UINT64, allocator -> new Uniques(types));
+  }
+
+  private static Resolved sumCount(Call call) {
+    Resolved sum = sum(call.name(), call.one());
+    return new Resolved(
+        call.name(), SumCounts.type(sum.type()), allocator -> new SumCounts(sum.create(allocator)));
+  }
+
+  private static Resolved chosen(Call call, Choice choice) {
+    DataType type = call.one();
+    return new Resolved(call.name(), type, allocator -> ChosenValues.of(type, choice, allocator));
+  }
+
+  private static Resolved chosenBy(Call call, Choice choice) {
+    if (call.types().size() != 2) {
+      throw wrongCount(call.name(), call.types(), "two");
+    }
+    DataType type = call.types().get(0);
+    DataType by = call.types().get(1);
+    return new Resolved(
+        call.name(), type, allocator -> ChosenValues.by(type, by, choice, allocator));
+  }
+
+  private static Resolved groupArray(Call call) {
+    DataType element = call.one();
+    long most = most(call.name(), call.parameters());
+    return new Resolved(
+        call.name(),
+        new DataType.ArrayType(element),
+        allocator -> new GroupArrays(element, most, allocator));
+  }
+
+  private static Resolved groupUniqArray(Call call) {
+    DataType element = call.one();
+    long most = most(call.name(), call.parameters());
+    return new Resolved(
+        call.name(), new DataType.ArrayType(element), allocator -> new UniqueArrays(element, most));
+  }
+
+  private static Resolved fold(Call call) {
+    String name = call.name();
+    boolean sum = name.startsWith("sum");
+    DataType type = sum ? number(call.one()) : call.one();
+    if (!Kinds.integer(type)) {
+      throw wide(type) || Kinds.floating(type) && sum
+          ? EngineException.of(
+              ErrorCode.NOT_IMPLEMENTED, "%s of %s is not supported yet", name, type.text())
+          : illegal(name, type);
+    }
+    DataType result = type == PlainType.BOOL ? PlainType.UINT8 : type;
+    return new Resolved(name, result, allocator -> WholeFolds.of(name, result));
+  }
+
+  private static Resolved groupBitmap(Call call) {
+    DataType type = call.one();
+    if (!Kinds.integer(type)) {
+      throw illegal(call.name(), type);
+    }
+    DataType number = type == PlainType.BOOL ? PlainType.UINT8 : type;
+    return new Resolved(call.name(), number, allocator -> new Bitmaps(number));
   }
 
   private static Resolved keyed(String name, KeyedFolds.Fold fold, List<DataType> types) {
@@ -171,10 +388,7 @@ final class BaseFunctions {
 
   private static Resolved counted(
       String name, List<? extends Number> parameters, List<DataType> types) {
-    if (types.isEmpty()) {
-      throw wrongCount(name, types, "one or more");
-    }
-    List<DataType> arguments = List.copyOf(types);
+    List<DataType> arguments = some(name, types);
     if (name.equals("uniqHLL12")) {
       int bytes = types.size() > 1 ? 8 : StateLayout.estimatedBytes(types.get(0));
       return new Resolved(
@@ -193,9 +407,7 @@ final class BaseFunctions {
 
   private static Resolved few(
       String name, List<? extends Number> parameters, List<DataType> types) {
-    if (types.isEmpty()) {
-      throw wrongCount(name, types, "one or more");
-    }
+    List<DataType> arguments = some(name, types);
     long most = parameters.isEmpty() ? 5 : parameters.get(0).longValue();
     if (parameters.size() > 1 || most < 0 || most > 100) {
       throw EngineException.of(
@@ -204,7 +416,6 @@ final class BaseFunctions {
           name,
           parameters);
     }
-    List<DataType> arguments = List.copyOf(types);
     return new Resolved(name, PlainType.UINT64, allocator -> new FewValues(arguments, (int) most));
   }
 
@@ -292,6 +503,13 @@ final class BaseFunctions {
   static boolean wide(DataType type) {
     return type instanceof DecimalType
         || (type instanceof PlainType plain && plain.integer() && plain.widthBytes() > 8);
+  }
+
+  private static List<DataType> some(String name, List<DataType> types) {
+    if (types.isEmpty()) {
+      throw wrongCount(name, types, "one or more");
+    }
+    return types;
   }
 
   private static DataType one(String name, List<DataType> types) {

@@ -8,20 +8,12 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.AggregateFunctions.Resolved;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Supplier;
 
 /** The functions {@code quantile…} and {@code quantiles…}. Stateless. */
 final class QuantileFunctions {
-  /** What may follow {@code quantile} or {@code quantiles} in a name. */
-  private static final Set<String> METHODS =
-      Set.of("", "Exact", "TDigest", "TDigestWeighted", "BFloat16", "BFloat16Weighted", "DD");
 
   private QuantileFunctions() {}
-
-  static boolean has(String name) {
-    return name.startsWith("quantile") && METHODS.contains(method(name));
-  }
 
   private static String method(String name) {
     return name.replaceFirst("^quantiles?", "");

@@ -1,5 +1,9 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.PASSES_NULLS;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.parse.Parser;
@@ -10,6 +14,7 @@ import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.Resolved;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Predicate;
 
 /** IP addresses as numbers, as text and in networks. Stateless. */
 final class AddressFunctions {
@@ -19,54 +24,95 @@ final class AddressFunctions {
 
   private AddressFunctions() {}
 
-  static void register(FunctionRegistry registry) {
-    registry.add("IPv4NumToString", call -> dotted(call, false));
-    registry.add("IPv4NumToStringClassC", call -> dotted(call, true));
-    registry.add("IPv6NumToString", AddressFunctions::ipv6Text);
+  static void register(Family family) {
+    family.add(
+        "IPv4NumToString(IPv4) | (UInt32)",
+        "An IPv4 address as text.",
+        "IPv4NumToString(16909060) => '1.2.3.4'",
+        call -> dotted(call, false));
+    family.add(
+        "IPv4NumToStringClassC(UInt32)",
+        "An IPv4 address as text, with `xxx` for its last byte.",
+        "IPv4NumToStringClassC(16909060) => '1.2.3.xxx'",
+        call -> dotted(call, true));
+    family.add(
+        "IPv6NumToString(IPv6)",
+        "An IPv6 address or its 16 bytes as text.",
+        "IPv6NumToString(toIPv6('::1')) => '::1'",
+        AddressFunctions::ipv6Text);
     for (String otherwise : List.of("", "OrDefault", "OrNull")) {
-      String cast = otherwise.equals("OrDefault") ? "OrZero" : otherwise;
-      registry.addWithNulls(
-          "IPv4StringToNum" + otherwise,
+      boolean zero = otherwise.equals("OrDefault");
+      String cast = zero ? "OrZero" : otherwise;
+      String invalid =
+          " Invalid text "
+              + (otherwise.isEmpty() ? "is an error." : zero ? "gives zero." : "gives NULL.");
+      Family reading = zero ? family.with(PASSES_NULLS, EAGER) : family.with(PASSES_NULLS);
+      reading.add(
+          "IPv4StringToNum" + otherwise + "(Text(IPv4))",
+          "Reads an IPv4 address as a UInt32." + invalid,
+          "IPv4StringToNum" + otherwise + "('0.0.1.2') => 258",
           call -> Formulas.of(requireText(call), 1, "toUInt32(toIPv4" + cast + "(a))"));
-      registry.addWithNulls(
-          "IPv6StringToNum" + otherwise,
-          call -> {
-            Resolved address = Formulas.of(requireText(call), 1, "toIPv6" + cast + "(a)");
-            if (Types.isNothing(address.type())) {
-              return address;
-            }
-            return new Resolved(
-                address.type().nullable() ? Types.nullable(BYTES) : BYTES, address.kernel());
-          });
+      reading.add(
+          "IPv6StringToNum" + otherwise + "(Text(IPv6))",
+          "Reads an IPv6 address as 16 bytes." + invalid,
+          "right(hex(IPv6StringToNum" + otherwise + "('::1')), 4) => '0001'",
+          call -> ipv6Bytes(call, cast));
     }
-    registry.add(
-        "IPv4ToIPv6",
-        call -> {
-          requireIpv4(call, 1);
-          return RowWise.strings(
-              call.type(0) == PlainType.IPV4 ? PlainType.IPV6 : BYTES,
-              (args, i) -> IpText.mapped(RowWise.number(args[0], i)));
-        });
-    test(registry, "isIPv4String", (args, i) -> IpText.readIpv4(RowWise.text(args[0], i)) >= 0);
-    test(
-        registry,
-        "isIPv6String",
-        (args, i) -> {
-          String text = RowWise.text(args[0], i);
-          return text.contains(":") && IpText.readIpv6(text) != null;
-        });
-    registry.addWithNulls("isIPAddressInRange", AddressFunctions::inRange);
-    registry.add("IPv4CIDRToRange", AddressFunctions::ipv4Range);
-    registry.add("IPv6CIDRToRange", AddressFunctions::ipv6Range);
+    family.add(
+        "IPv4ToIPv6(IPv4)",
+        "The IPv6 address that an IPv4 address is mapped to.",
+        "IPv4ToIPv6(toIPv4('1.2.3.4')) => '::ffff:1.2.3.4'",
+        AddressFunctions::mapped);
+    family.add(
+        "isIPv4String(Text(IPv4))",
+        "Whether a string is an IPv4 address.",
+        "isIPv4String('1.2.3') => 0",
+        test(text -> IpText.readIpv4(text) >= 0));
+    family.add(
+        "isIPv6String(Text(IPv6))",
+        "Whether a string is an IPv6 address.",
+        "isIPv6String('::1') => 1",
+        test(text -> text.contains(":") && IpText.readIpv6(text) != null));
+    family.add(
+        "isIPAddressInRange(Text(IPv4), '96.0.0.0/4')",
+        "Whether an address is in a network. NULL is in none.",
+        "isIPAddressInRange('10.1.2.3', '10.0.0.0/8') => 1",
+        AddressFunctions::inRange,
+        HANDLES_NULLS);
+    family.add(
+        "IPv4CIDRToRange(IPv4, 16)",
+        "The first and the last address of a network.",
+        "IPv4CIDRToRange(toIPv4('10.1.2.3'), 8) => ('10.0.0.0','10.255.255.255')",
+        AddressFunctions::ipv4Range);
+    family.add(
+        "IPv6CIDRToRange(IPv6, 64)",
+        "The first and the last address of a network.",
+        "IPv6CIDRToRange(toIPv6('::1'), 120) => ('::','::ff')",
+        AddressFunctions::ipv6Range);
   }
 
-  private static void test(FunctionRegistry registry, String name, RowWise.Row<Boolean> holds) {
-    registry.add(
-        name,
-        call -> {
-          RowWise.requireStrings(call, 1);
-          return RowWise.longs(PlainType.UINT8, (args, i) -> holds.of(args, i) ? 1 : 0);
-        });
+  private static Resolved ipv6Bytes(Call call, String cast) {
+    Resolved address = Formulas.of(requireText(call), 1, "toIPv6" + cast + "(a)");
+    if (Types.isNothing(address.type())) {
+      return address;
+    }
+    return new Resolved(
+        address.type().nullable() ? Types.nullable(BYTES) : BYTES, address.kernel());
+  }
+
+  private static Resolved mapped(Call call) {
+    requireIpv4(call, 1);
+    return RowWise.strings(
+        call.type(0) == PlainType.IPV4 ? PlainType.IPV6 : BYTES,
+        (args, i) -> IpText.mapped(RowWise.number(args[0], i)));
+  }
+
+  private static Function test(Predicate<String> holds) {
+    return call -> {
+      RowWise.requireStrings(call, 1);
+      return RowWise.longs(
+          PlainType.UINT8, (args, i) -> holds.test(RowWise.text(args[0], i)) ? 1 : 0);
+    };
   }
 
   private static Call requireText(Call call) {

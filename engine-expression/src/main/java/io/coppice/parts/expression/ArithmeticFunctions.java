@@ -1,5 +1,10 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.NULL_AS_DEFAULT;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
@@ -60,42 +65,121 @@ final class ArithmeticFunctions {
     }
   }
 
-  static void register(FunctionRegistry registry) {
-    add(registry, "plus", Operation.PLUS);
-    add(registry, "minus", Operation.MINUS);
-    add(registry, "multiply", Operation.MULTIPLY);
-    add(registry, "divide", Operation.DIVIDE);
-    add(registry, "intDiv", Operation.INT_DIV);
-    add(registry, "intDivOrZero", Operation.INT_DIV_OR_ZERO);
-    add(registry, "modulo", Operation.MODULO);
-    add(registry, "moduloOrZero", Operation.MODULO_OR_ZERO);
-    add(registry, "moduloLegacy", Operation.MODULO_LEGACY);
-    add(registry, "positiveModulo", Operation.POSITIVE_MODULO);
-    add(registry, "bitAnd", Operation.BIT_AND);
-    add(registry, "bitOr", Operation.BIT_OR);
-    add(registry, "bitXor", Operation.BIT_XOR);
-    add(registry, "bitShiftLeft", Operation.SHIFT_LEFT);
-    add(registry, "bitShiftRight", Operation.SHIFT_RIGHT);
-    add(registry, "gcd", Operation.GCD);
-    add(registry, "lcm", Operation.LCM);
-    registry.add("negate", ArithmeticFunctions::negate);
-    registry.add("abs", ArithmeticFunctions::abs);
-    registry.add("sign", ArithmeticFunctions::sign);
-    registry.add("bitNot", ArithmeticFunctions::bitNot);
-    registry.addWithNulls("least", call -> extreme(call, true));
-    registry.addWithNulls("greatest", call -> extreme(call, false));
+  static void register(Family family) {
+    Family eager = family.with(EAGER);
+    eager.add(
+        "plus(Int32, Int32) | (Float64, Float64) | (Decimal, Decimal) | (DateTime, INTERVAL 1 DAY)",
+        "The operator `+`, for numbers, and for a date or time with an interval.",
+        "plus(2, 3) => 5",
+        of(Operation.PLUS),
+        ZONE);
+    eager.add(
+        "minus(Int32, Int32) | (Float64, Float64) | (Decimal, Decimal) | (DateTime, INTERVAL 1 DAY)",
+        "The operator `-`, for numbers, dates, times and intervals.",
+        "minus(2, 3) => -1",
+        of(Operation.MINUS),
+        ZONE);
+    eager.add(
+        "multiply(Int32, Int32) | (Float64, Float64) | (Decimal, Decimal)",
+        "The operator `*`.",
+        "multiply(2, 3) => 6",
+        of(Operation.MULTIPLY));
+    eager.add(
+        "divide(Int32, Int32) | (Float64, Float64) | (Decimal, Decimal)",
+        "The operator `/`, which gives a Float64 for integers.",
+        "divide(7, 2) => 3.5",
+        of(Operation.DIVIDE));
+    eager.add(
+        "intDiv(Int64, small) | (UInt32, 10)",
+        "The quotient, rounded towards zero.",
+        "intDiv(7, 2) => 3",
+        of(Operation.INT_DIV));
+    eager.add(
+        "intDivOrZero(Int64, small)",
+        "As `intDiv`, but 0 where that fails.",
+        "intDivOrZero(7, 0) => 0",
+        of(Operation.INT_DIV_OR_ZERO));
+    eager.add(
+        "modulo(Int64, small) | (UInt32, 10)",
+        "The operator `%`: the remainder, with the sign of the dividend.",
+        "modulo(-7, 3) => -1",
+        of(Operation.MODULO));
+    eager.add(
+        "moduloOrZero(Int64, small)",
+        "As `modulo`, but 0 for the divisor 0.",
+        "moduloOrZero(7, 0) => 0",
+        of(Operation.MODULO_OR_ZERO));
+    eager.add(
+        "moduloLegacy(Int64, small)",
+        "The remainder in a type as wide as the divisor, as partition keys compute it.",
+        "moduloLegacy(7, 3) => 1",
+        of(Operation.MODULO_LEGACY),
+        NULL_AS_DEFAULT);
+    eager.add(
+        "positiveModulo(Int64, small)",
+        "The remainder that is not negative.",
+        "positiveModulo(-7, 3) => 2",
+        of(Operation.POSITIVE_MODULO));
+    eager.add("bitAnd(UInt32, UInt32)", "Bitwise AND.", "bitAnd(6, 3) => 2", of(Operation.BIT_AND));
+    eager.add("bitOr(UInt32, UInt32)", "Bitwise OR.", "bitOr(6, 3) => 7", of(Operation.BIT_OR));
+    eager.add("bitXor(UInt32, UInt32)", "Bitwise XOR.", "bitXor(6, 3) => 5", of(Operation.BIT_XOR));
+    eager.add(
+        "bitNot(UInt32)", "Inverts all bits.", "bitNot(1) => 254", ArithmeticFunctions::bitNot);
+    eager.add(
+        "bitShiftLeft(UInt32, small)",
+        "Shifts the bits to the left.",
+        "bitShiftLeft(3, 2) => 12",
+        of(Operation.SHIFT_LEFT));
+    eager.add(
+        "bitShiftRight(UInt32, small)",
+        "Shifts the bits to the right, keeping the sign.",
+        "bitShiftRight(12, 2) => 3",
+        of(Operation.SHIFT_RIGHT));
+    eager.add(
+        "gcd(UInt32, UInt32)",
+        "The greatest common divisor.",
+        "gcd(12, 18) => 6",
+        of(Operation.GCD),
+        NULL_AS_DEFAULT);
+    eager.add(
+        "lcm(UInt32, small)",
+        "The least common multiple.",
+        "lcm(4, 6) => 12",
+        of(Operation.LCM),
+        NULL_AS_DEFAULT);
+    eager.add(
+        "negate(Int32) | (Float64)",
+        "The unary operator `-`.",
+        "negate(3) => -3",
+        ArithmeticFunctions::negate);
+    eager.add(
+        "abs(Int32) | (Float64)", "The absolute value.", "abs(-3) => 3", ArithmeticFunctions::abs);
+    eager.add(
+        "sign(Int32) | (Float64)",
+        "The sign, as -1, 0 or 1.",
+        "sign(-3) => -1",
+        ArithmeticFunctions::sign);
+    eager.add(
+        "least(Int32, Int32) | (Float64, Float64)",
+        "The smallest of the arguments that are not NULL.",
+        "least(3, NULL, 2) => 2",
+        call -> extreme(call, true),
+        HANDLES_NULLS);
+    eager.add(
+        "greatest(Int32, Int32) | (Float64, Float64)",
+        "The largest of the arguments that are not NULL.",
+        "greatest(3, NULL, 2) => 3",
+        call -> extreme(call, false),
+        HANDLES_NULLS);
+    family.add(
+        "bitTest(UInt32, small)",
+        "The bit at a position, counted from 0.",
+        "bitTest(5, 2) => 1",
+        Formulas.of(2, "toUInt8(bitAnd(bitShiftRight(a, b), 1))"));
   }
 
-  private static void add(FunctionRegistry registry, String name, Operation operation) {
-    boolean defaults =
-        operation == Operation.GCD
-            || operation == Operation.LCM
-            || operation == Operation.MODULO_LEGACY;
-    if (defaults) {
-      registry.addSeeingDefaults(name, call -> binary(call, operation));
-    } else {
-      registry.add(name, call -> binary(call, operation));
-    }
+  private static Function of(Operation operation) {
+    return call -> binary(call, operation);
   }
 
   // Two arguments

@@ -1,5 +1,7 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
+
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -22,15 +24,39 @@ final class ArrayFunctions {
 
   private ArrayFunctions() {}
 
-  static void register(FunctionRegistry registry) {
-    registry.addWithNulls("arraySort", call -> sorted(call, false));
-    registry.addWithNulls("arrayReverseSort", call -> sorted(call, true));
-    registry.addWithNulls("arrayReverse", call -> picked(call, ArrayFunctions::reversed));
-    registry.addWithNulls("arrayDistinct", ArrayFunctions::distinct);
-    registry.addWithNulls("arrayUniq", ArrayFunctions::uniq);
-    registry.addWithNulls("arrayConcat", ArrayFunctions::concat);
-    registry.add("range", ArrayFunctions::range);
-    registry.addWithNulls("mapFromArrays", ArrayFunctions::mapFromArrays);
+  static void register(Family family) {
+
+    family.add(
+        "arrayReverse(Array(Int32))",
+        "The elements in reverse order.",
+        "arrayReverse([1, 2]) => [2,1]",
+        call -> picked(call, ArrayFunctions::reversed));
+    family.add(
+        "arrayDistinct(Array(Int32)) | (Array(String))",
+        "The first of each set of equal elements, without NULL.",
+        "arrayDistinct([2, 1, 2]) => [2,1]",
+        ArrayFunctions::distinct);
+    family.add(
+        "arrayUniq(Array(Int32)) | (Array(String))",
+        "Counts the distinct elements.",
+        "arrayUniq([2, 1, 2]) => 2",
+        ArrayFunctions::uniq);
+    family.add(
+        "arrayConcat(Array(Int32), Array(Int32))",
+        "Joins arrays.",
+        "arrayConcat([1], [2, 3]) => [1,2,3]",
+        ArrayFunctions::concat);
+    family.add(
+        "mapFromArrays(Array(String), Array(Int32))",
+        "A map of an array of keys and an array of values.",
+        "mapFromArrays(['a'], [1]) => {'a':1}",
+        ArrayFunctions::mapFromArrays,
+        HANDLES_NULLS);
+    family.add(
+        "range(small) | (1, small, 2)",
+        "The integers from a start (0) to before an end, by a step (1).",
+        "range(3) => [0,1,2]",
+        ArrayFunctions::range);
   }
 
   /** Whole numbers from one (0) to another, which is not among them, by a step (1). */
@@ -175,7 +201,7 @@ final class ArrayFunctions {
   }
 
   /** Numbers in their order, or backwards; NaN and then NULL come last either way. */
-  private static Resolved sorted(Call call, boolean descending) {
+  static Resolved sorted(Call call, boolean descending) {
     Families.count(call, 1, 1);
     ArrayType type = array(call, 0);
     DataType element = type.element();

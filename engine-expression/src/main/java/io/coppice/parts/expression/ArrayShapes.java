@@ -1,5 +1,7 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
+
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -20,11 +22,28 @@ import java.util.Optional;
 final class ArrayShapes {
   private ArrayShapes() {}
 
-  static void register(FunctionRegistry registry) {
-    registry.addWithNulls("arraySlice", ArrayShapes::slice);
-    registry.add("arrayFlatten", ArrayShapes::flatten);
-    registry.add("arrayZip", ArrayShapes::zip);
-    registry.add("mapConcat", call -> concat(registry, call));
+  static void register(Family family) {
+    family.add(
+        "arraySlice(Array(Int32), 2, 2)",
+        "The elements from a position, of an optional length. Negative numbers count from the end.",
+        "arraySlice([1, 2, 3], 2) => [2,3]",
+        ArrayShapes::slice,
+        HANDLES_NULLS);
+    family.add(
+        "arrayFlatten(Array(Array(Int32)))",
+        "The elements of nested arrays in one array.",
+        "arrayFlatten([[1], [2, 3]]) => [1,2,3]",
+        ArrayShapes::flatten);
+    family.add(
+        "arrayZip(Array(Int32), Array(String))",
+        "Tuples of the elements at each position.",
+        "arrayZip([1], ['a']) => [(1,'a')]",
+        ArrayShapes::zip);
+    family.add(
+        "mapConcat(Map(String, Int32), Map(String, Int32))",
+        "Joins maps, keeping repeated keys.",
+        "mapConcat(map('a', 1), map('b', 2)) => {'a':1,'b':2}",
+        ArrayShapes::concat);
   }
 
   private static ArrayType array(Call call, int index) {
@@ -140,7 +159,7 @@ final class ArrayShapes {
   }
 
   /** {@code concat} of several arrays, maps or tuples; empty for other arguments. */
-  static Optional<Resolved> concatContainers(FunctionRegistry registry, Call call) {
+  static Optional<Resolved> concatContainers(Call call) {
     List<DataType> types = call.arguments().stream().map(Argument::type).toList();
     if (types.size() < 2
         || !LeafTypes.isContainer(types.get(0))
@@ -149,10 +168,11 @@ final class ArrayShapes {
     }
     if (!(types.get(0) instanceof TupleType)) {
       return Optional.of(
-          registry.resolve(
-              types.get(0) instanceof MapType ? "mapConcat" : "arrayConcat",
-              call.arguments(),
-              call.defaultZone()));
+          FunctionRegistry.instance()
+              .resolve(
+                  types.get(0) instanceof MapType ? "mapConcat" : "arrayConcat",
+                  call.arguments(),
+                  call.defaultZone()));
     }
     return Optional.of(
         new Resolved(
@@ -170,7 +190,7 @@ final class ArrayShapes {
   }
 
   /** A map is held as an array of pairs, so the kernel is that of arrays. */
-  private static Resolved concat(FunctionRegistry registry, Call call) {
+  private static Resolved concat(Call call) {
     Families.count(call, 1, Integer.MAX_VALUE);
     List<Argument> arrays = new ArrayList<>();
     for (int i = 0; i < call.count(); i++) {
@@ -179,7 +199,8 @@ final class ArrayShapes {
       }
       arrays.add(new Argument(new ArrayType(Families.pair(map)), Optional.empty()));
     }
-    Resolved joined = registry.resolve("arrayConcat", arrays, call.defaultZone());
+    Resolved joined =
+        FunctionRegistry.instance().resolve("arrayConcat", arrays, call.defaultZone());
     List<Element> pair = ((TupleType) ((ArrayType) joined.type()).element()).elements();
     return new Resolved(new MapType(pair.get(0).type(), pair.get(1).type()), joined.kernel());
   }

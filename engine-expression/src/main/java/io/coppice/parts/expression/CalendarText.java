@@ -1,5 +1,9 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE_FOR_DATES;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE_FOR_NUMBERS;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
@@ -64,11 +68,31 @@ final class CalendarText {
     String of(OffsetDateTime time);
   }
 
-  static void register(FunctionRegistry registry) {
-    registry.add("toWeek", call -> week(call, false));
-    registry.add("toYearWeek", call -> week(call, true));
-    registry.add("formatDateTime", CalendarText::format);
-    registry.add("fromUnixTimestamp", CalendarText::fromSeconds);
+  static void register(Family family) {
+    Family zoned = family.with(ZONE);
+    zoned.add(
+        "toWeek(DateTime) | (Date, const 3)",
+        "The number of the week, in one of MySQL's modes 0 to 9.",
+        "toWeek(toDate('2024-05-17')) => 19",
+        call -> week(call, false));
+    zoned.add(
+        "toYearWeek(DateTime) | (Date, const 3)",
+        "The year and the week as one number.",
+        "toYearWeek(toDate('2024-05-17')) => 202419",
+        call -> week(call, true));
+    zoned.add(
+        "formatDateTime(DateTime, const '%Y-%m-%d %H:%i')",
+        "Formats a date or time with MySQL's specifiers.",
+        "formatDateTime(toDate('2024-05-17'), '%d.%m.%Y') => '17.05.2024'",
+        CalendarText::format,
+        ZONE_FOR_DATES);
+    zoned.add(
+        "fromUnixTimestamp(UInt32) | (UInt32, const '%F %H')",
+        "The DateTime of seconds since 1970, or its text in a format.",
+        "fromUnixTimestamp(86400, '%F') => '1970-01-02'",
+        CalendarText::fromSeconds,
+        ZONE_FOR_DATES,
+        ZONE_FOR_NUMBERS);
   }
 
   /**

@@ -1,5 +1,10 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.DROPS_LOW_CARDINALITY;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.PASSES_NULLS;
+
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -23,18 +28,72 @@ import java.util.Optional;
 final class CollectionFunctions {
   private CollectionFunctions() {}
 
-  static void register(FunctionRegistry registry) {
-    registry.addWithNulls("tuple", CollectionFunctions::tuple);
-    registry.addWithNulls("tupleElement", CollectionFunctions::tupleElement);
-    registry.addWithNulls("array", CollectionFunctions::array);
-    registry.addWithNulls("arrayElement", CollectionFunctions::arrayElement);
-    registry.addWithNulls("has", CollectionFunctions::has);
-    registry.addWithNulls("indexOf", CollectionFunctions::indexOf);
-    registry.addWithNulls("countEqual", CollectionFunctions::countEqual);
-    registry.addWithNulls("map", CollectionFunctions::map);
-    registry.addWithNulls("mapContains", CollectionFunctions::has);
-    registry.addWithNulls("mapKeys", call -> mapPart(call, 0));
-    registry.addWithNulls("mapValues", call -> mapPart(call, 1));
+  static void register(Family family) {
+    Family nulls = family.with(HANDLES_NULLS);
+    nulls.add(
+        "tuple(Int32, String)",
+        "A tuple of the arguments.",
+        "tuple(1, 'a') => (1,'a')",
+        CollectionFunctions::tuple,
+        EAGER);
+    nulls.add(
+        "tupleElement(Tuple(Int32, String), const 2)",
+        "An element by its name, or by its position from 1.",
+        "tupleElement((1, 'a'), 2) => 'a'",
+        CollectionFunctions::tupleElement,
+        EAGER);
+    nulls.add(
+        "array(Int32, Int32)",
+        "An array of the arguments, in their common type.",
+        "array(1, 2) => [1,2]",
+        CollectionFunctions::array,
+        EAGER);
+    family.add(
+        "arrayElement(Array(Int32), small) | (Map(String, Int32), 'k1') | (Map(String, Int32), word)",
+        "The operator `[]`: an element by its position or key, or the type's default.",
+        "arrayElement([5, 6], -1) => 6",
+        CollectionFunctions::arrayElement,
+        PASSES_NULLS,
+        EAGER);
+    nulls.add(
+        "has(Array(Int32), 7) | (Array(String), word)",
+        "Whether an array has an element, or a map a key. NULL equals NULL here.",
+        "has([1, 2], 2) => 1",
+        CollectionFunctions::has,
+        DROPS_LOW_CARDINALITY);
+    nulls.add(
+        "indexOf(Array(Int32), 7)",
+        "The position of the first equal element from 1, or 0.",
+        "indexOf([5, 6], 6) => 2",
+        CollectionFunctions::indexOf,
+        DROPS_LOW_CARDINALITY);
+    nulls.add(
+        "countEqual(Array(Int32), 7)",
+        "Counts the elements that equal a value.",
+        "countEqual([1, 2, 1], 1) => 2",
+        CollectionFunctions::countEqual,
+        DROPS_LOW_CARDINALITY);
+    nulls.add(
+        "map('a', Int32, 'b', Int32)",
+        "A map of keys and values in turn.",
+        "map('a', 1) => {'a':1}",
+        CollectionFunctions::map,
+        EAGER);
+    nulls.add(
+        "mapContainsKey(Map(String, Int32), 'k1')",
+        "Whether a map has a key.",
+        "mapContainsKey(map('a', 1), 'a') => 1",
+        CollectionFunctions::has);
+    family.add(
+        "mapKeys(Map(String, Int32))",
+        "The keys as an array.",
+        "mapKeys(map('a', 1)) => ['a']",
+        call -> mapPart(call, 0));
+    family.add(
+        "mapValues(Map(String, Int32))",
+        "The values as an array.",
+        "mapValues(map('a', 1)) => [1]",
+        call -> mapPart(call, 1));
   }
 
   private static Resolved tuple(Call call) {
@@ -235,16 +294,22 @@ final class CollectionFunctions {
             boolean there = wanted != 0 && place >= from && place < to && !index.isNull(i);
             at[i] = there ? (int) place : -1;
           }
-          Values found = orDefault(lists.elements, at, filler, count);
-          if (index.nulls() != null) {
-            boolean[] nulls = new boolean[count];
-            for (int i = 0; i < count; i++) {
-              nulls[i] = index.isNull(i) || found.isNull(i);
-            }
-            found = found.withNulls(nulls);
-          }
+          Values found =
+              withNullsOf(index, orDefault(lists.elements, at, filler, count), result, count);
           return Families.allConstant(args) ? found.asConstant() : found;
         });
+  }
+
+  /** The elements with NULL where their index or key is NULL, if their type can hold it. */
+  private static Values withNullsOf(Values index, Values found, DataType type, int count) {
+    if (index.nulls() == null || !type.nullable()) {
+      return found;
+    }
+    boolean[] nulls = new boolean[count];
+    for (int i = 0; i < count; i++) {
+      nulls[i] = index.isNull(i) || found.isNull(i);
+    }
+    return found.withNulls(nulls);
   }
 
   /** Element {@code at[i]}, or the filler where that is negative. */
@@ -285,8 +350,10 @@ final class CollectionFunctions {
     }
     Values filler = Defaults.of(map.value());
     Optional<CommonType> common = ofKey(call, map.key());
+    DataType result =
+        call.type(1).nullable() ? Types.nullable(Types.bare(map.value())) : map.value();
     return new Resolved(
-        map.value(),
+        result,
         (args, rows) -> {
           int count = Families.rows(args, rows);
           Values.Lists lists = (Values.Lists) args[0];
@@ -303,7 +370,9 @@ final class CollectionFunctions {
                               both.ofRight(args[1], call.type(1), call),
                               both.type()))
                   .orElseGet(() -> findConverted(call, lists, count, keys, args[1]));
-          Values found = orDefault(pairs.elements.get(1), at, filler, count);
+          Values found =
+              withNullsOf(
+                  args[1], orDefault(pairs.elements.get(1), at, filler, count), result, count);
           return Families.allConstant(args) ? found.asConstant() : found;
         });
   }

@@ -1,5 +1,10 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.PASSES_NULLS;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.TAKES_SET;
+
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.language.text.ByteText;
@@ -68,19 +73,56 @@ final class ComparisonFunctions {
     int of(int row);
   }
 
-  static void register(FunctionRegistry registry) {
-    registry.add("equals", call -> compare(call, Sign.EQUALS));
-    registry.add("notEquals", call -> compare(call, Sign.NOT_EQUALS));
-    registry.add("less", call -> compare(call, Sign.LESS));
-    registry.add("lessOrEquals", call -> compare(call, Sign.LESS_OR_EQUALS));
-    registry.add("greater", call -> compare(call, Sign.GREATER));
-    registry.add("greaterOrEquals", call -> compare(call, Sign.GREATER_OR_EQUALS));
-    registry.addWithNulls("isNotDistinctFrom", call -> notDistinct(call, true));
-    registry.addWithNulls("isDistinctFrom", call -> notDistinct(call, false));
-    registry.addWithNulls("in", call -> in(call, true));
-    registry.addWithNulls("notIn", call -> in(call, false));
-    registry.addWithNulls("globalIn", call -> in(call, true));
-    registry.addWithNulls("globalNotIn", call -> in(call, false));
+  static void register(Family family) {
+    String pairs = "(Int32, Int32) | (Float64, 0.5) | (String, String)";
+    Family eager = family.with(EAGER);
+    eager.add("equals" + pairs, "The operator `=`.", "equals(1, 2) => 0", of(Sign.EQUALS));
+    eager.add(
+        "notEquals" + pairs, "The operator `!=`.", "notEquals(1, 2) => 1", of(Sign.NOT_EQUALS));
+    eager.add("less" + pairs, "The operator `<`.", "less(1, 2) => 1", of(Sign.LESS));
+    eager.add(
+        "lessOrEquals" + pairs,
+        "The operator `<=`.",
+        "lessOrEquals(2, 2) => 1",
+        of(Sign.LESS_OR_EQUALS));
+    eager.add("greater" + pairs, "The operator `>`.", "greater(1, 2) => 0", of(Sign.GREATER));
+    eager.add(
+        "greaterOrEquals" + pairs,
+        "The operator `>=`.",
+        "greaterOrEquals(2, 2) => 1",
+        of(Sign.GREATER_OR_EQUALS));
+    eager.add(
+        "isNotDistinctFrom(Nullable(Int32), Nullable(Int32))",
+        "Equality in which NULL equals NULL.",
+        "isNotDistinctFrom(NULL, NULL) => 1",
+        call -> notDistinct(call, true),
+        HANDLES_NULLS);
+    eager.add(
+        "isDistinctFrom(Nullable(Int32), Nullable(Int32))",
+        "Inequality in which NULL equals NULL.",
+        "isDistinctFrom(1, NULL) => 1",
+        call -> notDistinct(call, false),
+        HANDLES_NULLS);
+    Family sets = eager.with(PASSES_NULLS, TAKES_SET);
+    String members = "(small, const (1, 3, 5)) | (word, const ('red', 'blue'))";
+    Function in = call -> in(call, true);
+    Function notIn = call -> in(call, false);
+    sets.add("in" + members, "The operator `IN`.", "in(1, (1, 2)) => 1", in);
+    sets.add("notIn" + members, "The operator `NOT IN`.", "notIn(1, (1, 2)) => 0", notIn);
+    sets.add(
+        "globalIn" + members,
+        "`GLOBAL IN`, whose subquery runs once for all shards.",
+        "globalIn(1, (1, 2)) => 1",
+        in);
+    sets.add(
+        "globalNotIn" + members,
+        "The operator `GLOBAL NOT IN`.",
+        "globalNotIn(1, (1, 2)) => 0",
+        notIn);
+  }
+
+  private static Function of(Sign sign) {
+    return call -> compare(call, sign);
   }
 
   static Resolved compare(Call call, Sign sign) {

@@ -1,5 +1,10 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.DROPS_LOW_CARDINALITY;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.PASSES_NULLS;
+
 import io.coppice.base.bytes.Heap;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.NullableType;
@@ -16,17 +21,70 @@ import java.util.List;
 final class ConditionalFunctions {
   private ConditionalFunctions() {}
 
-  static void register(FunctionRegistry registry) {
-    registry.addWithNulls("if", ConditionalFunctions::choice);
-    registry.addWithNulls("multiIf", ConditionalFunctions::choice);
-    registry.addWithNulls("isNull", call -> isNull(call, true));
-    registry.addWithNulls("isNotNull", call -> isNull(call, false));
-    registry.addWithNulls("ifNull", call -> coalesce(call));
-    registry.addWithNulls("coalesce", call -> coalesce(call));
-    registry.addWithNulls("nullIf", ConditionalFunctions::nullIf);
-    registry.addWithNulls("assumeNotNull", ConditionalFunctions::assumeNotNull);
-    registry.addWithNulls("toNullable", ConditionalFunctions::toNullable);
-    registry.addWithNulls("isZeroOrNull", ConditionalFunctions::isZeroOrNull);
+  static void register(Family family) {
+    Family nulls = family.with(HANDLES_NULLS, EAGER);
+    nulls.add(
+        "if(condition, Int32, Int32) | (condition, String, String)",
+        "The second argument if the condition is true, else the third.",
+        "if(1 > 2, 'a', 'b') => 'b'",
+        ConditionalFunctions::choice,
+        DROPS_LOW_CARDINALITY);
+    nulls.add(
+        "multiIf(condition, Int32, condition, Int32, 0) | (condition, 'a', condition, 'b', 'c')",
+        "The value after the first true condition, else the last argument.",
+        "multiIf(0, 'a', 1, 'b', 'c') => 'b'",
+        ConditionalFunctions::choice,
+        DROPS_LOW_CARDINALITY);
+    nulls.add(
+        "isNull(Nullable(Int32))",
+        "The operator `IS NULL`.",
+        "isNull(NULL) => 1",
+        call -> isNull(call, true),
+        DROPS_LOW_CARDINALITY);
+    nulls.add(
+        "isNotNull(Nullable(Int32))",
+        "The operator `IS NOT NULL`.",
+        "isNotNull(NULL) => 0",
+        call -> isNull(call, false),
+        DROPS_LOW_CARDINALITY);
+    nulls.add(
+        "isZeroOrNull(Nullable(Int32))",
+        "Whether a number is 0 or NULL.",
+        "isZeroOrNull(0) => 1",
+        ConditionalFunctions::isZeroOrNull);
+    nulls.add(
+        "ifNull(Nullable(Int32), 0)",
+        "The first argument, or the second in place of NULL.",
+        "ifNull(NULL, 2) => 2",
+        ConditionalFunctions::coalesce);
+    nulls.add(
+        "coalesce(Nullable(Int32), Nullable(Int32), 0)",
+        "The first argument that is not NULL.",
+        "coalesce(NULL, 2, 3) => 2",
+        ConditionalFunctions::coalesce);
+    nulls.add(
+        "nullIf(small, 3) | (word, word)",
+        "NULL if the arguments are equal, else the first.",
+        "nullIf(2, 2) => NULL",
+        ConditionalFunctions::nullIf);
+    nulls.add(
+        "assumeNotNull(Nullable(Int32))",
+        "The value without Nullable, with the type's default in place of NULL.",
+        "assumeNotNull(toNullable(2)) => 2",
+        ConditionalFunctions::assumeNotNull);
+    family.add(
+        "toNullable(Int32)",
+        "The same value in a Nullable type.",
+        "toTypeName(toNullable(2)) => 'Nullable(UInt8)'",
+        ConditionalFunctions::toNullable,
+        PASSES_NULLS,
+        EAGER);
+    family.add(
+        "ifNotFinite(Float64, 0)",
+        "The first argument, or the second in place of infinity and NaN.",
+        "ifNotFinite(1 / 0, 2) => 2",
+        Formulas.of(2, "if(isFinite(a), a, b)"),
+        HANDLES_NULLS);
   }
 
   /** {@code yes} where {@code first}, else {@code no}; of one type. */

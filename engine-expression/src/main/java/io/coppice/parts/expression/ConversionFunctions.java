@@ -1,5 +1,12 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.DROPS_LOW_CARDINALITY;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.PASSES_NULLS;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE_FOR_NUMBERS;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.parse.Parser;
@@ -18,6 +25,7 @@ import io.coppice.parts.expression.Function.Resolved;
 import java.math.BigInteger;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
@@ -28,64 +36,193 @@ final class ConversionFunctions {
 
   private ConversionFunctions() {}
 
-  private static final Map<String, DataType> TARGETS =
-      Map.ofEntries(
-          Map.entry("toUInt8", PlainType.UINT8),
-          Map.entry("toUInt16", PlainType.UINT16),
-          Map.entry("toUInt32", PlainType.UINT32),
-          Map.entry("toUInt64", PlainType.UINT64),
-          Map.entry("toUInt128", PlainType.UINT128),
-          Map.entry("toUInt256", PlainType.UINT256),
-          Map.entry("toInt8", PlainType.INT8),
-          Map.entry("toInt16", PlainType.INT16),
-          Map.entry("toInt32", PlainType.INT32),
-          Map.entry("toInt64", PlainType.INT64),
-          Map.entry("toInt128", PlainType.INT128),
-          Map.entry("toInt256", PlainType.INT256),
-          Map.entry("toFloat32", PlainType.FLOAT32),
-          Map.entry("toFloat64", PlainType.FLOAT64),
-          Map.entry("toBFloat16", PlainType.BFLOAT16),
-          Map.entry("toBool", PlainType.BOOL),
-          Map.entry("toDate", PlainType.DATE),
-          Map.entry("toDate32", PlainType.DATE32),
-          Map.entry("toUUID", PlainType.UUID),
-          Map.entry("toIPv4", PlainType.IPV4),
-          Map.entry("toIPv6", PlainType.IPV6),
-          Map.entry("toString", PlainType.STRING));
-
-  static void register(FunctionRegistry registry) {
-    TARGETS.forEach((name, type) -> registry.addWithNulls(name, call -> to(call, type)));
-    registry.addWithNulls("toDateTime", ConversionFunctions::toDateTime);
-    registry.addWithNulls("toDateTime64", ConversionFunctions::toDateTime64);
-    for (String order : List.of("", "US")) {
-      registry.addWithNulls("parseDateTimeBestEffort" + order, call -> toDateTime(ofText(call)));
-      registry.addWithNulls(
-          "parseDateTime64BestEffort" + order, call -> toDateTime64(ofText(call)));
-    }
-    registry.addWithNulls("toTime", call -> toTime(call, PlainType.TIME));
-    registry.addWithNulls("toTime64", ConversionFunctions::toTime64);
-    registry.addWithNulls("toDecimal32", call -> toDecimal(call, 9));
-    registry.addWithNulls("toDecimal64", call -> toDecimal(call, 18));
-    registry.addWithNulls("toDecimal128", call -> toDecimal(call, 38));
-    registry.addWithNulls("toDecimal256", call -> toDecimal(call, 76));
-    registry.addWithNulls("toFixedString", ConversionFunctions::toFixedString);
-    registry.addWithNulls("CAST", ConversionFunctions::cast);
-    registry.addWithNulls("_CAST", ConversionFunctions::cast);
-    registry.addWithNulls("defaultValueOfTypeName", ConversionFunctions::defaultOfName);
-    registry.addWithNulls("defaultValueOfArgumentType", ConversionFunctions::defaultOfArgument);
-    registry.addWithNulls("toTypeName", ConversionFunctions::toTypeName);
-    registry.addWithNulls("identity", ConversionFunctions::identity);
-    registry.addWithNulls("toLowCardinality", ConversionFunctions::identity);
-    registry.addWithNulls("materialize", ConversionFunctions::identity);
+  static void register(Family family) {
+    Family passing = family.with(PASSES_NULLS);
     for (PlainType type : PlainType.values()) {
-      if (type.integer() || type == PlainType.FLOAT32 || type == PlainType.FLOAT64) {
-        registry.add("reinterpretAs" + type.text(), call -> reinterpret(call, type));
+      if (type.integer() || type.floating()) {
+        String name = "to" + type.text();
+        passing.add(
+            name + "(Int32) | (Text(small))",
+            "Converts to " + type.text() + ".",
+            name + "('42') => 42",
+            to(type));
+        LenientConversions.register(
+            family, name, "Text(small)", "'42'", "42", type != PlainType.BFLOAT16);
       }
     }
-    registry.add("reinterpretAsString", ConversionFunctions::reinterpretAsString);
-    for (IntervalType.Unit unit : IntervalType.Unit.values()) {
-      registry.add("toInterval" + unit.text(), call -> interval(call, unit));
+    passing.add(
+        "toBool(condition)",
+        "Converts to Bool.",
+        "toBool('yes') => true",
+        to(PlainType.BOOL),
+        EAGER);
+    passing.add(
+        "toString(Int32) | (Float64) | (DateTime) | (UUID)",
+        "The value as text. A time takes a zone as the second argument.",
+        "toString(42) => '42'",
+        to(PlainType.STRING),
+        ZONE);
+    passing.add(
+        "toFixedString(word, const 8)",
+        "Pads a string with zero bytes to a FixedString.",
+        "toFixedString('ab', 3) => 'ab\\0'",
+        ConversionFunctions::toFixedString);
+    passing.add(
+        "toUUID(Text(UUID))",
+        "Converts to UUID.",
+        "toUUID('00000000-0000-0000-0000-00000000002A') => '00000000-0000-0000-0000-00000000002a'",
+        to(PlainType.UUID));
+    passing.add(
+        "toIPv4(Text(IPv4)) | (UInt32)",
+        "Converts to IPv4.",
+        "toIPv4(16909060) => '1.2.3.4'",
+        to(PlainType.IPV4));
+    passing.add(
+        "toIPv6(Text(IPv6))",
+        "Converts to IPv6.",
+        "toIPv6('1.2.3.4') => '::ffff:1.2.3.4'",
+        to(PlainType.IPV6));
+    passing.add(
+        "toDate(DateTime) | (Text(Date)) | (UInt32)",
+        "Converts to Date. A number counts days, or seconds if it is too large for that.",
+        "toDate('2024-05-17 10:20:30') => '2024-05-17'",
+        to(PlainType.DATE),
+        ZONE_FOR_NUMBERS);
+    passing.add(
+        "toDate32(DateTime) | (Text(Date))",
+        "Converts to Date32.",
+        "toDate32('1950-05-17') => '1950-05-17'",
+        to(PlainType.DATE32),
+        ZONE_FOR_NUMBERS);
+    passing.add(
+        "toDateTime(Text(DateTime)) | (UInt32) | (Date, const 'Europe/Berlin')",
+        "Converts to DateTime, in an optional zone.",
+        "toDateTime(86400, 'Asia/Tokyo') => '1970-01-02 09:00:00'",
+        ConversionFunctions::toDateTime,
+        ZONE);
+    passing.add(
+        "toDateTime64(Text(DateTime64), const 3) | (DateTime, const 3)",
+        "Converts to DateTime64 of a precision, in an optional zone.",
+        "toDateTime64(1.5, 3, 'UTC') => '1970-01-01 00:00:01.500'",
+        ConversionFunctions::toDateTime64,
+        ZONE);
+    passing.add(
+        "toTime(Text(Time)) | (DateTime)",
+        "Converts to Time. A DateTime gives its time of day.",
+        "toTime('10:20:30') => '10:20:30'",
+        call -> toTime(call, PlainType.TIME),
+        ZONE);
+    passing.add(
+        "toTime64(Text(Time), const 3)",
+        "Converts to Time64 of a precision.",
+        "toTime64('10:20:30', 1) => '10:20:30.0'",
+        ConversionFunctions::toTime64);
+    for (int precision : List.of(9, 18, 38, 76)) {
+      String type = "Decimal" + 8 * new DecimalType(precision, 0).widthBytes();
+      passing.add(
+          "to" + type + "(Float64, const 2) | (Text(small), const 2)",
+          "Converts to " + type + " of a scale, cutting off further digits.",
+          "to" + type + "('1.239', 2) => 1.23",
+          call -> toDecimal(call, precision));
+      LenientConversions.register(
+          family, "to" + type, "Text(small), const 2", "'1.5', 2", "1.5", true);
     }
+    LenientConversions.registerOthers(family);
+    for (String order : List.of("", "US")) {
+      String reads =
+          "Reads one of the usual spellings of a time, with the "
+              + (order.isEmpty() ? "day before the month" : "month before the day");
+      String example =
+          order
+              + "('02/03/2024 10:20') => '2024-"
+              + (order.isEmpty() ? "03-02" : "02-03")
+              + " 10:20:00";
+      passing.add(
+          "parseDateTimeBestEffort" + order + "(Text(DateTime))",
+          reads + ".",
+          "parseDateTimeBestEffort" + example + "'",
+          call -> toDateTime(ofText(call)),
+          ZONE);
+      passing.add(
+          "parseDateTime64BestEffort" + order + "(Text(DateTime64))",
+          reads + ", as DateTime64.",
+          "parseDateTime64BestEffort" + example + ".000'",
+          call -> toDateTime64(ofText(call)),
+          ZONE);
+    }
+    passing.add(
+        "identity(Int32)",
+        "The argument itself.",
+        "identity(1) => 1",
+        ConversionFunctions::identity,
+        EAGER);
+    passing.add(
+        "materialize(Int32)",
+        "The argument itself.",
+        "materialize(1) => 1",
+        ConversionFunctions::identity,
+        EAGER);
+    passing.add(
+        "toLowCardinality(word)",
+        "The same value in a LowCardinality type.",
+        "toTypeName(toLowCardinality('a')) => 'LowCardinality(String)'",
+        ConversionFunctions::identity);
+    Family casts = family.with(HANDLES_NULLS, ZONE);
+    casts.add(
+        "CAST(Int32, const 'Float64') | (Text(small), const 'UInt8')",
+        "Converts to a named type. NULL needs a Nullable type.",
+        "CAST('[1, 2]', 'Array(UInt8)') => [1,2]",
+        ConversionFunctions::cast);
+    casts.add(
+        "_CAST(Int32, const 'Int64')",
+        "The conversion for a column that stores the value, which refuses a value out of range.",
+        "_CAST(1, 'String') => '1'",
+        ConversionFunctions::cast);
+    Family types = family.with(HANDLES_NULLS, EAGER);
+    types.add(
+        "toTypeName(Int32)",
+        "The name of the argument's type.",
+        "toTypeName(-1) => 'Int8'",
+        ConversionFunctions::toTypeName,
+        DROPS_LOW_CARDINALITY);
+    types.add(
+        "defaultValueOfTypeName(const 'Int32')",
+        "The default value of a named type.",
+        "defaultValueOfTypeName('Date') => '1970-01-01'",
+        ConversionFunctions::defaultOfName);
+    types.add(
+        "defaultValueOfArgumentType(Int32)",
+        "The default value of the argument's type.",
+        "defaultValueOfArgumentType('a') => ''",
+        ConversionFunctions::defaultOfArgument);
+    for (PlainType type : PlainType.values()) {
+      if (type.integer() || type == PlainType.FLOAT32 || type == PlainType.FLOAT64) {
+        String name = "reinterpretAs" + type.text();
+        family.add(
+            name + "(UInt64) | (word)",
+            "The argument's bytes as a little-endian " + type.text() + ".",
+            name + (type.integer() ? "('A') => 65" : "('') => 0"),
+            call -> reinterpret(call, type),
+            EAGER);
+      }
+    }
+    family.add(
+        "reinterpretAsString(UInt64)",
+        "The argument's little-endian bytes, without trailing zero bytes.",
+        "reinterpretAsString(65) => 'A'",
+        ConversionFunctions::reinterpretAsString);
+    for (IntervalType.Unit unit : IntervalType.Unit.values()) {
+      String name = "toInterval" + unit.text();
+      family.add(
+          name + "(small)",
+          "An interval of " + unit.text().toLowerCase(Locale.ROOT) + "s.",
+          "toTypeName(" + name + "(2)) => 'Interval" + unit.text() + "'",
+          call -> interval(call, unit));
+    }
+  }
+
+  private static Function to(DataType target) {
+    return call -> to(call, target);
   }
 
   private static Resolved to(Call call, DataType target) {

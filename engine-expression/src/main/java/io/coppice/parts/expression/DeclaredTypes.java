@@ -1,5 +1,7 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.DROPS_LOW_CARDINALITY;
+
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.DateTimeType;
@@ -18,20 +20,7 @@ import java.util.Set;
  * with and without it, so it matters only to result headers and to {@code toTypeName}.
  */
 final class DeclaredTypes {
-  private static final Set<String> NEVER =
-      Set.of(
-          "if",
-          "multiIf",
-          "and",
-          "or",
-          "xor",
-          "isNull",
-          "isNotNull",
-          "toTypeName",
-          "has",
-          "ignore",
-          "indexOf",
-          "countEqual");
+
   private static final Set<String> AS_ARGUMENT =
       Set.of("identity", "materialize", "defaultValueOfArgumentType");
 
@@ -47,7 +36,7 @@ final class DeclaredTypes {
     if (function.equals("toLowCardinality")) {
       return wrapped(type);
     }
-    if (NEVER.contains(function) || arguments.isEmpty()) {
+    if (Functions.has(function, DROPS_LOW_CARDINALITY) || arguments.isEmpty()) {
       return stripped(type);
     }
     if (function.equals("tupleElement")) {

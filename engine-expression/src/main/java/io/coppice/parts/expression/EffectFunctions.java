@@ -1,9 +1,13 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.DROPS_LOW_CARDINALITY;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.NULL_AS_DEFAULT;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SIDE_EFFECT;
+
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.base.time.TimeSource;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.Resolved;
@@ -16,10 +20,32 @@ final class EffectFunctions {
 
   private EffectFunctions() {}
 
-  static void register(FunctionRegistry registry) {
-    registry.addWithNulls(
-        "ignore", call -> new Resolved(PlainType.UINT8, (args, rows) -> zeros(rows)));
-    registry.addSeeingDefaults("throwIf", EffectFunctions::throwIf);
+  static void register(Family family) {
+    family.add(
+        "ignore(Int32)",
+        "Computes its arguments and gives 0.",
+        "ignore(1, NULL) => 0",
+        call -> new Resolved(PlainType.UINT8, (args, rows) -> zeros(rows)),
+        HANDLES_NULLS,
+        DROPS_LOW_CARDINALITY);
+    family.add(
+        "throwIf(0, const 'too large')",
+        "Fails with an optional message if a number is not zero.",
+        "throwIf(0) => 0",
+        EffectFunctions::throwIf,
+        NULL_AS_DEFAULT,
+        SIDE_EFFECT);
+    Family waiting = family.with(HANDLES_NULLS, SIDE_EFFECT);
+    waiting.add(
+        "sleep(const 0)",
+        "Waits some seconds for each block, at most 3.",
+        "sleep(0) => 0",
+        EffectFunctions::sleep);
+    waiting.add(
+        "sleepEachRow(const 0)",
+        "Waits some seconds for each row, at most 3 for a block.",
+        "sleepEachRow(0) => 0",
+        EffectFunctions::sleep);
   }
 
   private static Values zeros(int rows) {
@@ -47,7 +73,7 @@ final class EffectFunctions {
   }
 
   /** {@code sleep}, once a batch, and {@code sleepEachRow}. Cancelling ends both. */
-  static Resolved sleep(Call call, TimeSource time) {
+  private static Resolved sleep(Call call) {
     Families.count(call, 1, 1);
     if (!Types.number(call.type(0))
         || (Types.integer(call.type(0)) && Types.signed(call.type(0)))) {
@@ -81,7 +107,7 @@ final class EffectFunctions {
           }
           for (long left = (long) (seconds * 1e9); left > 0; left -= SLICE_NANOS) {
             statement.check();
-            time.pause(Duration.ofNanos(Math.min(left, SLICE_NANOS)));
+            call.surroundings().time().pause(Duration.ofNanos(Math.min(left, SLICE_NANOS)));
           }
           return zeros(rows);
         });

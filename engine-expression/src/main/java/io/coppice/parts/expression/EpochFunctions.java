@@ -9,18 +9,30 @@ import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.MonotonicityRule;
 import io.coppice.parts.expression.Function.Resolved;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 
 /** A DateTime64 as a number of seconds or their fractions since 1970, and back. Stateless. */
 final class EpochFunctions {
   private EpochFunctions() {}
 
-  static void register(FunctionRegistry registry) {
+  static void register(Family family) {
     List<String> units = List.of("Second", "Milli", "Micro", "Nano");
     for (int i = 0; i < units.size(); i++) {
       int scale = 3 * i;
-      registry.add("toUnixTimestamp64" + units.get(i), call -> toNumber(call, scale));
-      registry.add("fromUnixTimestamp64" + units.get(i), call -> fromNumber(call, scale));
+      String suffix = "UnixTimestamp64" + units.get(i);
+      String ticks = (i == 0 ? "" : units.get(i).toLowerCase(Locale.ROOT)) + "seconds since 1970";
+      String two = "2" + "0".repeat(scale);
+      family.add(
+          "to" + suffix + "(DateTime64)",
+          "The " + ticks + ".",
+          "to" + suffix + "(toDateTime64(2, 3)) => " + two,
+          call -> toNumber(call, scale));
+      family.add(
+          "from" + suffix + "(UInt32)",
+          "The DateTime64 of " + ticks + ", in an optional zone.",
+          "toSecond(from" + suffix + "(" + two + ")) => 2",
+          call -> fromNumber(call, scale));
     }
   }
 

@@ -1,5 +1,7 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.TAKES_SET;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -21,7 +23,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
@@ -87,10 +88,7 @@ public final class ExpressionCompiler {
 
   /** The names of the functions that can be evaluated, sorted. */
   public static Set<String> functions() {
-    Set<String> names = new TreeSet<>(FunctionRegistry.instance().names());
-    names.addAll(SurroundingFunctions.NAMES);
-    names.addAll(LambdaRewrites.OF_MAPS);
-    return names;
+    return FunctionRegistry.instance().names();
   }
 
   /** The aggregate functions that ClickHouse has, whether they are served or not, sorted. */
@@ -98,7 +96,7 @@ public final class ExpressionCompiler {
     return FunctionCatalog.aggregates();
   }
 
-  /** Whether a function gives the same for the same arguments whenever it is asked. */
+  /** Whether the function of a name or alias always gives the same for the same arguments. */
   public static boolean deterministic(String name) {
     return FunctionRegistry.instance().deterministic(name);
   }
@@ -239,24 +237,25 @@ public final class ExpressionCompiler {
           "%s: functions with parameters cannot be evaluated here",
           call.text());
     }
-    boolean ofSurroundings = SurroundingFunctions.NAMES.contains(name);
-    if (deterministicOnly && (ofSurroundings || !registry.deterministic(name))) {
+    FunctionRegistry.Entry entry = registry.find(name);
+    boolean deterministic = entry == null || entry.declaration().deterministic();
+    if (deterministicOnly && !deterministic) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
           "%s gives another result each time; a key must not use it",
           call.text());
     }
-    Optional<Expression> rewritten = LambdaRewrites.of(name, call.arguments());
-    if (rewritten.isPresent()) {
-      return compile(rewritten.get());
-    }
-    if (LambdaFunctions.takesLambda(name)
-        && !call.arguments().isEmpty()
-        && call.arguments().get(0).bare() instanceof Lambda lambda) {
-      return higherOrder(name, lambda, call.arguments().subList(1, call.arguments().size()));
+    int count = call.arguments().size();
+    if (entry != null && count > 0 && call.arguments().get(0).bare() instanceof Lambda lambda) {
+      if (entry.function() instanceof LambdaRewrites.Rewritten function && count > 1) {
+        return compile(function.of(lambda, call));
+      }
+      if (entry.function() instanceof LambdaFunctions.HigherOrder function) {
+        return higherOrder(name, function, lambda, call.arguments().subList(1, count));
+      }
     }
     Optional<ValueSet> set =
-        ValueSet.isMembership(name) && call.arguments().size() == 2
+        count == 2 && entry != null && entry.declaration().has(TAKES_SET)
             ? ValueSet.of(call.arguments().get(1))
             : Optional.empty();
     List<TypedExpression> arguments = new ArrayList<>();
@@ -277,20 +276,17 @@ public final class ExpressionCompiler {
       types.add(new Function.Argument(argument.type(), argument.constantValue()));
     }
     Function.Resolved resolved =
-        ofSurroundings
-            ? SurroundingFunctions.resolve(
-                new Function.Call(name, types, defaultZone), surroundings)
-            : set.isPresent()
-                ? set.get().resolve(new Function.Call(name, types, defaultZone))
-                : name.equals("toTypeName") && arguments.size() == 1
-                    ? ConversionFunctions.nameOf(arguments.get(0).declaredType())
-                    : registry.resolve(call.name(), types, defaultZone);
+        set.isPresent()
+            ? set.get().resolve(new Function.Call(name, types, defaultZone))
+            : name.equals("toTypeName") && arguments.size() == 1
+                ? ConversionFunctions.nameOf(arguments.get(0).declaredType())
+                : registry.resolve(call.name(), types, defaultZone, surroundings);
     String text = canonical(name, arguments);
     TypedExpression.FunctionResult result =
         new TypedExpression.FunctionResult(
             name, arguments, LazyBranches.of(name, arguments, resolved), text);
     boolean constant = arguments.stream().allMatch(a -> a.constantValue().isPresent());
-    if (constant && (registry.deterministic(name) || resolved.sameForAll())) {
+    if (constant && (deterministic || resolved.sameForAll())) {
       return folded(result);
     }
     return result;
@@ -333,7 +329,8 @@ public final class ExpressionCompiler {
   }
 
   /** A function of a lambda: an expression of the arrays and the columns that the body reads. */
-  private TypedExpression higherOrder(String name, Lambda lambda, List<Expression> arrays) {
+  private TypedExpression higherOrder(
+      String name, LambdaFunctions.HigherOrder function, Lambda lambda, List<Expression> arrays) {
     List<TypedExpression> arguments = new ArrayList<>();
     List<Function.Argument> types = new ArrayList<>();
     for (Expression array : arrays) {
@@ -363,7 +360,8 @@ public final class ExpressionCompiler {
             .compile(lambda.body());
     List<String> captured =
         body.columns().stream().filter(column -> !parameters.contains(column)).toList();
-    Function.Resolved resolved = LambdaFunctions.resolve(call, body, parameters, captured);
+    Function.Resolved resolved =
+        LambdaFunctions.resolve(function, call, body, parameters, captured);
     String text =
         name
             + "("

@@ -1,5 +1,7 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -17,24 +19,61 @@ final class Formulas {
 
   private Formulas() {}
 
-  static void register(FunctionRegistry registry) {
-    registry.addWithNulls("ifNotFinite", call -> of(call, 2, "if(isFinite(a), a, b)"));
-    add(registry, "hasAny", 2, "arrayExists(x -> has(a, x), b)");
-    add(registry, "hasAll", 2, "arrayAll(x -> has(a, x), b)");
-    add(registry, "arrayEnumerate", 1, "arrayMap(x -> toUInt32(x + 1), range(length(a)))");
-    registry.addWithNulls("arrayPushBack", call -> of(call, 2, "arrayConcat(a, [b])"));
-    registry.addWithNulls("arrayPushFront", call -> of(call, 2, "arrayConcat([b], a)"));
-    add(registry, "arrayPopBack", 1, "arraySlice(a, 1, -1)");
-    add(registry, "arrayPopFront", 1, "arraySlice(a, 2)");
-    add(registry, "arrayMin", 1, "arraySort(a)[1]");
-    add(registry, "arrayMax", 1, "arrayReverseSort(a)[1]");
-    add(registry, "arrayAvg", 1, "if(empty(a), 0, arraySum(x -> toFloat64(x), a) / length(a))");
-    add(registry, "mapUpdate", 2, "mapConcat(mapFilter((k, v) -> NOT mapContains(b, k), a), b)");
-    add(registry, "mapContainsValue", 2, "has(mapValues(a), b)");
-    add(registry, "mapSort", 1, "mapFromArrays(arraySort(mapKeys(a)), " + sortedValues() + ")");
-    add(registry, "bitTest", 2, "toUInt8(bitAnd(bitShiftRight(a, b), 1))");
-    add(registry, "toRelativeSecondNum", 1, "toUnixTimestamp(a)");
-    add(registry, "toRelativeMinuteNum", 1, "toUInt32(intDiv(toInt64(toDateTime64(a, 0)), 60))");
+  static void register(Family family) {
+    family.add(
+        "hasAny(Array(Int32), [1, 7])",
+        "Whether two arrays share an element.",
+        "hasAny([1, 2], [2, 3]) => 1",
+        of(2, "arrayExists(x -> has(a, x), b)"));
+    family.add(
+        "hasAll(Array(Int32), [1, 7])",
+        "Whether the first array has all elements of the second.",
+        "hasAll([1, 2], [2, 3]) => 0",
+        of(2, "arrayAll(x -> has(a, x), b)"));
+    family.add(
+        "arrayEnumerate(Array(Int32))",
+        "The positions of the elements.",
+        "arrayEnumerate([7, 7]) => [1,2]",
+        of(1, "arrayMap(x -> toUInt32(x + 1), range(length(a)))"));
+    family.add(
+        "arrayPushBack(Array(Int32), Int32)",
+        "Appends an element.",
+        "arrayPushBack([1], 2) => [1,2]",
+        of(2, "arrayConcat(a, [b])"),
+        HANDLES_NULLS);
+    family.add(
+        "arrayPushFront(Array(Int32), Int32)",
+        "Prepends an element.",
+        "arrayPushFront([1], 2) => [2,1]",
+        of(2, "arrayConcat([b], a)"),
+        HANDLES_NULLS);
+    family.add(
+        "arrayPopBack(Array(Int32))",
+        "Removes the last element.",
+        "arrayPopBack([1, 2]) => [1]",
+        of(1, "arraySlice(a, 1, -1)"));
+    family.add(
+        "arrayPopFront(Array(Int32))",
+        "Removes the first element.",
+        "arrayPopFront([1, 2]) => [2]",
+        of(1, "arraySlice(a, 2)"));
+    family.add(
+        "mapUpdate(Map(String, Int32), Map(String, Int32))",
+        "The first map with the entries of the second put into it.",
+        "mapUpdate(map('a', 1), map('a', 2)) => {'a':2}",
+        of(2, "mapConcat(mapFilter((k, v) -> NOT mapContains(b, k), a), b)"));
+    family.add(
+        "mapContainsValue(Map(String, Int32), 7)",
+        "Whether a map has a value.",
+        "mapContainsValue(map('a', 1), 1) => 1",
+        of(2, "has(mapValues(a), b)"));
+    family.add(
+        "mapSort(Map(String, Int32))",
+        "Sorts the entries by key.",
+        "mapSort(map('b', 1, 'a', 2)) => {'a':2,'b':1}",
+        of(
+            1,
+            "mapFromArrays(arraySort(mapKeys(a)), arraySort((v, k) -> k, mapValues(a), mapKeys(a)))"));
     for (String type :
         List.of(
             "UInt8",
@@ -50,20 +89,25 @@ final class Formulas {
             "Date",
             "DateTime",
             "String")) {
-      add(registry, "emptyArray" + type, 0, "CAST([], 'Array(" + type + ")')");
+      String call = "emptyArray" + type + "()";
+      family.add(
+          call,
+          "An empty array of " + type + ".",
+          call + " => []",
+          of(0, "CAST([], 'Array(" + type + ")')"));
     }
-    add(registry, "emptyArrayToSingle", 1, "if(empty(a), [a[1]], a)");
+    family.add(
+        "emptyArrayToSingle(Array(Int32))",
+        "Gives an empty array one default element.",
+        "emptyArrayToSingle(emptyArrayInt8()) => [0]",
+        of(1, "if(empty(a), [a[1]], a)"));
   }
 
-  private static String sortedValues() {
-    return "arraySort((v, k) -> k, mapValues(a), mapKeys(a))";
+  /** A function of exactly {@code count} arguments. */
+  static Function of(int count, String formula) {
+    return call -> of(call, count, formula);
   }
 
-  private static void add(FunctionRegistry registry, String name, int count, String formula) {
-    registry.add(name, call -> of(call, count, formula));
-  }
-
-  /** A function of exactly so many arguments. */
   static Resolved of(Call call, int count, String formula) {
     Families.count(call, count, count);
     Map<String, DataType> schema = new HashMap<>();

@@ -18,8 +18,14 @@ interface Function {
    *
    * @param name as ClickHouse spells it
    * @param defaultZone of times without a zone of their own
+   * @param surroundings the clock and the random numbers
    */
-  record Call(String name, List<Argument> arguments, String defaultZone) {
+  record Call(
+      String name, List<Argument> arguments, String defaultZone, Surroundings surroundings) {
+    Call(String name, List<Argument> arguments, String defaultZone) {
+      this(name, arguments, defaultZone, Surroundings.system());
+    }
+
     DataType type(int index) {
       return arguments.get(index).type();
     }
@@ -34,7 +40,7 @@ interface Function {
     }
 
     Call withArguments(List<Argument> other) {
-      return new Call(name, other, defaultZone);
+      return new Call(name, other, defaultZone, surroundings);
     }
   }
 
@@ -88,15 +94,5 @@ interface Function {
 
     /** Whether the function is monotonic on values from {@code low} to {@code high}. */
     Monotonicity on(Optional<Values> low, Optional<Values> high);
-  }
-
-  /** How a function treats NULL in its arguments. */
-  enum Nulls {
-    /** NULL in any argument gives NULL; the function never sees them. */
-    PROPAGATE,
-    /** The same, but the function sees the default behind a NULL, and may refuse it. */
-    PROPAGATE_DEFAULTS,
-    /** The function takes care itself. */
-    OWN
   }
 }

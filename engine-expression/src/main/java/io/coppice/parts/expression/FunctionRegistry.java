@@ -1,5 +1,9 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.NULL_AS_DEFAULT;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.PASSES_NULLS;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
@@ -7,145 +11,130 @@ import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Argument;
 import io.coppice.parts.expression.Function.Call;
-import io.coppice.parts.expression.Function.Nulls;
 import io.coppice.parts.expression.Function.Resolved;
 import io.coppice.parts.function.FunctionCatalog;
+import io.coppice.parts.function.FunctionDeclaration;
+import io.coppice.parts.function.FunctionDeclaration.Kind;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
-/** The supported functions of single rows, by ClickHouse's names. Immutable after loading. */
+/** The supported scalar and window functions, by ClickHouse's names. Immutable after loading. */
 final class FunctionRegistry {
   private static final FunctionRegistry INSTANCE = new FunctionRegistry();
 
-  /** Results that differ between calls: not for keys. */
-  private static final Set<String> NOT_DETERMINISTIC =
-      Set.of(
-          "rand",
-          "rand32",
-          "rand64",
-          "randConstant",
-          "now",
-          "now64",
-          "today",
-          "yesterday",
-          "generateUUIDv4",
-          "generateUUIDv7",
-          "randomString",
-          "hostName",
-          "sleep",
-          "sleepEachRow",
-          "throwIf",
-          "rowNumberInAllBlocks",
-          "rowNumberInBlock",
-          "blockNumber",
-          "uptime",
-          "currentDatabase",
-          "version");
+  record Entry(FunctionDeclaration declaration, Function function) {}
 
-  record Entry(Function function, Nulls nulls) {}
+  private final Map<String, Entry> functions = new LinkedHashMap<>();
 
-  private final Map<String, Entry> functions = new HashMap<>();
+  /** By their names in lower case. */
+  private final Map<String, FunctionDeclaration> windows = new HashMap<>();
 
   private FunctionRegistry() {
-    ArithmeticFunctions.register(this);
-    ComparisonFunctions.register(this);
-    LogicFunctions.register(this);
-    ConditionalFunctions.register(this);
-    ConversionFunctions.register(this);
-    TimeFunctions.register(this);
-    StringFunctions.register(this);
-    HashFunctions.register(this);
-    RoundingFunctions.register(this);
-    CollectionFunctions.register(this);
-    ArrayFunctions.register(this);
-    LambdaFunctions.register(this);
-    MathFunctions.register(this);
-    LenientConversions.register(this);
-    TextFunctions.register(this);
-    PatternFunctions.register(this);
-    StateFunctions.register(this);
-    JsonFunctions.register(this);
-    SimpleJsonFunctions.register(this);
-    UrlFunctions.register(this);
-    AddressFunctions.register(this);
-    SearchFunctions.register(this);
-    ArrayShapes.register(this);
-    EpochFunctions.register(this);
-    CalendarText.register(this);
-    DigestFunctions.register(this);
-    EffectFunctions.register(this);
-    Formulas.register(this);
+    ArithmeticFunctions.register(family("Arithmetic"));
+    RoundingFunctions.register(family("Rounding"));
+    MathFunctions.register(family("Mathematics"));
+    ComparisonFunctions.register(family("Comparison"));
+    LogicFunctions.register(family("Conditions and NULL"));
+    ConditionalFunctions.register(family("Conditions and NULL"));
+    ConversionFunctions.register(family("Conversion"));
+    TimeFunctions.register(family("Dates and times"));
+    CalendarText.register(family("Dates and times"));
+    EpochFunctions.register(family("Dates and times"));
+    StringFunctions.register(family("Strings"));
+    TextFunctions.register(family("Strings"));
+    PatternFunctions.register(family("Patterns and searching"));
+    SearchFunctions.register(family("Patterns and searching"));
+    CollectionFunctions.register(family("Arrays, maps and tuples"));
+    ArrayFunctions.register(family("Arrays, maps and tuples"));
+    ArrayShapes.register(family("Arrays, maps and tuples"));
+    Formulas.register(family("Arrays, maps and tuples"));
+    LambdaFunctions.register(family("Higher-order functions"));
+    LambdaRewrites.register(family("Higher-order functions"));
+    JsonFunctions.register(family("JSON"));
+    SimpleJsonFunctions.register(family("JSON"));
+    UrlFunctions.register(family("URLs"));
+    AddressFunctions.register(family("IP addresses"));
+    HashFunctions.register(family("Hashes"));
+    DigestFunctions.register(family("Hashes"));
+    SurroundingFunctions.register(family("Clock, random values and host"));
+    PlannerFunctions.register(family("Sessions and queries"));
+    StateFunctions.register(family("Other functions"));
+    EffectFunctions.register(family("Other functions"));
+    PlannerFunctions.registerWindows(
+        new Family(this, Kind.WINDOW, "Window functions", Set.of(HANDLES_NULLS)));
+  }
+
+  private Family family(String title) {
+    return new Family(this, Kind.SCALAR, title, Set.of());
   }
 
   static FunctionRegistry instance() {
     return INSTANCE;
   }
 
-  /** A function that gives NULL where an argument is NULL. */
-  void add(String name, Function function) {
-    functions.put(FunctionCatalog.canonicalName(name), new Entry(function, Nulls.PROPAGATE));
+  void add(FunctionDeclaration declaration, Function function) {
+    if (functions.put(declaration.name(), new Entry(declaration, function)) != null) {
+      throw new IllegalStateException(declaration + " is declared twice");
+    }
+    if (declaration.kind() == Kind.WINDOW) {
+      windows.put(declaration.name().toLowerCase(Locale.ROOT), declaration);
+    }
   }
 
-  /** The same for one whose first argument is a string, or an enum that stands for its name. */
-  void addTakingEnums(String name, Function function) {
-    add(
-        name,
-        call -> {
-          if (call.count() == 0 || !(call.type(0) instanceof DataType.EnumType names)) {
-            return function.resolve(call);
-          }
-          List<Argument> arguments = new ArrayList<>(call.arguments());
-          arguments.set(0, new Argument(PlainType.STRING, Optional.empty()));
-          Resolved ofText = function.resolve(call.withArguments(arguments));
-          return new Resolved(
-              ofText.type(),
-              (args, rows) -> {
-                Values[] named = args.clone();
-                named[0] = Conversions.toText(args[0], names, call.defaultZone());
-                return ofText.kernel().run(named, rows);
-              });
-        });
+  Stream<FunctionDeclaration> declarations() {
+    return functions.values().stream().map(Entry::declaration);
   }
 
-  /**
-   * As {@link #add} for one that computes what lies behind a NULL, and throws if that cannot be.
-   */
-  void addSeeingDefaults(String name, Function function) {
-    functions.put(
-        FunctionCatalog.canonicalName(name), new Entry(function, Nulls.PROPAGATE_DEFAULTS));
+  /** The function of a name or alias; null if there is none. */
+  Entry find(String name) {
+    return functions.get(FunctionCatalog.canonicalName(name));
   }
 
-  /** A function that sees NULLs. */
-  void addWithNulls(String name, Function function) {
-    functions.put(FunctionCatalog.canonicalName(name), new Entry(function, Nulls.OWN));
+  Optional<FunctionDeclaration> window(String name) {
+    return Optional.ofNullable(windows.get(name.toLowerCase(Locale.ROOT)));
   }
 
   /** The names of all functions that can be evaluated, sorted. */
   Set<String> names() {
-    return new TreeSet<>(functions.keySet());
+    Set<String> names = new TreeSet<>(functions.keySet());
+    names.removeIf(name -> functions.get(name).function() == PlannerFunctions.PLANNED);
+    return names;
   }
 
-  boolean deterministic(String canonicalName) {
-    return !NOT_DETERMINISTIC.contains(canonicalName);
+  /** An unsupported scalar function of ClickHouse is not known to be deterministic. */
+  boolean deterministic(String name) {
+    Entry entry = find(name);
+    return entry == null ? !FunctionCatalog.ordinary(name) : entry.declaration().deterministic();
   }
 
   Resolved resolve(String name, List<Argument> arguments, String defaultZone) {
-    String canonical = FunctionCatalog.canonicalName(name);
-    Entry entry = functions.get(canonical);
-    if (entry == null) {
-      throw unknown(name, canonical);
+    return resolve(name, arguments, defaultZone, Surroundings.system());
+  }
+
+  Resolved resolve(
+      String name, List<Argument> arguments, String defaultZone, Surroundings surroundings) {
+    Entry entry = find(name);
+    if (entry == null || entry.declaration().kind() == Kind.WINDOW) {
+      throw unknown(name, FunctionCatalog.canonicalName(name));
     }
+    FunctionDeclaration declared = entry.declaration();
     Call call =
-        new Call(canonical, arguments.stream().map(FunctionRegistry::bare).toList(), defaultZone);
-    return entry.nulls() == Nulls.OWN
+        new Call(
+            declared.name(),
+            arguments.stream().map(FunctionRegistry::bare).toList(),
+            defaultZone,
+            surroundings);
+    return declared.has(HANDLES_NULLS) || declared.has(PASSES_NULLS)
         ? entry.function().resolve(call)
-        : propagating(entry.function(), call, entry.nulls() == Nulls.PROPAGATE_DEFAULTS);
+        : propagating(entry.function(), call, declared.has(NULL_AS_DEFAULT));
   }
 
   private static Argument bare(Argument argument) {

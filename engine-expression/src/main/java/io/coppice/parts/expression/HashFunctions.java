@@ -1,5 +1,7 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.CityHash;
@@ -37,53 +39,102 @@ final class HashFunctions {
     long of(long soFar, long next);
   }
 
-  static void register(FunctionRegistry registry) {
-    hash(registry, "cityHash64", PlainType.UINT64, CityHash::cityHash64, city(), true);
-    hash(registry, "farmHash64", PlainType.UINT64, FarmHash::farmHash64, city(), true);
-    hash(registry, "metroHash64", PlainType.UINT64, MetroHash::metroHash64, city(), true);
-    hash(registry, "sipHash64", PlainType.UINT64, SipHash::hash64, sip(), false);
-    hash(registry, "halfMD5", PlainType.UINT64, HalfMd5::halfMd5, HalfMd5::combine, false);
-    hash(registry, "xxHash64", PlainType.UINT64, XxHash::xxHash64, XxHash::combine64, false);
-    hash(registry, "xxh3", PlainType.UINT64, XxHash::xxh3, XxHash::combine64, false);
-    hash(
-        registry,
-        "xxHash32",
-        PlainType.UINT32,
-        (b, o, n) -> XxHash.xxHash32(b, o, n) & 0xffffffffL,
-        (x, y) -> XxHash.combine32((int) x, (int) y) & 0xffffffffL,
-        false);
-    hash(
-        registry,
-        "murmurHash2_32",
-        PlainType.UINT32,
-        (b, o, n) -> MurmurHash.murmurHash2x32(b, o, n) & 0xffffffffL,
-        (x, y) -> IntHash.combine32((int) x, (int) y) & 0xffffffffL,
-        false);
-    hash(
-        registry,
-        "murmurHash2_64",
-        PlainType.UINT64,
-        MurmurHash::murmurHash2x64,
-        IntHash::combine64,
-        false);
-    hash(
-        registry,
-        "murmurHash3_32",
-        PlainType.UINT32,
-        (b, o, n) -> MurmurHash.murmurHash3x32(b, o, n) & 0xffffffffL,
-        (x, y) -> IntHash.combine32((int) x, (int) y) & 0xffffffffL,
-        false);
-    hash(
-        registry,
-        "murmurHash3_64",
-        PlainType.UINT64,
-        MurmurHash::murmurHash3x64,
-        IntHash::combine64,
-        false);
-    registry.add("sipHash128", HashFunctions::sipHash128);
-    registry.add("intHash32", call -> intHash(call, PlainType.UINT32));
-    registry.add("intHash64", call -> intHash(call, PlainType.UINT64));
-    registry.add("javaHash", HashFunctions::javaHash);
+  static void register(Family family) {
+    family.add(
+        "cityHash64(String) | (UInt64)",
+        "CityHash 1.0.2 of any values.",
+        "cityHash64('a') => 2603192927274642682",
+        hash(PlainType.UINT64, CityHash::cityHash64, city(), true));
+    family.add(
+        "farmHash64(String) | (UInt64)",
+        "FarmHash of any values.",
+        "farmHash64('a') => 12917804110809363939",
+        hash(PlainType.UINT64, FarmHash::farmHash64, city(), true));
+    family.add(
+        "metroHash64(String) | (UInt64)",
+        "MetroHash of any values.",
+        "metroHash64('a') => 6759146875928959315",
+        hash(PlainType.UINT64, MetroHash::metroHash64, city(), true));
+    family.add(
+        "sipHash64(String) | (UInt64)",
+        "SipHash-2-4 of any values.",
+        "sipHash64('a') => 10863254463029944905",
+        hash(PlainType.UINT64, SipHash::hash64, sip(), false));
+    family.add(
+        "halfMD5(String) | (UInt64)",
+        "The first 8 bytes of MD5 as a big-endian number.",
+        "halfMD5('a') => 919145239626757800",
+        hash(PlainType.UINT64, HalfMd5::halfMd5, HalfMd5::combine, false));
+    family.add(
+        "xxHash64(String) | (UInt64)",
+        "XXH64 of any values.",
+        "xxHash64('a') => 15154266338359012955",
+        hash(PlainType.UINT64, XxHash::xxHash64, XxHash::combine64, false));
+    family.add(
+        "xxh3(String) | (UInt64)",
+        "XXH3 of any values, in 64 bits.",
+        "xxh3('a') => 16629034431890738719",
+        hash(PlainType.UINT64, XxHash::xxh3, XxHash::combine64, false));
+    family.add(
+        "xxHash32(String) | (UInt64)",
+        "XXH32 of any values.",
+        "xxHash32('a') => 1426945110",
+        hash(
+            PlainType.UINT32,
+            (b, o, n) -> XxHash.xxHash32(b, o, n) & 0xffffffffL,
+            (x, y) -> XxHash.combine32((int) x, (int) y) & 0xffffffffL,
+            false));
+    Combine combine32 = (x, y) -> IntHash.combine32((int) x, (int) y) & 0xffffffffL;
+    family.add(
+        "murmurHash2_32(String) | (UInt64)",
+        "MurmurHash2 in 32 bits.",
+        "murmurHash2_32('a') => 2456313694",
+        hash(
+            PlainType.UINT32,
+            (b, o, n) -> MurmurHash.murmurHash2x32(b, o, n) & 0xffffffffL,
+            combine32,
+            false));
+    family.add(
+        "murmurHash2_64(String) | (UInt64)",
+        "MurmurHash2 in 64 bits.",
+        "murmurHash2_64('a') => 510903276987443985",
+        hash(PlainType.UINT64, MurmurHash::murmurHash2x64, IntHash::combine64, false));
+    family.add(
+        "murmurHash3_32(String) | (UInt64)",
+        "MurmurHash3 in 32 bits.",
+        "murmurHash3_32('a') => 1009084850",
+        hash(
+            PlainType.UINT32,
+            (b, o, n) -> MurmurHash.murmurHash3x32(b, o, n) & 0xffffffffL,
+            combine32,
+            false));
+    family.add(
+        "murmurHash3_64(String) | (UInt64)",
+        "MurmurHash3 in 64 bits.",
+        "murmurHash3_64('a') => 7196874446409822675",
+        hash(PlainType.UINT64, MurmurHash::murmurHash3x64, IntHash::combine64, false));
+    family.add(
+        "sipHash128(String)",
+        "SipHash of one value, in 16 bytes.",
+        "hex(sipHash128('a')) => '71315E763CCB60893893CDBB5CC3A21F'",
+        HashFunctions::sipHash128);
+    family.add(
+        "intHash32(UInt64)",
+        "A fast 32-bit hash of an integer.",
+        "intHash32(1) => 1343103100",
+        call -> intHash(call, PlainType.UINT32),
+        EAGER);
+    family.add(
+        "intHash64(UInt64)",
+        "A fast 64-bit hash of an integer.",
+        "intHash64(1) => 10577349846663553072",
+        call -> intHash(call, PlainType.UINT64),
+        EAGER);
+    family.add(
+        "javaHash(String) | (Int64)",
+        "Java's `hashCode` of a signed integer or of a string's bytes.",
+        "javaHash('a') => 97",
+        HashFunctions::javaHash);
   }
 
   private static Combine city() {
@@ -101,14 +152,8 @@ final class HashFunctions {
     };
   }
 
-  private static void hash(
-      FunctionRegistry registry,
-      String name,
-      PlainType result,
-      Hash64 hash,
-      Combine combine,
-      boolean intHash) {
-    registry.add(name, call -> resolve(call, result, hash, combine, intHash));
+  private static Function hash(PlainType result, Hash64 hash, Combine combine, boolean intHash) {
+    return call -> resolve(call, result, hash, combine, intHash);
   }
 
   private static Resolved resolve(

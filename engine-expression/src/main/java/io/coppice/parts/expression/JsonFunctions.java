@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.coppice.language.parse.Parser;
@@ -29,29 +30,89 @@ final class JsonFunctions {
     Values of(List<JsonNode> nodes);
   }
 
-  static void register(FunctionRegistry registry) {
-    number(registry, "JSONHas", PlainType.UINT8, node -> node.kind() == Kind.MISSING ? 0 : 1);
-    number(registry, "JSONLength", PlainType.UINT64, node -> node.children().size());
-    number(registry, "JSONType", KINDS, node -> node.kind().number);
-    number(registry, "JSONExtractBool", PlainType.UINT8, JsonFunctions::truth);
-    registry.add(
-        "isValidJSON",
-        call -> {
-          Families.count(call, 1, 1);
-          return registry.resolve("JSONHas", call.arguments(), call.defaultZone());
-        });
-    registry.add("JSONExtractInt", call -> numbers(call, PlainType.INT64));
-    registry.add("JSONExtractUInt", call -> numbers(call, PlainType.UINT64));
-    registry.add("JSONExtractFloat", call -> numbers(call, PlainType.FLOAT64));
-    registry.add("JSONExtractString", call -> typed(call, 0, PlainType.STRING));
-    registry.add("JSONExtract", call -> typed(call, 1, namedType(call)));
-    registry.add("JSONExtractRaw", call -> along(call, 0, PlainType.STRING, JsonFunctions::raw));
-    registry.add("JSONExtractArrayRaw", call -> along(call, 0, TEXTS, JsonFunctions::rawElements));
-    registry.add("JSONExtractKeys", call -> along(call, 0, TEXTS, JsonFunctions::keys));
-    registry.add("JSONExtractKeysAndValues", JsonFunctions::typedPairs);
-    registry.add(
-        "JSONExtractKeysAndValuesRaw",
+  static void register(Family family) {
+    family.add(
+        "isValidJSON(json)",
+        "Whether a string is JSON.",
+        "isValidJSON('{') => 0",
+        JsonFunctions::isValid);
+    family.add(
+        "JSONHas(json, 'id')",
+        "Whether there is a value at a path of keys and positions.",
+        "JSONHas('{\"a\":1}', 'a') => 1",
+        number(PlainType.UINT8, node -> node.kind() == Kind.MISSING ? 0 : 1));
+    family.add(
+        "JSONLength(json, 'tags')",
+        "The size of the array or object at a path.",
+        "JSONLength('{\"a\":[1,2]}', 'a') => 2",
+        number(PlainType.UINT64, node -> node.children().size()));
+    family.add(
+        "JSONType(json, 'id')",
+        "The type of the value at a path.",
+        "JSONType('{\"a\":[1]}', 'a') => 'Array'",
+        number(KINDS, node -> node.kind().number));
+    family.add(
+        "JSONExtractBool(json, 'ok')",
+        "The boolean at a path.",
+        "JSONExtractBool('[true]', 1) => 1",
+        number(PlainType.UINT8, JsonFunctions::truth));
+    family.add(
+        "JSONExtractInt(json, 'id')",
+        "The Int64 at a path.",
+        "JSONExtractInt('{\"a\":-1}', 'a') => -1",
+        call -> numbers(call, PlainType.INT64));
+    family.add(
+        "JSONExtractUInt(json, 'id')",
+        "The UInt64 at a path.",
+        "JSONExtractUInt('{\"a\":1}', 'a') => 1",
+        call -> numbers(call, PlainType.UINT64));
+    family.add(
+        "JSONExtractFloat(json, 'price')",
+        "The Float64 at a path.",
+        "JSONExtractFloat('{\"a\":1.5}', 'a') => 1.5",
+        call -> numbers(call, PlainType.FLOAT64));
+    family.add(
+        "JSONExtractString(json, 'name') | (json, 'tags', 2)",
+        "The string at a path.",
+        "JSONExtractString('{\"a\":\"b\"}', 'a') => 'b'",
+        call -> typed(call, 0, PlainType.STRING));
+    family.add(
+        "JSONExtract(json, 'tags', const 'Array(String)')",
+        "The value at a path, in a named type.",
+        "JSONExtract('{\"a\":[1]}', 'a', 'Array(UInt8)') => [1]",
+        call -> typed(call, 1, namedType(call)),
+        ZONE);
+    family.add(
+        "JSONExtractRaw(json, 'tags')",
+        "The JSON text at a path.",
+        "JSONExtractRaw('{\"a\":[1]}', 'a') => '[1]'",
+        call -> along(call, 0, PlainType.STRING, JsonFunctions::raw));
+    family.add(
+        "JSONExtractArrayRaw(json, 'tags')",
+        "The JSON text of each element of an array.",
+        "JSONExtractArrayRaw('[1,[2]]') => ['1','[2]']",
+        call -> along(call, 0, TEXTS, JsonFunctions::rawElements));
+    family.add(
+        "JSONExtractKeys(json)",
+        "The keys of an object.",
+        "JSONExtractKeys('{\"a\":1}') => ['a']",
+        call -> along(call, 0, TEXTS, JsonFunctions::keys));
+    family.add(
+        "JSONExtractKeysAndValues(json, const 'String')",
+        "The members of an object whose values fit a named type.",
+        "JSONExtractKeysAndValues('{\"a\":1}', 'UInt8') => [('a',1)]",
+        JsonFunctions::typedPairs,
+        ZONE);
+    family.add(
+        "JSONExtractKeysAndValuesRaw(json)",
+        "The keys of an object with the JSON text of their values.",
+        "JSONExtractKeysAndValuesRaw('{\"a\":[1]}') => [('a','[1]')]",
         call -> along(call, 0, pairsOf(PlainType.STRING), JsonFunctions::rawPairs));
+  }
+
+  private static Resolved isValid(Call call) {
+    Families.count(call, 1, 1);
+    return FunctionRegistry.instance().resolve("JSONHas", call.arguments(), call.defaultZone());
   }
 
   private static long truth(JsonNode node) {
@@ -62,13 +123,9 @@ final class JsonFunctions {
     };
   }
 
-  private static void number(
-      FunctionRegistry registry, String name, DataType type, ToLongFunction<JsonNode> of) {
-    registry.add(
-        name,
-        call ->
-            along(
-                call, 0, type, nodes -> new Values.Longs(nodes.stream().mapToLong(of).toArray())));
+  private static Function number(DataType type, ToLongFunction<JsonNode> of) {
+    return call ->
+        along(call, 0, type, nodes -> new Values.Longs(nodes.stream().mapToLong(of).toArray()));
   }
 
   private static DataType namedType(Call call) {

@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -16,8 +17,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
@@ -36,58 +35,105 @@ final class LambdaFunctions {
     Ended of(Call call, DataType element, DataType result);
   }
 
-  private static final Map<String, Shape> SHAPES = new TreeMap<>();
-
-  /** Those that have no meaning without a lambda. */
-  private static final Set<String> LAMBDA_ONLY =
-      Set.of("arrayMap", "arrayFilter", "arrayFirst", "arrayLast", "arrayFirstIndex");
-
-  static {
-    SHAPES.put("arrayMap", LambdaFunctions::map);
-    SHAPES.put("arrayFilter", LambdaFunctions::filter);
-    SHAPES.put("arrayExists", (c, e, r) -> condition(c, r, PlainType.UINT8, n -> n > 0 ? 1 : 0));
-    SHAPES.put("arrayAll", LambdaFunctions::all);
-    SHAPES.put("arrayCount", (c, e, r) -> condition(c, r, PlainType.UINT32, n -> n));
-    SHAPES.put("arraySum", LambdaFunctions::sum);
-    SHAPES.put("arrayFirst", (c, e, r) -> found(c, e, r, true));
-    SHAPES.put("arrayLast", (c, e, r) -> found(c, e, r, false));
-    SHAPES.put("arrayFirstIndex", (c, e, r) -> place(c, r, true));
-    SHAPES.put("arrayLastIndex", (c, e, r) -> place(c, r, false));
-    SHAPES.put("arraySort", (c, e, r) -> sort(e, r, false));
-    SHAPES.put("arrayReverseSort", (c, e, r) -> sort(e, r, true));
+  /** A function whose first argument may be a lambda. */
+  record HigherOrder(Shape shape, Function withoutLambda) implements Function {
+    @Override
+    public Resolved resolve(Call call) {
+      return withoutLambda.resolve(call);
+    }
   }
 
   private LambdaFunctions() {}
 
-  static void register(FunctionRegistry registry) {
-    for (String name : List.of("arrayExists", "arrayAll", "arrayCount", "arraySum")) {
-      registry.addWithNulls(name, LambdaFunctions::plain);
-    }
-    for (String name : SHAPES.keySet()) {
-      if (LAMBDA_ONLY.contains(name) || name.equals("arrayLastIndex")) {
-        registry.addWithNulls(
-            name,
-            call -> {
-              throw EngineException.of(
-                  call.count() < 2
-                      ? ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH
-                      : ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-                  "function %s: its first argument must be a lambda, as x -> x > 1",
-                  call.name());
-            });
-      }
-    }
+  static void register(Family family) {
+
+    family.add(
+        "arrayMap(x -> x * 2, Array(Int32))",
+        "The lambda's result for each element. It takes one parameter for each array.",
+        "arrayMap(x -> x * 2, [1, 2]) => [2,4]",
+        needingLambda(LambdaFunctions::map));
+    String test = "(x -> x > 50, Array(Int32))";
+    String example = "(x -> x > 5, [5, 6, 7]) => ";
+    family.add(
+        "arrayFilter" + test,
+        "The elements that pass a test.",
+        "arrayFilter" + example + "[6,7]",
+        needingLambda(LambdaFunctions::filter));
+    family.add(
+        "arrayExists" + test,
+        "Whether any element passes a test.",
+        "arrayExists" + example + "1",
+        optionalLambda((c, e, r) -> condition(c, r, PlainType.UINT8, n -> n > 0 ? 1 : 0)));
+    family.add(
+        "arrayAll" + test,
+        "Whether all elements pass a test.",
+        "arrayAll" + example + "0",
+        optionalLambda(LambdaFunctions::all));
+    family.add(
+        "arrayCount" + test,
+        "Counts the elements that pass a test.",
+        "arrayCount" + example + "2",
+        optionalLambda((c, e, r) -> condition(c, r, PlainType.UINT32, n -> n)));
+    family.add(
+        "arrayFirst" + test,
+        "The first element that passes a test, or the type's default.",
+        "arrayFirst" + example + "6",
+        needingLambda((c, e, r) -> found(c, e, r, true)));
+    family.add(
+        "arrayLast" + test,
+        "The last element that passes a test, or the type's default.",
+        "arrayLast" + example + "7",
+        needingLambda((c, e, r) -> found(c, e, r, false)));
+    family.add(
+        "arrayFirstIndex" + test,
+        "The position of the first element that passes a test, or 0.",
+        "arrayFirstIndex" + example + "2",
+        needingLambda((c, e, r) -> place(c, r, true)));
+    family.add(
+        "arrayLastIndex" + test,
+        "The position of the last element that passes a test, or 0.",
+        "arrayLastIndex" + example + "3",
+        needingLambda((c, e, r) -> place(c, r, false)));
+    family.add(
+        "arraySum(Array(Int32)) | (x -> x * x, Array(Int32))",
+        "The sum of the elements, or of a lambda's results.",
+        "arraySum([1, 2]) => 3",
+        optionalLambda(LambdaFunctions::sum));
+    family.add(
+        "arraySort(Array(Int32)) | (Array(String)) | (x -> -x, Array(Int32))",
+        "Sorts by the elements or by a lambda's results. NaN and NULL come last.",
+        "arraySort([2, 1]) => [1,2]",
+        new HigherOrder(
+            (c, e, r) -> sort(e, r, false), call -> ArrayFunctions.sorted(call, false)));
+    family.add(
+        "arrayReverseSort(Array(Int32)) | (x -> -x, Array(Int32))",
+        "As `arraySort`, in descending order.",
+        "arrayReverseSort([1, 2]) => [2,1]",
+        new HigherOrder((c, e, r) -> sort(e, r, true), call -> ArrayFunctions.sorted(call, true)));
   }
 
-  static boolean takesLambda(String name) {
-    return SHAPES.containsKey(name);
+  private static Function needingLambda(Shape shape) {
+    return new HigherOrder(shape, LambdaFunctions::missingLambda);
+  }
+
+  private static Function optionalLambda(Shape shape) {
+    return new HigherOrder(shape, call -> plain(call, shape));
+  }
+
+  static Resolved missingLambda(Call call) {
+    throw EngineException.of(
+        call.count() < 2
+            ? ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH
+            : ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
+        "function %s: its first argument must be a lambda, as x -> x > 1",
+        call.name());
   }
 
   /** Without a lambda, the elements themselves are the results. */
-  private static Resolved plain(Call call) {
+  private static Resolved plain(Call call, Shape shape) {
     Families.count(call, 1, 1);
     DataType element = element(call, 0);
-    Ended ended = SHAPES.get(call.name()).of(call, element, element);
+    Ended ended = shape.of(call, element, element);
     return new Resolved(
         ended.type(),
         (args, rows) -> {
@@ -114,9 +160,13 @@ final class LambdaFunctions {
    *     arguments behind the arrays
    */
   static Resolved resolve(
-      Call call, TypedExpression body, List<String> parameters, List<String> captured) {
+      HigherOrder function,
+      Call call,
+      TypedExpression body,
+      List<String> parameters,
+      List<String> captured) {
     DataType result = Types.bare(body.type());
-    Ended ended = SHAPES.get(call.name()).of(call, element(call, 0), result);
+    Ended ended = function.shape().of(call, element(call, 0), result);
     int arrays = parameters.size();
     return new Resolved(
         ended.type(),

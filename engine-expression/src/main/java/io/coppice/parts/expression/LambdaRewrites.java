@@ -1,50 +1,115 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Lambda;
 import io.coppice.language.expression.Literal;
+import io.coppice.parts.expression.Function.Call;
+import io.coppice.parts.expression.Function.Resolved;
 import java.util.List;
-import java.util.Optional;
-import java.util.Set;
 
 /** Functions of a lambda that are written with those of {@link LambdaFunctions}. Stateless. */
 final class LambdaRewrites {
-  /** Those that exist only with a lambda. */
-  static final Set<String> OF_MAPS = Set.of("mapFilter", "mapApply", "mapExists", "mapAll");
+  /** The expression that a call with a lambda stands for. */
+  private interface Rewrite {
+    Expression of(Lambda lambda, FunctionCall call);
+  }
 
-  private static final Set<String> OF_RESULTS = Set.of("arrayMin", "arrayMax", "arrayAvg");
+  private interface MapRewrite {
+    Expression of(Lambda lambda, Expression keys, Expression values);
+  }
+
+  /** A function that becomes other functions if its first argument is a lambda. */
+  record Rewritten(Rewrite rewrite, Function withoutLambda) implements Function {
+    @Override
+    public Resolved resolve(Call call) {
+      return withoutLambda.resolve(call);
+    }
+
+    Expression of(Lambda lambda, FunctionCall call) {
+      return rewrite.of(lambda, call);
+    }
+  }
 
   private LambdaRewrites() {}
 
-  /** What a call stands for; empty if it is none of these. */
-  static Optional<Expression> of(String name, List<Expression> arguments) {
-    if (arguments.size() < 2 || !(arguments.get(0).bare() instanceof Lambda lambda)) {
-      return Optional.empty();
-    }
-    if (OF_RESULTS.contains(name)) {
-      return Optional.of(
-          FunctionCall.of(name, new FunctionCall("arrayMap", List.of(), arguments, false)));
-    }
-    if (!OF_MAPS.contains(name) || arguments.size() != 2 || lambda.parameters().size() != 2) {
-      return Optional.empty();
-    }
-    Expression keys = FunctionCall.of("mapKeys", arguments.get(1));
-    Expression values = FunctionCall.of("mapValues", arguments.get(1));
+  static void register(Family family) {
+    family.add(
+        "arrayMin(Array(Int32)) | (x -> -x, Array(Int32))",
+        "The smallest element, or result of a lambda.",
+        "arrayMin([2, 1]) => 1",
+        ofResults("arraySort(a)[1]"));
+    family.add(
+        "arrayMax(Array(Int32)) | (x -> -x, Array(Int32))",
+        "The largest element, or result of a lambda.",
+        "arrayMax([2, 1]) => 2",
+        ofResults("arrayReverseSort(a)[1]"));
+    family.add(
+        "arrayAvg(Array(Int32)) | (x -> -x, Array(Int32))",
+        "The mean of the elements, or of a lambda's results.",
+        "arrayAvg([2, 1]) => 1.5",
+        ofResults("if(empty(a), 0, arraySum(x -> toFloat64(x), a) / length(a))"));
+    family.add(
+        "mapFilter((k, v) -> v > 50, Map(String, Int32))",
+        "The entries that pass a test.",
+        "mapFilter((k, v) -> v > 1, map('a', 1, 'b', 2)) => {'b':2}",
+        ofMap(LambdaRewrites::filter));
+    family.add(
+        "mapApply((k, v) -> (k, v * 2), Map(String, Int32))",
+        "A map of the pairs that a lambda gives.",
+        "mapApply((k, v) -> (v, k), map('a', 1)) => {1:'a'}",
+        ofMap(LambdaRewrites::apply));
+    family.add(
+        "mapExists((k, v) -> v > 50, Map(String, Int32))",
+        "Whether any entry passes a test.",
+        "mapExists((k, v) -> v > 1, map('a', 1, 'b', 2)) => 1",
+        ofMap((lambda, keys, values) -> FunctionCall.of("arrayExists", lambda, keys, values)));
+    family.add(
+        "mapAll((k, v) -> v > 50, Map(String, Int32))",
+        "Whether all entries pass a test.",
+        "mapAll((k, v) -> v > 1, map('a', 1, 'b', 2)) => 0",
+        ofMap((lambda, keys, values) -> FunctionCall.of("arrayAll", lambda, keys, values)));
+  }
+
+  /** A formula of the array {@code a}, which with a lambda is the array of its results. */
+  private static Function ofResults(String formula) {
+    return new Rewritten(
+        (lambda, call) ->
+            FunctionCall.of(
+                call.name(), new FunctionCall("arrayMap", List.of(), call.arguments(), false)),
+        Formulas.of(1, formula));
+  }
+
+  private static Function ofMap(MapRewrite rewrite) {
+    return new Rewritten(
+        (lambda, call) -> {
+          if (call.arguments().size() != 2 || lambda.parameters().size() != 2) {
+            throw EngineException.of(
+                ErrorCode.NOT_IMPLEMENTED,
+                "function %s takes a lambda of a key and a value, and one map",
+                call.name());
+          }
+          Expression map = call.arguments().get(1);
+          return rewrite.of(
+              lambda, FunctionCall.of("mapKeys", map), FunctionCall.of("mapValues", map));
+        },
+        LambdaFunctions::missingLambda);
+  }
+
+  private static Expression filter(Lambda lambda, Expression keys, Expression values) {
     Lambda swapped =
         new Lambda(List.of(lambda.parameters().get(1), lambda.parameters().get(0)), lambda.body());
+    return FunctionCall.of(
+        "mapFromArrays",
+        FunctionCall.of("arrayFilter", lambda, keys, values),
+        FunctionCall.of("arrayFilter", swapped, values, keys));
+  }
+
+  private static Expression apply(Lambda lambda, Expression keys, Expression values) {
     Expression pairs = FunctionCall.of("arrayMap", lambda, keys, values);
-    return Optional.of(
-        switch (name) {
-          case "mapFilter" ->
-              FunctionCall.of(
-                  "mapFromArrays",
-                  FunctionCall.of("arrayFilter", lambda, keys, values),
-                  FunctionCall.of("arrayFilter", swapped, values, keys));
-          case "mapApply" -> FunctionCall.of("mapFromArrays", element(pairs, 1), element(pairs, 2));
-          case "mapExists" -> FunctionCall.of("arrayExists", lambda, keys, values);
-          default -> FunctionCall.of("arrayAll", lambda, keys, values);
-        });
+    return FunctionCall.of("mapFromArrays", element(pairs, 1), element(pairs, 2));
   }
 
   private static Expression element(Expression tuples, int position) {

@@ -1,5 +1,7 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
+
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.TypedExpression.FunctionResult;
 import java.math.BigInteger;
@@ -13,133 +15,10 @@ import java.util.Set;
  * all rows leaves its values there, one evaluated for its own rows leaves defaults.
  *
  * <p>So is evaluated a function that is dear, one of such a function, and nothing that the
- * condition needs as well. Columns, literals and cheap functions are evaluated for all rows. Which
- * functions are dear was found by asking 26.7.
+ * condition needs as well. Columns, literals and cheap functions are evaluated for all rows. The
+ * cheap functions are declared {@code EAGER}; 26.7 was asked which they are.
  */
 final class LazyBranches {
-  private static final Set<String> CHEAP =
-      Set.of(
-          "plus",
-          "minus",
-          "multiply",
-          "negate",
-          "abs",
-          "sign",
-          "gcd",
-          "lcm",
-          "least",
-          "greatest",
-          "moduloOrZero",
-          "moduloLegacy",
-          "intDivOrZero",
-          "bitAnd",
-          "bitOr",
-          "bitXor",
-          "bitNot",
-          "bitShiftLeft",
-          "bitShiftRight",
-          "equals",
-          "notEquals",
-          "less",
-          "lessOrEquals",
-          "greater",
-          "greaterOrEquals",
-          "isDistinctFrom",
-          "isNotDistinctFrom",
-          "not",
-          "and",
-          "or",
-          "xor",
-          "sqrt",
-          "cbrt",
-          "exp",
-          "exp2",
-          "exp10",
-          "log",
-          "log2",
-          "log10",
-          "log1p",
-          "sin",
-          "cos",
-          "tan",
-          "asin",
-          "acos",
-          "atan",
-          "atan2",
-          "sinh",
-          "cosh",
-          "pow",
-          "hypot",
-          "degrees",
-          "radians",
-          "pi",
-          "e",
-          "round",
-          "floor",
-          "ceil",
-          "trunc",
-          "roundBankers",
-          "isFinite",
-          "isInfinite",
-          "isNaN",
-          "toBool",
-          "hex",
-          "intHash32",
-          "intHash64",
-          "length",
-          "empty",
-          "notEmpty",
-          "toYear",
-          "toMonth",
-          "toDayOfMonth",
-          "toDayOfYear",
-          "toHour",
-          "toMinute",
-          "toSecond",
-          "toQuarter",
-          "toYYYYMM",
-          "toYYYYMMDD",
-          "toYYYYMMDDhhmmss",
-          "toISOWeek",
-          "toISOYear",
-          "toMonday",
-          "toLastDayOfMonth",
-          "toTimezone",
-          "dateTrunc",
-          "if",
-          "multiIf",
-          "ifNull",
-          "coalesce",
-          "nullIf",
-          "isNull",
-          "isNotNull",
-          "isZeroOrNull",
-          "assumeNotNull",
-          "toNullable",
-          "identity",
-          "materialize",
-          "in",
-          "notIn",
-          "globalIn",
-          "globalNotIn",
-          "array",
-          "tuple",
-          "tupleElement",
-          "arrayElement",
-          "map",
-          "toTypeName",
-          "defaultValueOfArgumentType",
-          "defaultValueOfTypeName");
-
-  /** Beginnings of the names of more cheap functions. */
-  private static final List<String> CHEAP_FAMILIES =
-      List.of("add", "subtract", "toRelative", "toStartOf", "reinterpretAs");
-
-  private static final Set<String> DEAR_OF_THE_FAMILIES =
-      Set.of("toStartOfWeek", "reinterpretAsString");
-
-  private static final Set<String> TIMES =
-      Set.of("toDate", "toDate32", "toDateTime", "toDateTime64");
 
   private final Set<String> needed = new HashSet<>();
 
@@ -228,22 +107,13 @@ final class LazyBranches {
   private static boolean dear(FunctionResult of) {
     String name = of.function();
     List<TypedExpression> arguments = of.arguments();
-    switch (name) {
-      case "intDiv", "modulo", "positiveModulo" -> {
-        return arguments.get(1).constantValue().isEmpty();
-      }
-      case "divide" -> {
-        return arguments.stream().anyMatch(a -> bare(a) instanceof DataType.DecimalType);
-      }
-      default -> {}
-    }
-    if (TIMES.contains(name)) {
-      return !Types.number(bare(arguments.get(0)));
-    }
-    return DEAR_OF_THE_FAMILIES.contains(name)
-        || !(CHEAP.contains(name)
-            || name.endsWith("OrDefault")
-            || CHEAP_FAMILIES.stream().anyMatch(name::startsWith));
+    return switch (name) {
+      case "intDiv", "modulo", "positiveModulo" -> arguments.get(1).constantValue().isEmpty();
+      case "divide" -> arguments.stream().anyMatch(a -> bare(a).isDecimal());
+      case "toDate", "toDate32", "toDateTime", "toDateTime64" ->
+          !Types.number(bare(arguments.get(0)));
+      default -> !Functions.has(name, EAGER);
+    };
   }
 
   private static DataType bare(TypedExpression expression) {

@@ -1,5 +1,9 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
@@ -18,36 +22,6 @@ import java.util.Optional;
  * value said.
  */
 final class LenientConversions {
-  private static final List<String> BASES =
-      List.of(
-          "toUInt8",
-          "toUInt16",
-          "toUInt32",
-          "toUInt64",
-          "toUInt128",
-          "toUInt256",
-          "toInt8",
-          "toInt16",
-          "toInt32",
-          "toInt64",
-          "toInt128",
-          "toInt256",
-          "toFloat32",
-          "toFloat64",
-          "toBFloat16",
-          "toDate",
-          "toDate32",
-          "toDateTime",
-          "toDateTime64",
-          "toTime",
-          "toTime64",
-          "toDecimal32",
-          "toDecimal64",
-          "toDecimal128",
-          "toDecimal256",
-          "toUUID",
-          "toIPv4",
-          "toIPv6");
 
   private enum Otherwise {
     NULL,
@@ -56,31 +30,74 @@ final class LenientConversions {
 
   private LenientConversions() {}
 
-  static void register(FunctionRegistry registry) {
-    for (String base : BASES) {
-      registry.add(base + "OrNull", call -> read(registry, call, base, Otherwise.NULL));
-      registry.add(base + "OrZero", call -> read(registry, call, base, Otherwise.ZERO));
-      if (!base.startsWith("toTime") && !base.equals("toBFloat16")) {
-        registry.addWithNulls(base + "OrDefault", call -> orDefault(registry, call, base));
-      }
+  /** Declares the variants of the conversions to other types than numbers. */
+  static void registerOthers(Family family) {
+    String day = "'2024-05-17'";
+    String time = "'2024-05-17 10:20:30'";
+    String uuid = "'00000000-0000-0000-0000-00000000002a'";
+    register(family, "toDate", "Text(Date)", day, day, true);
+    register(family, "toDate32", "Text(Date)", day, day, true);
+    register(family.with(ZONE), "toDateTime", "Text(DateTime)", time, time, true);
+    register(
+        family.with(ZONE), "toDateTime64", "Text(DateTime64), const 3", time + ", 0", time, true);
+    register(family, "toTime", "Text(Time)", "'10:20:30'", "'10:20:30'", false);
+    register(family, "toTime64", "Text(Time), const 3", "'10:20:30', 1", "'10:20:30.0'", false);
+    register(family, "toUUID", "Text(UUID)", uuid, uuid, true);
+    register(family, "toIPv4", "Text(IPv4)", "'1.2.3.4'", "'1.2.3.4'", true);
+    register(family, "toIPv6", "Text(IPv6)", "'::1'", "'::1'", true);
+  }
+
+  /**
+   * Declares the variants of the conversion {@code base}.
+   *
+   * @param arguments of the signature
+   * @param valid arguments of an example, which give {@code result}
+   */
+  static void register(
+      Family family,
+      String base,
+      String arguments,
+      String valid,
+      String result,
+      boolean withDefault) {
+    String signature = "(" + arguments + ")";
+    String example = "(" + valid + ") => " + result;
+    String reads = "As `" + base + "` of a string, but invalid text gives ";
+    family.add(
+        base + "OrNull" + signature,
+        reads + "NULL.",
+        base + "OrNull" + example,
+        call -> read(call, base, Otherwise.NULL));
+    family.add(
+        base + "OrZero" + signature,
+        reads + "the type's zero.",
+        base + "OrZero" + example,
+        call -> read(call, base, Otherwise.ZERO));
+    if (withDefault) {
+      family.add(
+          base + "OrDefault" + signature,
+          reads + "an optional last argument, or zero. So does NULL.",
+          base + "OrDefault" + example,
+          call -> orDefault(call, base),
+          HANDLES_NULLS,
+          EAGER);
     }
   }
 
   /** The type that the plain function gives, its first argument being text. */
-  private static DataType target(FunctionRegistry registry, Call call, String base, int count) {
+  private static DataType target(Call call, String base, int count) {
     List<Argument> arguments = new ArrayList<>(call.arguments().subList(0, count));
     if (!arguments.isEmpty()) {
       arguments.set(0, new Argument(PlainType.STRING, Optional.empty()));
     }
-    return registry.resolve(base, arguments, call.defaultZone()).type();
+    return FunctionRegistry.instance().resolve(base, arguments, call.defaultZone()).type();
   }
 
-  private static Resolved read(
-      FunctionRegistry registry, Call call, String base, Otherwise otherwise) {
+  private static Resolved read(Call call, String base, Otherwise otherwise) {
     if (base.equals("toDate") || base.equals("toDate32")) {
       Families.count(call, 1, 1);
     }
-    DataType target = target(registry, call, base, call.count());
+    DataType target = target(call, base, call.count());
     DataType from = call.type(0);
     if (!Types.string(from)) {
       throw Families.illegal(call, 0);
@@ -108,7 +125,7 @@ final class LenientConversions {
     return filled;
   }
 
-  private static Resolved orDefault(FunctionRegistry registry, Call call, String base) {
+  private static Resolved orDefault(Call call, String base) {
     int most =
         switch (base) {
           case "toDateTime64" -> 3;
@@ -117,7 +134,7 @@ final class LenientConversions {
         };
     boolean given = call.count() > most;
     Families.count(call, 1, most + 1);
-    DataType target = target(registry, call, base, given ? call.count() - 1 : call.count());
+    DataType target = target(call, base, given ? call.count() - 1 : call.count());
     DataType from = Types.notNull(call.type(0));
     boolean wholeNumbers =
         Types.integer(from) && target instanceof PlainType plain && plain.integer();

@@ -1,5 +1,10 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.DROPS_LOW_CARDINALITY;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.PASSES_NULLS;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
@@ -17,11 +22,31 @@ final class LogicFunctions {
 
   private LogicFunctions() {}
 
-  static void register(FunctionRegistry registry) {
-    registry.addWithNulls("and", call -> several(call, FALSE, TRUE));
-    registry.addWithNulls("or", call -> several(call, TRUE, FALSE));
-    registry.addWithNulls("xor", LogicFunctions::xor);
-    registry.add("not", LogicFunctions::not);
+  static void register(Family family) {
+    Family eager = family.with(EAGER);
+    eager.add(
+        "and(condition, condition)",
+        "Whether all arguments are true; false wins over NULL.",
+        "and(0, NULL) => 0",
+        call -> several(call, FALSE, TRUE),
+        HANDLES_NULLS,
+        DROPS_LOW_CARDINALITY);
+    eager.add(
+        "or(condition, condition)",
+        "Whether any argument is true; true wins over NULL.",
+        "or(1, NULL) => 1",
+        call -> several(call, TRUE, FALSE),
+        HANDLES_NULLS,
+        DROPS_LOW_CARDINALITY);
+    eager.add(
+        "xor(condition, condition)",
+        "Whether an odd number of the arguments is true.",
+        "xor(1, 1) => 0",
+        LogicFunctions::xor,
+        PASSES_NULLS,
+        DROPS_LOW_CARDINALITY);
+    eager.add(
+        "not(condition)", "Whether the argument is zero.", "not(0) => 1", LogicFunctions::not);
   }
 
   /**

@@ -1,5 +1,7 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
+
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
@@ -10,8 +12,6 @@ import io.coppice.parts.floating.Exponentials;
 import io.coppice.parts.floating.Logarithms;
 import io.coppice.parts.floating.Powers;
 import io.coppice.parts.floating.Roots;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.DoubleBinaryOperator;
 import java.util.function.DoubleUnaryOperator;
 
@@ -20,42 +20,81 @@ import java.util.function.DoubleUnaryOperator;
  * {@link io.coppice.parts.floating} has those that Java rounds otherwise.
  */
 final class MathFunctions {
-  private static final Map<String, DoubleUnaryOperator> OF_ONE = new TreeMap<>();
-  private static final Map<String, DoubleBinaryOperator> OF_TWO =
-      Map.of("pow", Powers::pow, "atan2", Arcs::atan2, "hypot", Roots::hypot);
-
-  static {
-    OF_ONE.put("sqrt", Math::sqrt);
-    OF_ONE.put("cbrt", Roots::cbrt);
-    OF_ONE.put("exp", Exponentials::exp);
-    OF_ONE.put("exp2", Exponentials::exp2);
-    OF_ONE.put("exp10", Exponentials::exp10);
-    OF_ONE.put("log", Logarithms::ln);
-    OF_ONE.put("log2", Logarithms::log2);
-    OF_ONE.put("log10", Logarithms::log10);
-    OF_ONE.put("log1p", Logarithms::log1p);
-    OF_ONE.put("sin", Circle::sin);
-    OF_ONE.put("cos", Circle::cos);
-    OF_ONE.put("tan", Circle::tan);
-    OF_ONE.put("asin", Arcs::asin);
-    OF_ONE.put("acos", Arcs::acos);
-    OF_ONE.put("atan", Arcs::atan);
-    OF_ONE.put("sinh", Exponentials::sinh);
-    OF_ONE.put("cosh", Exponentials::cosh);
-    OF_ONE.put("degrees", value -> value * (180 / Math.PI));
-    OF_ONE.put("radians", value -> value * (Math.PI / 180));
-  }
 
   private MathFunctions() {}
 
-  static void register(FunctionRegistry registry) {
-    OF_ONE.forEach((name, operator) -> registry.add(name, call -> ofOne(call, operator)));
-    OF_TWO.forEach((name, operator) -> registry.add(name, call -> ofTwo(call, operator)));
-    registry.add("pi", call -> constant(call, Math.PI));
-    registry.add("e", call -> constant(call, Math.E));
-    registry.add("isNaN", call -> told(call, Double::isNaN));
-    registry.add("isInfinite", call -> told(call, Double::isInfinite));
-    registry.add("isFinite", call -> told(call, Double::isFinite));
+  static void register(Family family) {
+    Family eager = family.with(EAGER);
+    eager.add("sqrt(fraction)", "The square root.", "sqrt(9) => 3", ofOne(Math::sqrt));
+    eager.add("cbrt(Float64)", "The cube root.", "cbrt(8) => 2", ofOne(Roots::cbrt));
+    eager.add("exp(fraction)", "A power of e.", "exp(0) => 1", ofOne(Exponentials::exp));
+    eager.add("exp2(fraction)", "A power of 2.", "exp2(3) => 8", ofOne(Exponentials::exp2));
+    eager.add("exp10(fraction)", "A power of 10.", "exp10(2) => 100", ofOne(Exponentials::exp10));
+    eager.add("log(fraction)", "The natural logarithm.", "log(1) => 0", ofOne(Logarithms::ln));
+    eager.add("log2(fraction)", "The binary logarithm.", "log2(8) => 3", ofOne(Logarithms::log2));
+    eager.add(
+        "log10(fraction)", "The decimal logarithm.", "log10(100) => 2", ofOne(Logarithms::log10));
+    eager.add(
+        "log1p(fraction)",
+        "`log(1 + x)`, precise near 0.",
+        "log1p(0) => 0",
+        ofOne(Logarithms::log1p));
+    eager.add("sin(Float64)", "The sine of radians.", "sin(pi() / 2) => 1", ofOne(Circle::sin));
+    eager.add("cos(Float64)", "The cosine of radians.", "cos(0) => 1", ofOne(Circle::cos));
+    eager.add("tan(Float64)", "The tangent of radians.", "tan(0) => 0", ofOne(Circle::tan));
+    eager.add("asin(fraction)", "The inverse sine.", "asin(0) => 0", ofOne(Arcs::asin));
+    eager.add("acos(fraction)", "The inverse cosine.", "acos(1) => 0", ofOne(Arcs::acos));
+    eager.add("atan(Float64)", "The inverse tangent.", "atan(0) => 0", ofOne(Arcs::atan));
+    eager.add("sinh(fraction)", "The hyperbolic sine.", "sinh(0) => 0", ofOne(Exponentials::sinh));
+    eager.add(
+        "cosh(fraction)", "The hyperbolic cosine.", "cosh(0) => 1", ofOne(Exponentials::cosh));
+    eager.add(
+        "degrees(Float64)",
+        "Radians as degrees.",
+        "degrees(pi()) => 180",
+        ofOne(value -> value * (180 / Math.PI)));
+    eager.add(
+        "radians(Float64)",
+        "Degrees as radians.",
+        "radians(180) => 3.141592653589793",
+        ofOne(value -> value * (Math.PI / 180)));
+    eager.add("pow(fraction, small)", "The base to a power.", "pow(2, 3) => 8", ofTwo(Powers::pow));
+    eager.add(
+        "atan2(Float64, Float64)",
+        "The angle of the point at y and x, in radians.",
+        "atan2(0, -1) => 3.141592653589793",
+        ofTwo(Arcs::atan2));
+    eager.add(
+        "hypot(Float64, Float64)",
+        "The length of the hypotenuse.",
+        "hypot(3, 4) => 5",
+        ofTwo(Roots::hypot));
+    eager.add(
+        "pi()", "The number π.", "pi() => 3.141592653589793", call -> constant(call, Math.PI));
+    eager.add("e()", "Euler's number.", "e() => 2.718281828459045", call -> constant(call, Math.E));
+    eager.add("isNaN(Float64)", "Whether it is NaN.", "isNaN(0 / 0) => 1", test(Double::isNaN));
+    eager.add(
+        "isInfinite(Float64)",
+        "Whether it is an infinity.",
+        "isInfinite(1 / 0) => 1",
+        test(Double::isInfinite));
+    eager.add(
+        "isFinite(Float64)",
+        "Whether it is neither an infinity nor NaN.",
+        "isFinite(1) => 1",
+        test(Double::isFinite));
+  }
+
+  private static Function ofOne(DoubleUnaryOperator operator) {
+    return call -> ofOne(call, operator);
+  }
+
+  private static Function ofTwo(DoubleBinaryOperator operator) {
+    return call -> ofTwo(call, operator);
+  }
+
+  private static Function test(Claim claim) {
+    return call -> told(call, claim);
   }
 
   private static Resolved constant(Call call, double value) {

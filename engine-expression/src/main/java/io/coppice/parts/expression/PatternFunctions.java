@@ -32,16 +32,52 @@ final class PatternFunctions {
 
   private PatternFunctions() {}
 
-  static void register(FunctionRegistry registry) {
-    registry.addTakingEnums("like", call -> matching(call, Matching.LIKE, false));
-    registry.addTakingEnums("notLike", call -> matching(call, Matching.LIKE, true));
-    registry.addTakingEnums("ilike", call -> matching(call, Matching.ILIKE, false));
-    registry.addTakingEnums("notILike", call -> matching(call, Matching.ILIKE, true));
-    registry.addTakingEnums("match", call -> matching(call, Matching.REGEXP, false));
-    registry.add("extract", PatternFunctions::extract);
-    registry.add("extractAll", PatternFunctions::extractAll);
-    registry.add("replaceRegexpOne", call -> replace(call, false));
-    registry.add("replaceRegexpAll", call -> replace(call, true));
+  static void register(Family family) {
+    family.add(
+        "like(String, '%blue%') | (url, 'https://%/red/%')",
+        "The operator `LIKE`: `%` matches any text and `_` one character.",
+        "like('hello', 'h_l%') => 1",
+        matching(Matching.LIKE, false));
+    family.add(
+        "notLike(String, '%blue%')",
+        "The operator `NOT LIKE`.", "notLike('hello', 'h%') => 0", matching(Matching.LIKE, true));
+    family.add(
+        "ilike(String, '%BLUE%')",
+        "`LIKE`, ignoring case.", "ilike('hello', 'H%') => 1", matching(Matching.ILIKE, false));
+    family.add(
+        "notILike(String, '%BLUE%')",
+        "`NOT LIKE`, ignoring case.",
+        "notILike('hello', 'H%') => 0",
+        matching(Matching.ILIKE, true));
+    family.add(
+        "match(String, 'e [0-9]+7')",
+        "Whether a regular expression of RE2's syntax matches anywhere.",
+        "match('a12', '[0-9]+') => 1",
+        matching(Matching.REGEXP, false));
+    family.add(
+        "extract(String, const '([0-9]+)')",
+        "The first match, or its first group.",
+        "extract('a12b3', '[0-9]+') => '12'",
+        PatternFunctions::extract);
+    family.add(
+        "extractAll(String, const '[a-z]+')",
+        "All matches, or their first groups.",
+        "extractAll('a12b3', '[0-9]+') => ['12','3']",
+        PatternFunctions::extractAll);
+    family.add(
+        "replaceRegexpOne(String, '[0-9]+', '#')",
+        "Replaces the first match. `\\1` in the replacement is the first group.",
+        "replaceRegexpOne('a1b2', '[0-9]', '#') => 'a#b2'",
+        call -> replace(call, false));
+    family.add(
+        "replaceRegexpAll(String, '[0-9]+', '#')",
+        "Replaces all matches.",
+        "replaceRegexpAll('a1b2', '[0-9]', '#') => 'a#b#'",
+        call -> replace(call, true));
+  }
+
+  private static Function matching(Matching kind, boolean not) {
+    return StringFunctions.takingEnums(call -> matching(call, kind, not));
   }
 
   private static void strings(Call call, int count) {

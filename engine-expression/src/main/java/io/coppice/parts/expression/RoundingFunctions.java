@@ -1,5 +1,7 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
@@ -22,14 +24,26 @@ final class RoundingFunctions {
     TRUNC
   }
 
-  static void register(FunctionRegistry registry) {
-    registry.add("round", call -> resolve(call, Mode.ROUND));
-    registry.add("roundBankers", call -> resolve(call, Mode.BANKERS));
-    registry.add("floor", call -> resolve(call, Mode.FLOOR));
-    registry.add("ceiling", call -> resolve(call, Mode.CEILING));
-    registry.add("ceil", call -> resolve(call, Mode.CEILING));
-    registry.add("trunc", call -> resolve(call, Mode.TRUNC));
-    registry.add("truncate", call -> resolve(call, Mode.TRUNC));
+  static void register(Family family) {
+    Family eager = family.with(EAGER);
+    String numbers = "(Float64) | (Float64, const 2) | (Decimal, const 1) | (Int32, const -2)";
+    eager.add(
+        "round" + numbers,
+        "Rounds to a number of digits after the point. Half goes to even for floats, else away from zero.",
+        "round(2.567, 2) => 2.57",
+        of(Mode.ROUND));
+    eager.add(
+        "roundBankers" + numbers,
+        "Rounds half to even.",
+        "roundBankers(25, -1) => 20",
+        of(Mode.BANKERS));
+    eager.add("floor" + numbers, "Rounds down.", "floor(-2.5) => -3", of(Mode.FLOOR));
+    eager.add("ceil" + numbers, "Rounds up.", "ceil(2.1) => 3", of(Mode.CEILING));
+    eager.add("trunc" + numbers, "Rounds towards zero.", "trunc(-2.5) => -2", of(Mode.TRUNC));
+  }
+
+  private static Function of(Mode mode) {
+    return call -> resolve(call, mode);
   }
 
   private static Resolved resolve(Call call, Mode mode) {

@@ -14,24 +14,35 @@ import java.util.function.ToLongFunction;
 final class SearchFunctions {
   private SearchFunctions() {}
 
-  static void register(FunctionRegistry registry) {
+  static void register(Family family) {
     for (String variant : List.of("", "CaseInsensitive", "UTF8", "CaseInsensitiveUTF8")) {
-      reduced(
-          registry,
-          "multiSearchAny" + variant,
-          PlainType.UINT8,
-          positions -> firstIndex(positions) > 0 ? 1 : 0);
-      reduced(
-          registry,
-          "multiSearchFirstIndex" + variant,
-          PlainType.UINT64,
-          SearchFunctions::firstIndex);
-      reduced(
-          registry,
-          "multiSearchFirstPosition" + variant,
-          PlainType.UINT64,
-          positions -> Arrays.stream(positions).filter(at -> at > 0).min().orElse(0));
-      registry.add("multiSearchAllPositions" + variant, SearchFunctions::all);
+      String signature = variant + "(String, ['blue', '77'])";
+      String how =
+          (variant.startsWith("Case") ? ", ignoring case" : "")
+              + (variant.endsWith("UTF8") ? ", in UTF-8 characters." : ".");
+      String example = variant + "('hello', ['x', 'l']) => ";
+      family.add(
+          "multiSearchAny" + signature,
+          "Whether any of the substrings occurs" + how,
+          "multiSearchAny" + example + "1",
+          reduced(PlainType.UINT8, positions -> firstIndex(positions) > 0 ? 1 : 0));
+      family.add(
+          "multiSearchFirstIndex" + signature,
+          "The index of the first substring in the array that occurs, or 0" + how,
+          "multiSearchFirstIndex" + example + "2",
+          reduced(PlainType.UINT64, SearchFunctions::firstIndex));
+      family.add(
+          "multiSearchFirstPosition" + signature,
+          "The leftmost position of any substring, or 0" + how,
+          "multiSearchFirstPosition" + example + "3",
+          reduced(
+              PlainType.UINT64,
+              positions -> Arrays.stream(positions).filter(at -> at > 0).min().orElse(0)));
+      family.add(
+          "multiSearchAllPositions" + signature,
+          "The position of each substring, or 0" + how,
+          "multiSearchAllPositions" + example + "[0,3]",
+          SearchFunctions::all);
     }
   }
 
@@ -44,14 +55,11 @@ final class SearchFunctions {
     return 0;
   }
 
-  private static void reduced(
-      FunctionRegistry registry, String name, PlainType type, ToLongFunction<long[]> reduce) {
-    registry.add(
-        name,
-        call -> {
-          RowWise.Row<long[]> positions = positions(call);
-          return RowWise.longs(type, (args, row) -> reduce.applyAsLong(positions.of(args, row)));
-        });
+  private static Function reduced(PlainType type, ToLongFunction<long[]> reduce) {
+    return call -> {
+      RowWise.Row<long[]> positions = positions(call);
+      return RowWise.longs(type, (args, row) -> reduce.applyAsLong(positions.of(args, row)));
+    };
   }
 
   private static Resolved all(Call call) {

@@ -26,20 +26,41 @@ final class SimpleJsonFunctions {
     T read(String rest);
   }
 
-  static void register(FunctionRegistry registry) {
-    number(registry, "simpleJSONHas", PlainType.UINT8, rest -> rest == null ? 0L : 1L);
-    number(
-        registry,
-        "simpleJSONExtractBool",
-        PlainType.UINT8,
-        rest -> rest != null && rest.startsWith("true") ? 1L : 0L);
-    number(registry, "simpleJSONExtractUInt", PlainType.UINT64, rest -> integer(rest, false));
-    number(registry, "simpleJSONExtractInt", PlainType.INT64, rest -> integer(rest, true));
-    registry.add("simpleJSONExtractFloat", SimpleJsonFunctions::floats);
-    registry.add(
-        "simpleJSONExtractRaw", call -> RowWise.texts(behindName(call, SimpleJsonFunctions::raw)));
-    registry.add(
-        "simpleJSONExtractString",
+  static void register(Family family) {
+    family.add(
+        "simpleJSONHas(json, const 'id')",
+        "Whether `\"name\":` occurs at any depth. The text is not parsed.",
+        "simpleJSONHas('{\"a\":1}', 'a') => 1",
+        number(PlainType.UINT8, rest -> rest == null ? 0L : 1L));
+    family.add(
+        "simpleJSONExtractBool(json, const 'ok')",
+        "Whether `true` follows the first `\"name\":`.",
+        "simpleJSONExtractBool('{\"a\":true}', 'a') => 1",
+        number(PlainType.UINT8, rest -> rest != null && rest.startsWith("true") ? 1L : 0L));
+    family.add(
+        "simpleJSONExtractUInt(json, const 'id')",
+        "The UInt64 after the first `\"name\":`.",
+        "simpleJSONExtractUInt('{\"a\":1}', 'a') => 1",
+        number(PlainType.UINT64, rest -> integer(rest, false)));
+    family.add(
+        "simpleJSONExtractInt(json, const 'id')",
+        "The Int64 after the first `\"name\":`.",
+        "simpleJSONExtractInt('{\"a\":-1}', 'a') => -1",
+        number(PlainType.INT64, rest -> integer(rest, true)));
+    family.add(
+        "simpleJSONExtractFloat(json, const 'price')",
+        "The Float64 after the first `\"name\":`.",
+        "simpleJSONExtractFloat('{\"a\":1.5}', 'a') => 1.5",
+        SimpleJsonFunctions::floats);
+    family.add(
+        "simpleJSONExtractRaw(json, const 'tags')",
+        "The JSON text after the first `\"name\":`.",
+        "simpleJSONExtractRaw('{\"a\":[1]}', 'a') => '[1]'",
+        call -> RowWise.texts(behindName(call, SimpleJsonFunctions::raw)));
+    family.add(
+        "simpleJSONExtractString(json, const 'name')",
+        "The string after the first `\"name\":`.",
+        "simpleJSONExtractString('{\"a\":\"b\"}', 'a') => 'b'",
         call -> RowWise.strings(PlainType.STRING, behindName(call, SimpleJsonFunctions::string)));
   }
 
@@ -58,9 +79,8 @@ final class SimpleJsonFunctions {
     };
   }
 
-  private static void number(
-      FunctionRegistry registry, String name, PlainType type, Reader<Long> reader) {
-    registry.add(name, call -> RowWise.longs(type, behindName(call, reader)::of));
+  private static Function number(PlainType type, Reader<Long> reader) {
+    return call -> RowWise.longs(type, behindName(call, reader)::of);
   }
 
   /** The leading digits, also of a string; 0 if the type does not hold them. */

@@ -1,5 +1,7 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
@@ -16,8 +18,13 @@ import org.apache.arrow.vector.FieldVector;
 final class StateFunctions {
   private StateFunctions() {}
 
-  static void register(FunctionRegistry registry) {
-    registry.addWithNulls("finalizeAggregation", StateFunctions::finalizeAggregation);
+  static void register(Family family) {
+    family.add(
+        "finalizeAggregation(state)",
+        "The result of an aggregate function's state.",
+        "finalizeAggregation(sumState(number)) => 10",
+        StateFunctions::finalizeAggregation,
+        HANDLES_NULLS);
   }
 
   private static Resolved finalizeAggregation(Call call) {

@@ -1,5 +1,8 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE;
+
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
@@ -17,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 
 /** Strings as bytes; functions ending in UTF8 count characters. */
 final class StringFunctions {
@@ -34,34 +38,157 @@ final class StringFunctions {
     byte[] of(byte[] value);
   }
 
-  static void register(FunctionRegistry registry) {
-    registry.add("length", call -> measure(call, PlainType.UINT64, SIZE));
-    registry.add("empty", call -> measure(call, PlainType.UINT8, (b, f, t) -> t == f ? 1 : 0));
-    registry.add("notEmpty", call -> measure(call, PlainType.UINT8, (b, f, t) -> t > f ? 1 : 0));
-    registry.add("lengthUTF8", call -> measure(call, PlainType.UINT64, StringFunctions::points));
-    registry.add("lower", call -> recased(call, 'A'));
-    registry.add("upper", call -> recased(call, 'a'));
-    registry.add("reverse", call -> mapped(call, StringFunctions::reversed));
-    registry.add(
-        "concat",
-        call -> ArrayShapes.concatContainers(registry, call).orElseGet(() -> concat(call)));
-    registry.addTakingEnums("substring", StringFunctions::substring);
-    registry.add("left", call -> side(call, true));
-    registry.add("right", call -> side(call, false));
-    registry.add("startsWith", call -> affix(call, true));
-    registry.add("endsWith", call -> affix(call, false));
-    registry.addTakingEnums("position", StringFunctions::position);
-    registry.add("hasToken", StringFunctions::hasToken);
-    registry.add("replaceAll", call -> replace(call, true));
-    registry.add("replaceOne", call -> replace(call, false));
-    registry.add("trimLeft", call -> trim(call, true, false));
-    registry.add("trimRight", call -> trim(call, false, true));
-    registry.add("trimBoth", call -> trim(call, true, true));
-    registry.add("hex", StringFunctions::hex);
-    registry.add("unhex", call -> toStrings(call, StringFunctions::unhexed));
-    registry.add("repeat", StringFunctions::repeat);
-    registry.add("format", StringFunctions::format);
-    registry.add("splitByChar", StringFunctions::splitByChar);
+  static void register(Family family) {
+    family.add(
+        "length(String) | (Array(Int32))",
+        "The bytes of a string, or the elements of an array or map.",
+        "length('héllo') => 6",
+        call -> measure(call, PlainType.UINT64, SIZE),
+        EAGER);
+    family.add(
+        "lengthUTF8(String)",
+        "The number of code points.",
+        "lengthUTF8('héllo') => 5",
+        call -> measure(call, PlainType.UINT64, StringFunctions::points));
+    family.add(
+        "empty(String) | (Array(Int32))",
+        "Whether a string, array or map is empty, or a UUID or address is zero.",
+        "empty('') => 1",
+        call -> measure(call, PlainType.UINT8, (b, f, t) -> t == f ? 1 : 0),
+        EAGER);
+    family.add(
+        "notEmpty(String) | (Array(Int32))",
+        "The opposite of `empty`.",
+        "notEmpty('') => 0",
+        call -> measure(call, PlainType.UINT8, (b, f, t) -> t > f ? 1 : 0),
+        EAGER);
+    family.add(
+        "lower(String)",
+        "ASCII letters in lower case.",
+        "lower('Ab') => 'ab'",
+        call -> recased(call, 'A'));
+    family.add(
+        "upper(String)",
+        "ASCII letters in upper case.",
+        "upper('Ab') => 'AB'",
+        call -> recased(call, 'a'));
+    family.add(
+        "reverse(String)",
+        "The bytes in reverse order.",
+        "reverse('abc') => 'cba'",
+        call -> mapped(call, StringFunctions::reversed));
+    family.add(
+        "concat(String, '-', word) | (word, Int32)",
+        "Joins values as text, or joins arrays, maps or tuples.",
+        "concat('a', 1) => 'a1'",
+        call -> ArrayShapes.concatContainers(call).orElseGet(() -> concat(call)),
+        ZONE);
+    family.add(
+        "substring(String, 2, 5)",
+        "The bytes from a position, of an optional length. Negative numbers count from the end.",
+        "substring('hello', 2, 3) => 'ell'",
+        takingEnums(StringFunctions::substring));
+    family.add(
+        "left(String, 3)",
+        "The first bytes.",
+        "left('hello', 2) => 'he'",
+        call -> side(call, true));
+    family.add(
+        "right(String, 3)",
+        "The last bytes.",
+        "right('hello', 2) => 'lo'",
+        call -> side(call, false));
+    family.add(
+        "startsWith(String, 'red')",
+        "Whether a string has a prefix.",
+        "startsWith('hello', 'he') => 1",
+        call -> affix(call, true));
+    family.add(
+        "endsWith(String, '7')",
+        "Whether a string has a suffix.",
+        "endsWith('hello', 'lo') => 1",
+        call -> affix(call, false));
+    family.add(
+        "position(String, 'blue')",
+        "The position of a substring in bytes from 1, or 0. A third argument is the start.",
+        "position('hello', 'l') => 3",
+        takingEnums(StringFunctions::position));
+    family.add(
+        "hasToken(String, const 'blue')",
+        "Whether a word occurs between ASCII separators.",
+        "hasToken('a bc', 'b') => 0",
+        StringFunctions::hasToken);
+    family.add(
+        "replaceAll(String, 'e', 'ee')",
+        "Replaces each occurrence of a substring.",
+        "replaceAll('aba', 'a', 'x') => 'xbx'",
+        call -> replace(call, true));
+    family.add(
+        "replaceOne(String, 'e', 'ee')",
+        "Replaces the first occurrence of a substring.",
+        "replaceOne('aba', 'a', 'x') => 'xba'",
+        call -> replace(call, false));
+    family.add(
+        "trimLeft(String)",
+        "Removes leading spaces, or the bytes of a second argument.",
+        "trimLeft(' a ') => 'a '",
+        call -> trim(call, true, false));
+    family.add(
+        "trimRight(String)",
+        "Removes trailing spaces, or the bytes of a second argument.",
+        "trimRight(' a ') => ' a'",
+        call -> trim(call, false, true));
+    family.add(
+        "trimBoth(String) | (String, const 'r7')",
+        "Trims both ends.",
+        "trimBoth(' a ') => 'a'",
+        call -> trim(call, true, true));
+    family.add(
+        "hex(UInt64) | (String)",
+        "A number or the bytes of a value in hexadecimal.",
+        "hex(255) => 'FF'",
+        StringFunctions::hex,
+        EAGER);
+    family.add(
+        "unhex(hexadecimal)",
+        "The bytes that hexadecimal digits stand for.",
+        "unhex('4142') => 'AB'",
+        call -> toStrings(call, StringFunctions::unhexed));
+    family.add(
+        "repeat(word, small)",
+        "Repeats a string.",
+        "repeat('ab', 2) => 'abab'",
+        StringFunctions::repeat);
+    family.add(
+        "format(const '{}: {}', word, Int32)",
+        "Puts the arguments in place of `{}`, or of `{0}`, `{1}` and so on.",
+        "format('{1}{0}', 'a', 'b') => 'ba'",
+        StringFunctions::format,
+        ZONE);
+    family.add(
+        "splitByChar(const ' ', String)",
+        "Splits at a byte. A third argument limits the number of pieces.",
+        "splitByChar(',', 'a,b') => ['a','b']",
+        StringFunctions::splitByChar);
+  }
+
+  /** A function whose first argument is a string, or an enum that stands for its name. */
+  static Function takingEnums(Function function) {
+    return call -> {
+      if (call.count() == 0 || !call.type(0).isEnum()) {
+        return function.resolve(call);
+      }
+      List<Function.Argument> arguments = new ArrayList<>(call.arguments());
+      arguments.set(0, new Function.Argument(PlainType.STRING, Optional.empty()));
+      Resolved ofText = function.resolve(call.withArguments(arguments));
+      return new Resolved(
+          ofText.type(),
+          (args, rows) -> {
+            Values[] named = args.clone();
+            named[0] = Conversions.toText(args[0], call.type(0), call.defaultZone());
+            return ofText.kernel().run(named, rows);
+          });
+    };
   }
 
   private static Values.Strings strings(Call call, Values[] args, int index) {

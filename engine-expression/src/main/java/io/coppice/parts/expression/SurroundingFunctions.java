@@ -1,5 +1,12 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.CLOCK;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.RANDOM;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.RANDOM_ONCE;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SERVER;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -10,7 +17,6 @@ import io.coppice.language.type.DataType.DateTimeType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.Resolved;
-import io.coppice.parts.function.FunctionCatalog;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -22,7 +28,6 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /**
@@ -30,26 +35,6 @@ import java.util.random.RandomGenerator;
  * rows, a constant to what is around it; numbers are drawn anew for each row. None is for keys.
  */
 final class SurroundingFunctions {
-  static final Set<String> NAMES =
-      Set.of(
-          "now",
-          "now64",
-          "today",
-          "yesterday",
-          "UTCTimestamp",
-          "rand",
-          "rand64",
-          "randConstant",
-          "rand32",
-          "generateUUIDv4",
-          "generateUUIDv7",
-          "hostName",
-          "sleep",
-          "sleepEachRow");
-
-  /** Those that give one value when they are resolved. */
-  private static final Set<String> ONCE =
-      Set.of("now", "now64", "today", "yesterday", "UTCTimestamp", "randConstant");
 
   private SurroundingFunctions() {}
 
@@ -67,8 +52,7 @@ final class SurroundingFunctions {
     if (!(expression instanceof Expression.FunctionCall call)) {
       return expression;
     }
-    String name = FunctionCatalog.canonicalName(call.name());
-    if (ONCE.contains(name)) {
+    if (Functions.has(call.name(), CLOCK) || Functions.has(call.name(), RANDOM_ONCE)) {
       TypedExpression moment = ExpressionCompiler.of(Map.of()).in(surroundings).compile(expression);
       long value = ((Values.Longs) moment.constantValue().orElseThrow()).values[0];
       String type = moment.type().text();
@@ -93,65 +77,96 @@ final class SurroundingFunctions {
         "toDecimal128", new Literal.StringLiteral(text), Literal.IntegerLiteral.of(scale));
   }
 
-  /** The function {@code call.name()} for its arguments, in these surroundings. */
-  static Resolved resolve(Call call, Surroundings surroundings) {
-    long millis = surroundings.time().wallMillis();
-    RandomGenerator random = surroundings.random();
-    return switch (call.name()) {
-      case "now" -> {
-        Families.count(call, 0, 1);
-        Optional<String> zone = zone(call, 0);
-        yield constant(new DateTimeType(zone), Math.floorDiv(millis, 1000L));
-      }
-      case "UTCTimestamp" -> {
-        Families.count(call, 0, 0);
-        yield constant(new DateTimeType(Optional.of("UTC")), Math.floorDiv(millis, 1000L));
-      }
-      case "now64" -> now64(call, millis);
-      case "today" -> {
-        Families.count(call, 0, 0);
-        yield constant(PlainType.DATE, day(millis, call.defaultZone()));
-      }
-      case "yesterday" -> {
-        Families.count(call, 0, 0);
-        yield constant(PlainType.DATE, day(millis, call.defaultZone()) - 1);
-      }
-      case "rand", "rand32" -> {
-        Families.count(call, 0, 1);
-        yield drawn(PlainType.UINT32, () -> random.nextInt() & 0xFFFFFFFFL);
-      }
-      case "rand64" -> {
-        Families.count(call, 0, 1);
-        yield drawn(PlainType.UINT64, random::nextLong);
-      }
-      case "randConstant" -> {
-        Families.count(call, 0, 1);
-        yield constant(PlainType.UINT32, random.nextInt() & 0xFFFFFFFFL);
-      }
-      case "generateUUIDv4" -> {
-        Families.count(call, 0, 1);
-        yield uuids(
-            () -> random.nextLong() & ~0xF000L | 0x4000L,
-            () -> random.nextLong() & ~(3L << 62) | 1L << 63);
-      }
-      case "generateUUIDv7" -> {
-        Families.count(call, 0, 1);
-        yield uuids(
-            () -> millis << 16 | 0x7000L | random.nextLong() & 0xFFFL,
-            () -> random.nextLong() & ~(3L << 62) | 1L << 63);
-      }
-      case "hostName" -> {
-        Families.count(call, 0, 0);
-        Values name = Values.Strings.constant(hostName().getBytes(StandardCharsets.UTF_8));
-        yield new Resolved(PlainType.STRING, (args, rows) -> name);
-      }
-      case "sleep", "sleepEachRow" -> EffectFunctions.sleep(call, surroundings.time());
-      default -> throw new AssertionError(call.name());
-    };
+  static void register(Family family) {
+    Family clock = family.with(HANDLES_NULLS, CLOCK);
+    clock.add(
+        "now() | (const 'Europe/Berlin')",
+        "The time at which the statement began, in an optional zone.",
+        "now() > toDateTime(0) => 1",
+        call -> now(call, false));
+    clock.add(
+        "now64() | (const 6)",
+        "As `now`, as a DateTime64 of an optional precision and zone.",
+        "toTypeName(now64()) => 'DateTime64(3)'",
+        SurroundingFunctions::now64);
+    clock.add(
+        "UTCTimestamp()",
+        "As `now`, in UTC.",
+        "UTCTimestamp() = now() => 1",
+        call -> now(call, true));
+    clock.add(
+        "today()", "The current date.", "today() = toDate(now()) => 1", call -> day(call, 0), ZONE);
+    clock.add(
+        "yesterday()",
+        "The day before the current date.",
+        "today() - yesterday() => 1",
+        call -> day(call, -1),
+        ZONE);
+    Family drawing = family.with(HANDLES_NULLS, RANDOM);
+    drawing.add(
+        "rand()",
+        "A random UInt32. An optional argument makes calls distinct.",
+        "toTypeName(rand()) => 'UInt32'",
+        call -> drawn(call, PlainType.UINT32, random -> random.nextInt() & 0xFFFFFFFFL));
+    drawing.add(
+        "rand64()",
+        "A random UInt64.",
+        "toTypeName(rand64()) => 'UInt64'",
+        call -> drawn(call, PlainType.UINT64, RandomGenerator::nextLong));
+    drawing.add(
+        "generateUUIDv4()",
+        "A random UUID.",
+        "substring(toString(generateUUIDv4()), 15, 1) => '4'",
+        call -> uuids(call, random -> random.nextLong() & ~0xF000L | 0x4000L));
+    drawing.add(
+        "generateUUIDv7()",
+        "A UUID that begins with the current millisecond.",
+        "substring(toString(generateUUIDv7()), 15, 1) => '7'",
+        SurroundingFunctions::timedUuids);
+    family.add(
+        "randConstant()",
+        "One random UInt32 for all rows.",
+        "uniqExact(randConstant() + 0 * number) => 1",
+        SurroundingFunctions::randConstant,
+        HANDLES_NULLS,
+        RANDOM_ONCE);
+    family.add(
+        "hostName()",
+        "The name of the server's host.",
+        "notEmpty(hostName()) => 1",
+        SurroundingFunctions::hostName,
+        HANDLES_NULLS,
+        SERVER);
+  }
+
+  private static long millis(Call call) {
+    return call.surroundings().time().wallMillis();
+  }
+
+  private static Resolved now(Call call, boolean utc) {
+    Families.count(call, 0, utc ? 0 : 1);
+    Optional<String> zone = utc ? Optional.of("UTC") : zone(call, 0);
+    return constant(new DateTimeType(zone), Math.floorDiv(millis(call), 1000L));
+  }
+
+  private static Resolved randConstant(Call call) {
+    Families.count(call, 0, 1);
+    return constant(PlainType.UINT32, call.surroundings().random().nextInt() & 0xFFFFFFFFL);
+  }
+
+  private static Resolved timedUuids(Call call) {
+    long millis = millis(call);
+    return uuids(call, random -> millis << 16 | 0x7000L | random.nextLong() & 0xFFFL);
+  }
+
+  private static Resolved hostName(Call call) {
+    Families.count(call, 0, 0);
+    Values name = Values.Strings.constant(readHostName().getBytes(StandardCharsets.UTF_8));
+    return new Resolved(PlainType.STRING, (args, rows) -> name);
   }
 
   /** The JDK also resolves the name, which may be slow or fail. So Linux is asked directly. */
-  private static String hostName() {
+  private static String readHostName() {
     Path kernel = Path.of("/proc/sys/kernel/hostname");
     try {
       return Files.isReadable(kernel)
@@ -162,7 +177,7 @@ final class SurroundingFunctions {
     }
   }
 
-  private static Resolved now64(Call call, long millis) {
+  private static Resolved now64(Call call) {
     Families.count(call, 0, 2);
     long scale = call.count() == 0 ? 3 : Families.constantLong(call, 0);
     if (scale < 0 || scale > 9) {
@@ -170,7 +185,7 @@ final class SurroundingFunctions {
           ErrorCode.ARGUMENT_OUT_OF_BOUND, "function now64: scale %d, it is 0 to 9", scale);
     }
     Optional<String> zone = zone(call, 1);
-    long ticks = millis;
+    long ticks = millis(call);
     for (long i = scale; i < 3; i++) {
       ticks = Math.floorDiv(ticks, 10L);
     }
@@ -186,8 +201,12 @@ final class SurroundingFunctions {
         : Optional.empty();
   }
 
-  private static long day(long millis, String zone) {
-    return Instant.ofEpochMilli(millis).atZone(ZoneId.of(zone)).toLocalDate().toEpochDay();
+  private static Resolved day(Call call, int offset) {
+    Families.count(call, 0, 0);
+    ZoneId zone = ZoneId.of(call.defaultZone());
+    return constant(
+        PlainType.DATE,
+        Instant.ofEpochMilli(millis(call)).atZone(zone).toLocalDate().toEpochDay() + offset);
   }
 
   private static Resolved constant(DataType type, long value) {
@@ -196,28 +215,33 @@ final class SurroundingFunctions {
   }
 
   private interface Draw {
-    long next();
+    long next(RandomGenerator random);
   }
 
-  private static Resolved drawn(DataType type, Draw draw) {
+  private static Resolved drawn(Call call, DataType type, Draw draw) {
+    Families.count(call, 0, 1);
+    RandomGenerator random = call.surroundings().random();
     return new Resolved(
         type,
         (args, rows) -> {
           long[] values = new long[rows];
           for (int i = 0; i < rows; i++) {
-            values[i] = draw.next();
+            values[i] = draw.next(random);
           }
           return new Values.Longs(values);
         });
   }
 
-  private static Resolved uuids(Draw first, Draw second) {
+  private static Resolved uuids(Call call, Draw high) {
+    Families.count(call, 0, 1);
+    RandomGenerator random = call.surroundings().random();
     return new Resolved(
         PlainType.UUID,
         (args, rows) -> {
           Values.StringsBuilder out = new Values.StringsBuilder(rows);
           for (int i = 0; i < rows; i++) {
-            out.add(littleEndian(first.next(), second.next()), 0, 16);
+            out.add(
+                littleEndian(high.next(random), random.nextLong() & ~(3L << 62) | 1L << 63), 0, 16);
           }
           return out.build(null);
         });

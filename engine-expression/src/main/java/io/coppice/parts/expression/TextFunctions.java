@@ -1,5 +1,7 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
@@ -22,16 +24,53 @@ final class TextFunctions {
     byte[] of(byte[] value);
   }
 
-  static void register(FunctionRegistry registry) {
-    registry.add("base64Encode", call -> mapped(call, Base64.getEncoder()::encode));
-    registry.add("base64Decode", call -> mapped(call, value -> decoded(call, value)));
-    registry.addWithNulls("arrayStringConcat", TextFunctions::joined);
-    registry.add("splitByString", TextFunctions::split);
-    registry.add("leftPad", call -> padded(call, true));
-    registry.add("rightPad", call -> padded(call, false));
-    registry.addTakingEnums("countSubstrings", call -> counted(call, false));
-    registry.addTakingEnums("countSubstringsCaseInsensitive", call -> counted(call, true));
-    registry.addTakingEnums("positionCaseInsensitive", TextFunctions::positioned);
+  static void register(Family family) {
+    family.add(
+        "base64Encode(String)",
+        "Encodes as Base64.",
+        "base64Encode('hi') => 'aGk='",
+        call -> mapped(call, Base64.getEncoder()::encode));
+    family.add(
+        "base64Decode(base64)",
+        "Decodes Base64.",
+        "base64Decode('aGk=') => 'hi'",
+        call -> mapped(call, value -> decoded(call, value)));
+    family.add(
+        "arrayStringConcat(Array(String), const ', ')",
+        "Joins the elements that are not NULL, with an optional separator.",
+        "arrayStringConcat(['a', 'b'], '-') => 'a-b'",
+        TextFunctions::joined,
+        ZONE);
+    family.add(
+        "splitByString(const 'e ', String)",
+        "Splits at a string. A third argument limits the number of pieces.",
+        "splitByString(', ', 'a, b') => ['a','b']",
+        TextFunctions::split);
+    family.add(
+        "leftPad(word, 10, const '*')",
+        "Pads on the left, or cuts, to a length in bytes.",
+        "leftPad('7', 3, '0') => '007'",
+        call -> padded(call, true));
+    family.add(
+        "rightPad(word, 10, const '*')",
+        "Pads on the right, or cuts, to a length in bytes.",
+        "rightPad('7', 3, '0') => '700'",
+        call -> padded(call, false));
+    family.add(
+        "countSubstrings(String, 'e')",
+        "Counts the occurrences that do not overlap.",
+        "countSubstrings('aaa', 'aa') => 1",
+        StringFunctions.takingEnums(call -> counted(call, false)));
+    family.add(
+        "countSubstringsCaseInsensitive(String, 'E')",
+        "As `countSubstrings`, ignoring the case of ASCII letters.",
+        "countSubstringsCaseInsensitive('aA', 'a') => 2",
+        StringFunctions.takingEnums(call -> counted(call, true)));
+    family.add(
+        "positionCaseInsensitive(String, 'BLUE')",
+        "As `position`, ignoring the case of ASCII letters.",
+        "positionCaseInsensitive('hello', 'L') => 3",
+        StringFunctions.takingEnums(TextFunctions::positioned));
   }
 
   private static void string(Call call, int index) {

@@ -1,5 +1,10 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE_FOR_DATES;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE_FOR_STRINGS;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
@@ -12,6 +17,7 @@ import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.Kernel;
 import io.coppice.parts.expression.Function.MonotonicityRule;
 import io.coppice.parts.expression.Function.Resolved;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.LongUnaryOperator;
@@ -28,85 +34,250 @@ final class TimeFunctions {
     long of(long day, long second);
   }
 
-  static void register(FunctionRegistry registry) {
-    component(registry, "toYear", PlainType.UINT16, true, (d, s) -> Calendar.year(Calendar.ymd(d)));
-    component(
-        registry,
-        "toQuarter",
-        PlainType.UINT8,
-        false,
-        (d, s) -> (Calendar.month(Calendar.ymd(d)) + 2) / 3);
-    component(
-        registry, "toMonth", PlainType.UINT8, false, (d, s) -> Calendar.month(Calendar.ymd(d)));
-    component(
-        registry, "toDayOfMonth", PlainType.UINT8, false, (d, s) -> Calendar.day(Calendar.ymd(d)));
-    component(registry, "toDayOfYear", PlainType.UINT16, false, (d, s) -> Calendar.dayOfYear(d));
-    component(registry, "toHour", PlainType.UINT8, false, (d, s) -> s / 3600);
-    component(registry, "toMinute", PlainType.UINT8, false, (d, s) -> s / 60 % 60);
-    component(registry, "toSecond", PlainType.UINT8, false, (d, s) -> s % 60);
-    component(
-        registry,
-        "toYYYYMM",
-        PlainType.UINT32,
-        true,
-        (d, s) -> {
-          int ymd = Calendar.ymd(d);
-          return Calendar.year(ymd) * 100L + Calendar.month(ymd);
-        });
-    component(registry, "toYYYYMMDD", PlainType.UINT32, true, (d, s) -> yyyymmdd(d));
-    component(
-        registry,
-        "toYYYYMMDDhhmmss",
-        PlainType.UINT64,
-        true,
-        (d, s) -> yyyymmdd(d) * 1000000 + s / 3600 * 10000 + s / 60 % 60 * 100 + s % 60);
-    component(registry, "toISOYear", PlainType.UINT16, true, (d, s) -> Calendar.isoWeek(d) >> 6);
-    component(registry, "toISOWeek", PlainType.UINT8, false, (d, s) -> Calendar.isoWeek(d) & 63);
-    component(
-        registry,
-        "toRelativeYearNum",
-        PlainType.UINT16,
-        true,
-        (d, s) -> Calendar.year(Calendar.ymd(d)));
-    component(
-        registry,
-        "toRelativeMonthNum",
-        PlainType.UINT32,
-        true,
-        (d, s) -> Calendar.year(Calendar.ymd(d)) * 12L + Calendar.month(Calendar.ymd(d)));
-    component(
-        registry,
-        "toRelativeQuarterNum",
-        PlainType.UINT32,
-        true,
-        (d, s) -> Calendar.year(Calendar.ymd(d)) * 4L + (Calendar.month(Calendar.ymd(d)) - 1) / 3);
-    component(
-        registry, "toRelativeWeekNum", PlainType.UINT32, true, (d, s) -> Math.floorDiv(d + 3, 7L));
-    component(registry, "toRelativeDayNum", PlainType.UINT32, true, (d, s) -> d);
-    registry.add("toDayOfWeek", TimeFunctions::dayOfWeek);
-    registry.add("toUnixTimestamp", TimeFunctions::unixTimestamp);
-    registry.add("toTimeZone", TimeFunctions::toTimeZone);
-    start(registry, "toStartOfYear", Unit.YEAR, 1);
-    start(registry, "toStartOfQuarter", Unit.QUARTER, 1);
-    start(registry, "toStartOfMonth", Unit.MONTH, 1);
-    registry.add("toMonday", call -> startOf(call, Unit.WEEK, 1));
-    registry.add("toStartOfISOYear", TimeFunctions::startOfIsoYear);
-    registry.add("toLastDayOfMonth", TimeFunctions::lastDayOfMonth);
-    registry.add("toStartOfWeek", TimeFunctions::startOfWeek);
-    start(registry, "toStartOfDay", Unit.DAY, 1);
-    start(registry, "toStartOfHour", Unit.HOUR, 1);
-    start(registry, "toStartOfMinute", Unit.MINUTE, 1);
-    start(registry, "toStartOfFiveMinutes", Unit.MINUTE, 5);
-    start(registry, "toStartOfTenMinutes", Unit.MINUTE, 10);
-    start(registry, "toStartOfFifteenMinutes", Unit.MINUTE, 15);
-    registry.add("toStartOfSecond", TimeFunctions::startOfSecond);
-    registry.add("toStartOfInterval", TimeFunctions::startOfInterval);
-    registry.add("dateTrunc", TimeFunctions::dateTrunc);
-    registry.add("dateDiff", TimeFunctions::dateDiff);
+  static void register(Family family) {
+    Family zoned = family.with(ZONE, EAGER);
+    zoned.add(
+        "toYear(DateTime) | (Date)",
+        "The year.",
+        "toYear(toDate('2024-05-17')) => 2024",
+        component(PlainType.UINT16, true, (d, s) -> Calendar.year(Calendar.ymd(d))));
+    zoned.add(
+        "toQuarter(DateTime) | (Date)",
+        "The quarter, from 1 to 4.",
+        "toQuarter(toDate('2024-05-17')) => 2",
+        component(PlainType.UINT8, false, (d, s) -> (Calendar.month(Calendar.ymd(d)) + 2) / 3));
+    zoned.add(
+        "toMonth(DateTime) | (Date)",
+        "The month, from 1 to 12.",
+        "toMonth(toDate('2024-05-17')) => 5",
+        component(PlainType.UINT8, false, (d, s) -> Calendar.month(Calendar.ymd(d))));
+    zoned.add(
+        "toDayOfMonth(DateTime) | (Date)",
+        "The day of the month, from 1.",
+        "toDayOfMonth(toDate('2024-05-17')) => 17",
+        component(PlainType.UINT8, false, (d, s) -> Calendar.day(Calendar.ymd(d))));
+    zoned.add(
+        "toDayOfYear(DateTime) | (Date)",
+        "The day of the year, from 1.",
+        "toDayOfYear(toDate('2024-05-17')) => 138",
+        component(PlainType.UINT16, false, (d, s) -> Calendar.dayOfYear(d)));
+    zoned.add(
+        "toHour(DateTime)",
+        "The hour, from 0 to 23.",
+        "toHour(toDateTime('2024-05-17 10:27:30')) => 10",
+        component(PlainType.UINT8, false, (d, s) -> s / 3600));
+    zoned.add(
+        "toMinute(DateTime)",
+        "The minute of the hour.",
+        "toMinute(toDateTime('2024-05-17 10:27:30')) => 27",
+        component(PlainType.UINT8, false, (d, s) -> s / 60 % 60));
+    zoned.add(
+        "toSecond(DateTime)",
+        "The second of the minute.",
+        "toSecond(toDateTime('2024-05-17 10:27:30')) => 30",
+        component(PlainType.UINT8, false, (d, s) -> s % 60));
+    zoned.add(
+        "toYYYYMM(DateTime) | (Date)",
+        "The year and month as one number.",
+        "toYYYYMM(toDate('2024-05-17')) => 202405",
+        component(PlainType.UINT32, true, (d, s) -> yyyymm(Calendar.ymd(d))));
+    zoned.add(
+        "toYYYYMMDD(DateTime) | (Date)",
+        "The date as one number.",
+        "toYYYYMMDD(toDate('2024-05-17')) => 20240517",
+        component(PlainType.UINT32, true, (d, s) -> yyyymmdd(d)));
+    zoned.add(
+        "toYYYYMMDDhhmmss(DateTime)",
+        "The date and time as one number.",
+        "toYYYYMMDDhhmmss(toDateTime('2024-05-17 10:27:30')) => 20240517102730",
+        component(
+            PlainType.UINT64,
+            true,
+            (d, s) -> yyyymmdd(d) * 1000000 + s / 3600 * 10000 + s / 60 % 60 * 100 + s % 60));
+    zoned.add(
+        "toISOYear(DateTime) | (Date)",
+        "The year that the ISO 8601 week belongs to.",
+        "toISOYear(toDate('2024-12-31')) => 2025",
+        component(PlainType.UINT16, true, (d, s) -> Calendar.isoWeek(d) >> 6));
+    zoned.add(
+        "toISOWeek(DateTime) | (Date)",
+        "The number of the ISO 8601 week.",
+        "toISOWeek(toDate('2024-05-17')) => 20",
+        component(PlainType.UINT8, false, (d, s) -> Calendar.isoWeek(d) & 63));
+    zoned.add(
+        "toRelativeYearNum(DateTime)",
+        "Counts years from the year 0.",
+        "toRelativeYearNum(toDate('2024-05-17')) => 2024",
+        component(PlainType.UINT16, true, (d, s) -> Calendar.year(Calendar.ymd(d))));
+    zoned.add(
+        "toRelativeQuarterNum(DateTime)",
+        "Counts quarters from the year 0.",
+        "toRelativeQuarterNum(toDate('2024-05-17')) => 8097",
+        component(
+            PlainType.UINT32,
+            true,
+            (d, s) ->
+                Calendar.year(Calendar.ymd(d)) * 4L + (Calendar.month(Calendar.ymd(d)) - 1) / 3));
+    zoned.add(
+        "toRelativeMonthNum(DateTime)",
+        "Counts months from the year 0.",
+        "toRelativeMonthNum(toDate('2024-05-17')) => 24293",
+        component(
+            PlainType.UINT32,
+            true,
+            (d, s) -> Calendar.year(Calendar.ymd(d)) * 12L + Calendar.month(Calendar.ymd(d))));
+    zoned.add(
+        "toRelativeWeekNum(DateTime)",
+        "Counts weeks from 1970.",
+        "toRelativeWeekNum(toDate('2024-05-17')) => 2837",
+        component(PlainType.UINT32, true, (d, s) -> Math.floorDiv(d + 3, 7L)));
+    zoned.add(
+        "toRelativeDayNum(DateTime)",
+        "Counts days from 1970.",
+        "toRelativeDayNum(toDate('2024-05-17')) => 19860",
+        component(PlainType.UINT32, true, (d, s) -> d));
+    zoned.add(
+        "toRelativeMinuteNum(DateTime)",
+        "Counts minutes from 1970.",
+        "toRelativeMinuteNum(toDateTime(150)) => 2",
+        Formulas.of(1, "toUInt32(intDiv(toInt64(toDateTime64(a, 0)), 60))"),
+        ZONE_FOR_DATES,
+        ZONE_FOR_STRINGS);
+    zoned.add(
+        "toRelativeSecondNum(DateTime)",
+        "Counts seconds from 1970.",
+        "toRelativeSecondNum(toDateTime(150)) => 150",
+        Formulas.of(1, "toUnixTimestamp(a)"),
+        ZONE_FOR_DATES,
+        ZONE_FOR_STRINGS);
+    zoned.add(
+        "toTimezone(DateTime, const 'Europe/Berlin')",
+        "The same instant in another time zone.",
+        "toTimezone(toDateTime(0), 'Asia/Tokyo') => '1970-01-01 09:00:00'",
+        TimeFunctions::toTimeZone);
+    zoned.add(
+        "toStartOfYear(DateTime) | (Date)",
+        "The first day of the year.",
+        "toStartOfYear(toDate('2024-05-17')) => '2024-01-01'",
+        start(Unit.YEAR, 1));
+    zoned.add(
+        "toStartOfISOYear(DateTime) | (Date)",
+        "The Monday of the first ISO 8601 week.",
+        "toStartOfISOYear(toDate('2025-05-17')) => '2024-12-30'",
+        TimeFunctions::startOfIsoYear);
+    zoned.add(
+        "toStartOfQuarter(DateTime) | (Date)",
+        "The first day of the quarter.",
+        "toStartOfQuarter(toDate('2024-05-17')) => '2024-04-01'",
+        start(Unit.QUARTER, 1));
+    zoned.add(
+        "toStartOfMonth(DateTime) | (Date)",
+        "The first day of the month.",
+        "toStartOfMonth(toDate('2024-05-17')) => '2024-05-01'",
+        start(Unit.MONTH, 1));
+    zoned.add(
+        "toLastDayOfMonth(DateTime) | (Date)",
+        "The last day of the month.",
+        "toLastDayOfMonth(toDate('2024-05-17')) => '2024-05-31'",
+        TimeFunctions::lastDayOfMonth);
+    zoned.add(
+        "toMonday(DateTime) | (Date)",
+        "The Monday on or before the day.",
+        "toMonday(toDate('2024-05-17')) => '2024-05-13'",
+        start(Unit.WEEK, 1));
+    zoned.add(
+        "toStartOfDay(DateTime)",
+        "The midnight that begins the day.",
+        "toStartOfDay(toDateTime('2024-05-17 10:27:30')) => '2024-05-17 00:00:00'",
+        start(Unit.DAY, 1));
+    zoned.add(
+        "toStartOfHour(DateTime)",
+        "Rounds down to the hour.",
+        "toStartOfHour(toDateTime('2024-05-17 10:27:30')) => '2024-05-17 10:00:00'",
+        start(Unit.HOUR, 1));
+    zoned.add(
+        "toStartOfFifteenMinutes(DateTime)",
+        "Rounds down to 15 minutes.",
+        "toStartOfFifteenMinutes(toDateTime('2024-05-17 10:27:30')) => '2024-05-17 10:15:00'",
+        start(Unit.MINUTE, 15));
+    zoned.add(
+        "toStartOfTenMinutes(DateTime)",
+        "Rounds down to 10 minutes.",
+        "toStartOfTenMinutes(toDateTime('2024-05-17 10:27:30')) => '2024-05-17 10:20:00'",
+        start(Unit.MINUTE, 10));
+    zoned.add(
+        "toStartOfFiveMinutes(DateTime)",
+        "Rounds down to 5 minutes.",
+        "toStartOfFiveMinutes(toDateTime('2024-05-17 10:27:30')) => '2024-05-17 10:25:00'",
+        start(Unit.MINUTE, 5));
+    zoned.add(
+        "toStartOfMinute(DateTime)",
+        "Rounds down to the minute.",
+        "toStartOfMinute(toDateTime('2024-05-17 10:27:30')) => '2024-05-17 10:27:00'",
+        start(Unit.MINUTE, 1));
+    zoned.add(
+        "toStartOfSecond(DateTime64)",
+        "Rounds down to the second.",
+        "toStartOfSecond(toDateTime64(1.5, 3)) => '1970-01-01 00:00:01.000'",
+        TimeFunctions::startOfSecond);
+    zoned.add(
+        "toStartOfInterval(DateTime, const INTERVAL 20 MINUTE)",
+        "Rounds down to a multiple of an interval.",
+        "toStartOfInterval(toDateTime('2024-05-17 10:27:30'), INTERVAL 4 HOUR) => '2024-05-17 08:00:00'",
+        TimeFunctions::startOfInterval);
+    zoned.add(
+        "dateTrunc(const 'month', DateTime)",
+        "Rounds down to a named unit.",
+        "dateTrunc('hour', toDateTime('2024-05-17 10:27:30')) => '2024-05-17 10:00:00'",
+        TimeFunctions::dateTrunc);
     for (Unit unit : Unit.values()) {
-      registry.add("add" + unit.text() + "s", call -> add(call, unit, false));
-      registry.add("subtract" + unit.text() + "s", call -> add(call, unit, true));
+      String name = unit.text().toLowerCase(Locale.ROOT);
+      String time = "toDateTime('2024-05-17 10:27:30')";
+      for (boolean minus : List.of(false, true)) {
+        String function = (minus ? "subtract" : "add") + unit.text() + "s";
+        zoned.add(
+            function + "(DateTime, small)",
+            (minus ? "Subtracts " : "Adds ") + name + "s.",
+            "dateDiff('"
+                + name
+                + "', "
+                + time
+                + " AS t, "
+                + function
+                + "(t, 2)) => "
+                + (minus ? -2 : 2),
+            call -> add(call, unit, minus));
+      }
     }
+    family.add(
+        "toStartOfWeek(DateTime) | (Date, const 1)",
+        "The Sunday on or before the day, or the Monday for an odd mode.",
+        "toStartOfWeek(toDate('2024-05-17')) => '2024-05-12'",
+        TimeFunctions::startOfWeek,
+        ZONE);
+    family.add(
+        "toDayOfWeek(DateTime) | (Date)",
+        "The day of the week, from 1 for Monday. A mode of 1 to 3 counts otherwise.",
+        "toDayOfWeek(toDate('2024-05-17')) => 5",
+        TimeFunctions::dayOfWeek,
+        ZONE);
+    family.add(
+        "toUnixTimestamp(DateTime) | (Text(DateTime))",
+        "The seconds since 1970.",
+        "toUnixTimestamp('1970-01-02 00:00:00', 'UTC') => 86400",
+        TimeFunctions::unixTimestamp,
+        ZONE_FOR_DATES,
+        ZONE_FOR_STRINGS);
+    family.add(
+        "dateDiff(const 'day', DateTime, DateTime) | (const 'month', Date, Date)",
+        "How many boundaries of a unit lie between two dates or times.",
+        "dateDiff('year', toDate('2023-12-31'), toDate('2024-01-01')) => 1",
+        TimeFunctions::dateDiff,
+        ZONE_FOR_DATES);
+  }
+
+  private static long yyyymm(int ymd) {
+    return Calendar.year(ymd) * 100L + Calendar.month(ymd);
   }
 
   private static long yyyymmdd(long day) {
@@ -143,38 +314,31 @@ final class TimeFunctions {
     }
   }
 
-  private static void component(
-      FunctionRegistry registry,
-      String name,
-      PlainType result,
-      boolean monotonic,
-      Component component) {
-    registry.add(
-        name,
-        call -> {
-          Families.count(call, 1, 2);
-          moment(call);
-          boolean ofDay =
-              name.equals("toHour") || name.equals("toMinute") || name.equals("toSecond");
-          if (ofDay && day(call.type(0))) {
-            throw Families.illegal(call, 0);
-          }
-          Calendar calendar = calendar(call, 1);
-          return new Resolved(
+  private static Function component(PlainType result, boolean monotonic, Component component) {
+    return call -> {
+      String name = call.name();
+      Families.count(call, 1, 2);
+      moment(call);
+      boolean ofDay = name.equals("toHour") || name.equals("toMinute") || name.equals("toSecond");
+      if (ofDay && day(call.type(0))) {
+        throw Families.illegal(call, 0);
+      }
+      Calendar calendar = calendar(call, 1);
+      return new Resolved(
+          result,
+          each(
+              call,
               result,
-              each(
-                  call,
-                  result,
-                  local -> component.of(Calendar.floorDay(local), Math.floorMod(local, 86400L)),
-                  calendar,
-                  switch (name) {
-                    case "toHour" -> Periods.HOUR;
-                    case "toMinute" -> Periods.MINUTE;
-                    case "toSecond", "toYYYYMMDDhhmmss" -> Periods.SECOND;
-                    default -> Periods.DAY;
-                  }),
-              monotonic ? counting(call.type(0), name, calendar) : within(call, name, calendar));
-        });
+              local -> component.of(Calendar.floorDay(local), Math.floorMod(local, 86400L)),
+              calendar,
+              switch (name) {
+                case "toHour" -> Periods.HOUR;
+                case "toMinute" -> Periods.MINUTE;
+                case "toSecond", "toYYYYMMDDhhmmss" -> Periods.SECOND;
+                default -> Periods.DAY;
+              }),
+          monotonic ? counting(call.type(0), name, calendar) : within(call, name, calendar));
+    };
   }
 
   /** Numbers that only grow: of the wall clock while it is not set back, of days from 1970 on. */
@@ -336,8 +500,8 @@ final class TimeFunctions {
 
   // Starts
 
-  private static void start(FunctionRegistry registry, String name, Unit unit, int count) {
-    registry.add(name, call -> startOf(call, unit, count));
+  private static Function start(Unit unit, int count) {
+    return call -> startOf(call, unit, count);
   }
 
   private static boolean longUnit(Unit unit) {

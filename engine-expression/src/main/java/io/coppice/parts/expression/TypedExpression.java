@@ -380,7 +380,6 @@ public abstract sealed class TypedExpression {
     boolean repeatable() {
       return repeatableBody
           && FunctionRegistry.instance().deterministic(function)
-          && !SurroundingFunctions.NAMES.contains(function)
           && arguments.stream().allMatch(TypedExpression::repeatable);
     }
 

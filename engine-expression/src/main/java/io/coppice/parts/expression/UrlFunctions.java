@@ -1,6 +1,8 @@
 package io.coppice.parts.expression;
 
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.Function.Call;
+import io.coppice.parts.expression.Function.Resolved;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BinaryOperator;
@@ -15,64 +17,140 @@ final class UrlFunctions {
 
   private UrlFunctions() {}
 
-  static void register(FunctionRegistry registry) {
-    part(registry, "protocol", UrlFunctions::protocol);
-    part(registry, "domain", UrlFunctions::host);
-    part(registry, "domainWithoutWWW", url -> withoutWww(host(url)));
-    part(registry, "topLevelDomain", UrlFunctions::topLevelDomain);
-    part(registry, "path", url -> before(pathFull(url), "?#"));
-    part(registry, "pathFull", UrlFunctions::pathFull);
-    part(registry, "queryString", url -> before(behind(url, '?'), "#"));
-    part(registry, "fragment", url -> behind(url, '#'));
-    part(registry, "queryStringAndFragment", UrlFunctions::queryAndFragment);
-    part(registry, "cutQueryString", UrlFunctions::cutQuery);
-    part(registry, "cutFragment", url -> before(url, "#"));
-    part(registry, "cutQueryStringAndFragment", UrlFunctions::cutQueryAndFragment);
-    part(registry, "cutWWW", UrlFunctions::cutWww);
-    part(registry, "decodeURLComponent", url -> decode(url, false));
-    part(registry, "decodeURLFormComponent", url -> decode(url, true));
-    part(registry, "encodeURLComponent", url -> encode(url, false));
-    part(registry, "encodeURLFormComponent", url -> encode(url, true));
-    ofParameter(registry, "extractURLParameter", UrlFunctions::parameter);
-    ofParameter(registry, "cutURLParameter", UrlFunctions::cutParameter);
-    for (boolean names : List.of(false, true)) {
-      registry.add(
-          names ? "extractURLParameterNames" : "extractURLParameters",
-          call -> {
-            RowWise.requireStrings(call, 1);
-            return RowWise.textArrays((args, i) -> parameters(RowWise.text(args[0], i), names));
-          });
-    }
-    registry.add(
-        "port",
-        call -> {
-          Families.count(call, 1, 2);
-          RowWise.requireStrings(call.withArguments(call.arguments().subList(0, 1)), 1);
-          long otherwise = call.count() == 2 ? Families.constantLong(call, 1) & 0xFFFF : 0;
-          return RowWise.longs(
-              PlainType.UINT16, (args, i) -> port(RowWise.text(args[0], i), otherwise));
-        });
+  static void register(Family family) {
+    family.add(
+        "protocol(url)",
+        "The scheme.",
+        "protocol('https://a.org/') => 'https'",
+        part(UrlFunctions::protocol));
+    family.add(
+        "domain(url)",
+        "The host.",
+        "domain('https://www.a.org/b') => 'www.a.org'",
+        part(UrlFunctions::host));
+    family.add(
+        "domainWithoutWWW(url)",
+        "The host without a leading `www.`.",
+        "domainWithoutWWW('https://www.a.org/b') => 'a.org'",
+        part(url -> withoutWww(host(url))));
+    family.add(
+        "topLevelDomain(url)",
+        "The last label of the host.",
+        "topLevelDomain('https://a.org/b') => 'org'",
+        part(UrlFunctions::topLevelDomain));
+    family.add(
+        "port(url) | (url, const toUInt16(80))",
+        "The port, or else a default or 0.",
+        "port('https://a.org:8443/') => 8443",
+        UrlFunctions::port);
+    family.add(
+        "path(url)",
+        "The path.",
+        "path('https://a.org/b?c=1') => '/b'",
+        part(url -> before(pathFull(url), "?#")));
+    family.add(
+        "pathFull(url)",
+        "The path with the query and fragment.",
+        "pathFull('https://a.org/b?c=1') => '/b?c=1'",
+        part(UrlFunctions::pathFull));
+    family.add(
+        "queryString(url)",
+        "The query.",
+        "queryString('/b?c=1#d') => 'c=1'",
+        part(url -> before(behind(url, '?'), "#")));
+    family.add(
+        "fragment(url)",
+        "The fragment.",
+        "fragment('/b?c=1#d') => 'd'",
+        part(url -> behind(url, '#')));
+    family.add(
+        "queryStringAndFragment(url)",
+        "The query with the fragment.",
+        "queryStringAndFragment('/b?c=1#d') => 'c=1#d'",
+        part(UrlFunctions::queryAndFragment));
+    family.add(
+        "cutQueryString(url)",
+        "Removes the query.",
+        "cutQueryString('/b?c=1#d') => '/b#d'",
+        part(UrlFunctions::cutQuery));
+    family.add(
+        "cutFragment(url)",
+        "Removes the fragment.",
+        "cutFragment('/b?c=1#d') => '/b?c=1'",
+        part(url -> before(url, "#")));
+    family.add(
+        "cutQueryStringAndFragment(url)",
+        "Removes the query and the fragment.",
+        "cutQueryStringAndFragment('/b?c=1#d') => '/b'",
+        part(UrlFunctions::cutQueryAndFragment));
+    family.add(
+        "cutWWW(url)",
+        "Removes a leading `www.` from the host.",
+        "cutWWW('https://www.a.org/') => 'https://a.org/'",
+        part(UrlFunctions::cutWww));
+    family.add(
+        "decodeURLComponent(url)",
+        "Decodes percent-encoding.",
+        "decodeURLComponent('a%20b+c') => 'a b+c'",
+        part(url -> decode(url, false)));
+    family.add(
+        "decodeURLFormComponent(url)",
+        "Decodes percent-encoding, and `+` as a space.",
+        "decodeURLFormComponent('a%20b+c') => 'a b c'",
+        part(url -> decode(url, true)));
+    family.add(
+        "encodeURLComponent(String)",
+        "Percent-encodes a string.",
+        "encodeURLComponent('a b') => 'a%20b'",
+        part(url -> encode(url, false)));
+    family.add(
+        "encodeURLFormComponent(String)",
+        "Percent-encodes a string, with `+` for a space.",
+        "encodeURLFormComponent('a b') => 'a+b'",
+        part(url -> encode(url, true)));
+    family.add(
+        "extractURLParameter(url, 'id')",
+        "The value of the first parameter of a name.",
+        "extractURLParameter('/?a=1&b=2', 'b') => '2'",
+        ofParameter(UrlFunctions::parameter));
+    family.add(
+        "cutURLParameter(url, 'id')",
+        "Removes the first parameter of a name.",
+        "cutURLParameter('/?a=1&b=2', 'b') => '/?a=1'",
+        ofParameter(UrlFunctions::cutParameter));
+    family.add(
+        "extractURLParameters(url)",
+        "All parameters, as `name=value`.",
+        "extractURLParameters('/?a=1&b=2') => ['a=1','b=2']",
+        allParameters(false));
+    family.add(
+        "extractURLParameterNames(url)",
+        "The names of all parameters.",
+        "extractURLParameterNames('/?a=1&b=2') => ['a','b']",
+        allParameters(true));
   }
 
-  private static void part(FunctionRegistry registry, String name, UnaryOperator<String> of) {
-    registry.add(
-        name,
-        call -> {
-          RowWise.requireStrings(call, 1);
-          Families.searched(call, 0);
-          return RowWise.texts((args, i) -> of.apply(RowWise.text(args[0], i)));
-        });
+  private static Function allParameters(boolean names) {
+    return call -> {
+      RowWise.requireStrings(call, 1);
+      return RowWise.textArrays((args, i) -> parameters(RowWise.text(args[0], i), names));
+    };
   }
 
-  private static void ofParameter(
-      FunctionRegistry registry, String name, BinaryOperator<String> of) {
-    registry.add(
-        name,
-        call -> {
-          RowWise.requireStrings(call, 2);
-          return RowWise.texts(
-              (args, i) -> of.apply(RowWise.text(args[0], i), RowWise.text(args[1], i)));
-        });
+  private static Function part(UnaryOperator<String> of) {
+    return call -> {
+      RowWise.requireStrings(call, 1);
+      Families.searched(call, 0);
+      return RowWise.texts((args, i) -> of.apply(RowWise.text(args[0], i)));
+    };
+  }
+
+  private static Function ofParameter(BinaryOperator<String> of) {
+    return call -> {
+      RowWise.requireStrings(call, 2);
+      return RowWise.texts(
+          (args, i) -> of.apply(RowWise.text(args[0], i), RowWise.text(args[1], i)));
+    };
   }
 
   /** The first of some characters from a position on, or the end. */
@@ -136,6 +214,13 @@ final class UrlFunctions {
     String host = host(url);
     String last = host.substring(host.lastIndexOf('.') + 1);
     return last.isEmpty() || digit(last.charAt(0)) ? "" : last;
+  }
+
+  private static Resolved port(Call call) {
+    Families.count(call, 1, 2);
+    RowWise.requireStrings(call.withArguments(call.arguments().subList(0, 1)), 1);
+    long otherwise = call.count() == 2 ? Families.constantLong(call, 1) & 0xFFFF : 0;
+    return RowWise.longs(PlainType.UINT16, (args, i) -> port(RowWise.text(args[0], i), otherwise));
   }
 
   private static long port(String url, long otherwise) {

@@ -14,7 +14,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.LongConsumer;
 import org.apache.arrow.vector.FieldVector;
 
@@ -25,8 +24,6 @@ import org.apache.arrow.vector.FieldVector;
  * <p>One thread adds rows; afterwards any thread may compile and evaluate expressions with it.
  */
 public final class ValueSet implements QueryBody {
-  private static final Set<String> IN = Set.of("in", "globalIn");
-  private static final Set<String> NOT_IN = Set.of("notIn", "globalNotIn");
 
   private final String name;
   private final List<DataType> columns;
@@ -163,11 +160,6 @@ public final class ValueSet implements QueryBody {
                 member));
   }
 
-  /** Whether a function is {@code IN} or {@code NOT IN}. */
-  static boolean isMembership(String function) {
-    return IN.contains(function) || NOT_IN.contains(function);
-  }
-
   /** The second argument of a compiled {@code IN}: it names the set, and its value is not read. */
   TypedExpression placeholder() {
     return new TypedExpression.Constant(Values.Longs.constant(0), PlainType.UINT8, name);
@@ -180,7 +172,7 @@ public final class ValueSet implements QueryBody {
     if (side == PlainType.NOTHING) {
       return new Function.Resolved(left, (args, rows) -> Values.Nothings.of(1, true));
     }
-    boolean in = IN.contains(call.name());
+    boolean in = call.name().equals("in") || call.name().equals("globalIn");
     boolean nullable = left instanceof NullableType;
     boolean integers = smallIntegers(side, type);
     // The same bits are another number in UInt64 than in a signed type.

@@ -60,6 +60,20 @@ public final class FunctionCatalog {
     return Collections.unmodifiableSet(NAMES);
   }
 
+  /** The other names of a function, sorted. */
+  public static List<String> aliases(String name) {
+    return ALIASES.entrySet().stream()
+        .filter(alias -> alias.getValue().equals(name))
+        .map(Map.Entry::getKey)
+        .sorted()
+        .toList();
+  }
+
+  /** Whether a name or alias may be written in any case. */
+  public static boolean caseInsensitive(String name) {
+    return BY_LOWER_CASE.containsKey(name.toLowerCase(Locale.ROOT));
+  }
+
   /** The names of the aggregate functions, sorted. */
   public static Set<String> aggregates() {
     return new TreeSet<>(AGGREGATES);

@@ -63,7 +63,7 @@ public final class ConditionCache {
     Expression bare = expression.bare();
     boolean known =
         bare instanceof Expression.FunctionCall call
-            ? ExpressionCompiler.deterministic(ExpressionCompiler.canonicalName(call.name()))
+            ? ExpressionCompiler.deterministic(call.name())
             : bare instanceof Literal
                 || bare instanceof Expression.Identifier
                 || bare instanceof Expression.Lambda;

@@ -4,10 +4,11 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.Functions;
+import io.coppice.parts.function.FunctionDeclaration.Trait;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -15,9 +16,6 @@ import java.util.stream.Stream;
 
 /** Takes resolved expressions apart and rewrites them. Stateless. */
 public final class Expressions {
-  /** They change, but not within a statement. */
-  private static final Set<String> OF_STATEMENT =
-      Set.of("now", "now64", "today", "yesterday", "UTCTimestamp");
 
   private Expressions() {}
 
@@ -46,14 +44,11 @@ public final class Expressions {
   /** Whether an expression gives the same for the same row, whenever a statement computes it. */
   public static boolean deterministic(Expression expression) {
     return !any(
-        expression,
-        part ->
-            part instanceof FunctionCall call
-                && !deterministic(ExpressionCompiler.canonicalName(call.name())));
+        expression, part -> part instanceof FunctionCall call && !deterministic(call.name()));
   }
 
   private static boolean deterministic(String function) {
-    return ExpressionCompiler.deterministic(function) || OF_STATEMENT.contains(function);
+    return ExpressionCompiler.deterministic(function) || Functions.has(function, Trait.CLOCK);
   }
 
   /**

@@ -11,14 +11,15 @@ import io.coppice.language.text.Identifiers;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ConstantText;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.Functions;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.exec.ColumnNames;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -28,7 +29,6 @@ import java.util.stream.Collectors;
  * that was {@code plus(k, 1)}.
  */
 final class PlanNames {
-  private static final Set<String> IN = Set.of("in", "notIn", "globalIn", "globalNotIn");
 
   private final Optional<String> table;
   private final Map<String, DataType> columns;
@@ -104,7 +104,7 @@ final class PlanNames {
         && cast.arguments().get(1) instanceof Literal.StringLiteral) {
       return constant(cast);
     }
-    if (!(expression instanceof FunctionCall call) || IN.contains(call.name())) {
+    if (!(expression instanceof FunctionCall call) || Functions.has(call.name(), Trait.TAKES_SET)) {
       // The name of a set is a hash of the analyzer's own tree.
       throw new EngineException(
           ErrorCode.NOT_IMPLEMENTED,

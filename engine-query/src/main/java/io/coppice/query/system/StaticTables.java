@@ -1,35 +1,16 @@
 package io.coppice.query.system;
 
-import io.coppice.parts.aggregate.AggregateFunctions;
-import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.Functions;
+import io.coppice.parts.function.FunctionCatalog;
+import io.coppice.parts.function.FunctionDeclaration;
 import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.text.DataFormat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
 
 /** The tables that tell what this build can do: they change with the library only. Stateless. */
 final class StaticTables {
-  /** Functions that are resolved while a query is planned. */
-  private static final List<String> OF_PLANNER =
-      List.of("arrayJoin", "currentDatabase", "currentUser", "getMacro", "grouping", "version");
-
-  /** ClickHouse lists window functions as aggregate functions. */
-  private static final List<String> OF_WINDOWS =
-      List.of(
-          "cume_dist",
-          "dense_rank",
-          "lag",
-          "lagInFrame",
-          "lead",
-          "leadInFrame",
-          "nth_value",
-          "ntile",
-          "percent_rank",
-          "rank",
-          "row_number");
 
   private StaticTables() {}
 
@@ -45,22 +26,33 @@ final class StaticTables {
 
   private static List<SystemRow> functions() {
     List<SystemRow> rows = new ArrayList<>();
-    for (String name : ExpressionCompiler.functions()) {
+    for (FunctionDeclaration function : Functions.all()) {
       rows.add(
-          new SystemRow()
-              .set("name", name)
-              .set("origin", "System")
-              .set("deterministic", ExpressionCompiler.deterministic(name)));
-    }
-    for (String name : OF_PLANNER) {
-      rows.add(new SystemRow().set("name", name).set("origin", "System"));
-    }
-    Set<String> aggregates = new TreeSet<>(AggregateFunctions.served());
-    aggregates.addAll(OF_WINDOWS);
-    for (String name : aggregates) {
-      rows.add(new SystemRow().set("name", name).set("is_aggregate", true).set("origin", "System"));
+          function(function.name(), function)
+              .set("description", function.description())
+              .set("syntax", String.join("\n", function.signatures()))
+              .set("examples", function.exampleQuery() + "\n" + function.exampleResult())
+              .set("categories", function.family()));
+      function
+          .aliases()
+          .forEach(alias -> rows.add(function(alias, function).set("alias_to", function.name())));
     }
     return rows;
+  }
+
+  /** ClickHouse lists window functions as aggregate functions, and has fewer facts about both. */
+  private static SystemRow function(String name, FunctionDeclaration function) {
+    boolean scalar = function.kind() == FunctionDeclaration.Kind.SCALAR;
+    SystemRow row =
+        new SystemRow()
+            .set("name", name)
+            .set("is_aggregate", !scalar)
+            .set("case_insensitive", FunctionCatalog.caseInsensitive(name))
+            .set("origin", "System");
+    return scalar
+        ? row.set("deterministic", function.deterministic())
+            .set("higher_order", function.higherOrder())
+        : row;
   }
 
   private static List<SystemRow> formats() {

@@ -20,7 +20,10 @@ import io.coppice.language.type.DataType.SimpleAggregateType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Aliases;
+import io.coppice.parts.expression.ConstantText;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.Functions;
+import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.table.TableDefinition;
 import java.time.ZoneId;
@@ -41,8 +44,6 @@ import java.util.function.UnaryOperator;
  * of the session finds. Confined to one thread.
  */
 public final class SessionZone {
-  /** Functions whose result has no zone, but which use one unless their argument is a time. */
-  private static final Set<String> TAKE_ZONE = Set.of("toUnixTimestamp", "toDate", "toDate32");
 
   private final TableDefinition table;
   private final String zone;
@@ -129,6 +130,12 @@ public final class SessionZone {
         elements.put(lambda.parameters().get(i), array.element());
       }
     }
+    if (arrays.size() == 1
+        && lambda.parameters().size() == 2
+        && typeOf(arrays.get(0)).bare() instanceof MapType map) {
+      elements.put(lambda.parameters().get(0), map.key());
+      elements.put(lambda.parameters().get(1), map.value());
+    }
     Set<String> parameters = new HashSet<>(outer);
     parameters.addAll(lambda.parameters());
     types.putAll(elements);
@@ -151,18 +158,14 @@ public final class SessionZone {
           : FunctionCall.operator("minus", today, Literal.IntegerLiteral.of(1));
     }
     DataType result = typeOf(call);
-    if (!zoneless(result)) {
-      boolean needsZone =
-          TAKE_ZONE.contains(name)
-                  && arguments.size() == 1
-                  && usesZone(name, typeOf(arguments.get(0)).bare())
-              || name.equals("dateDiff")
-                  && arguments.size() == 3
-                  && arguments.stream().anyMatch(this::date);
-      return needsZone ? appended(call) : call;
-    }
     if (name.equals("CAST") || name.equals("_CAST")) {
-      return cast(arguments.get(0), zoned(result));
+      Expression value = withDays(arguments.get(0), typeOf(arguments.get(0)), result, call);
+      return zoneless(result) || !value.equals(arguments.get(0))
+          ? cast(value, zoned(result))
+          : call;
+    }
+    if (!zoneless(result)) {
+      return namesZone(call) ? call : withZonedArguments(call, result);
     }
     // A date that meets hours becomes a time, at midnight of the zone.
     List<Expression> midnights =
@@ -187,17 +190,78 @@ public final class SessionZone {
                     || !(a instanceof Expression.Lambda) && typeOf(a).bare() == PlainType.STRING)) {
       return cast(call, zoned(result)); // the moment is right, and only lacks its zone
     }
-    throw EngineException.of(
+    throw refused(call);
+  }
+
+  private static EngineException refused(FunctionCall call) {
+    return EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
         "%s depends on session_timezone, which a mutation can't keep for it; name the zone in the expression",
         call.text());
   }
 
-  private static boolean usesZone(String function, DataType argument) {
-    boolean number = argument instanceof PlainType plain && (plain.integer() || plain.floating());
-    return function.equals("toUnixTimestamp")
-        ? argument == PlainType.STRING || argument == PlainType.DATE || argument == PlainType.DATE32
-        : number;
+  /** Whether the last argument is the name of a zone. */
+  private boolean namesZone(FunctionCall call) {
+    List<Expression> arguments = call.arguments();
+    return arguments.size() > 1
+        && !(arguments.get(arguments.size() - 1) instanceof Expression.Lambda)
+        && ConstantText.of(
+                ExpressionCompiler.of(types).compile(arguments.get(arguments.size() - 1)), zone)
+            .filter(text -> ZoneId.getAvailableZoneIds().contains(text.written().replace("'", "")))
+            .isPresent();
+  }
+
+  /** A call whose result needs no zone, with one for the arguments that it reads as times. */
+  private Expression withZonedArguments(FunctionCall call, DataType result) {
+    List<Expression> zoned = new ArrayList<>(call.arguments());
+    for (int i = 0; i < zoned.size(); i++) {
+      Expression argument = zoned.get(i);
+      if (i == 0
+          && Functions.has(call.name(), Trait.ZONE_FOR_NUMBERS)
+          && typeOf(argument).bare().isNumber()) {
+        zoned.set(i, FunctionCall.of("toDateTime", argument, zoneText()));
+      } else if (Functions.has(call.name(), Trait.ZONE_FOR_DATES) && date(argument)
+          || i == 0
+              && Functions.has(call.name(), Trait.ZONE_FOR_STRINGS)
+              && typeOf(argument).bare().isStringOrFixedString()) {
+        zoned.set(
+            i, FunctionCall.of("toDateTime64", argument, Literal.IntegerLiteral.of(0), zoneText()));
+      }
+    }
+    if (zoned.equals(call.arguments())) {
+      return call;
+    }
+    // A zone as the last argument would override that of a time among the others.
+    boolean hasTime = call.arguments().stream().anyMatch(a -> typeOf(a).bare().isInstant());
+    return !hasTime && hasType(appended(call), result)
+        ? appended(call)
+        : new FunctionCall(call.name(), call.parameters(), zoned, false);
+  }
+
+  /** The value of a cast, with the numbers that become dates converted. Large ones are seconds. */
+  private Expression withDays(Expression value, DataType from, DataType to, FunctionCall cast) {
+    DataType source = from.bare();
+    DataType target = to.bare();
+    if (!source.contains(SessionZone::mayBeSeconds) || !target.contains(DataType::isDateOrDate32)) {
+      return value;
+    }
+    if (target.isDateOrDate32()) {
+      return FunctionCall.of("to" + target.text(), value, zoneText());
+    }
+    if (!source.isArray() || !target.isArray()) {
+      throw refused(cast);
+    }
+    Expression element =
+        withDays(
+            Expression.Identifier.of("x"),
+            source.children().get(0),
+            target.children().get(0),
+            cast);
+    return FunctionCall.of("arrayMap", new Expression.Lambda(List.of("x"), element), value);
+  }
+
+  private static boolean mayBeSeconds(DataType type) {
+    return type.isNumber() && type.widthBytes() > 2;
   }
 
   private boolean date(Expression expression) {

@@ -1,0 +1,39 @@
+package io.coppice.parts.expression;
+
+import io.coppice.parts.function.FunctionDeclaration;
+import io.coppice.parts.function.FunctionDeclaration.Kind;
+import io.coppice.parts.function.FunctionDeclaration.Trait;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.Set;
+
+/** Declares functions under one heading of the reference, with traits that they share. */
+final class Family {
+  private final FunctionRegistry registry;
+  private final Kind kind;
+  private final String title;
+  private final Set<Trait> shared;
+
+  Family(FunctionRegistry registry, Kind kind, String title, Set<Trait> shared) {
+    this.registry = registry;
+    this.kind = kind;
+    this.title = title;
+    this.shared = shared;
+  }
+
+  /** This family, for functions that have further traits. */
+  Family with(Trait... traits) {
+    Set<Trait> all = EnumSet.noneOf(Trait.class);
+    all.addAll(shared);
+    Collections.addAll(all, traits);
+    return new Family(registry, kind, title, all);
+  }
+
+  /** Declares a function. {@link FunctionDeclaration} has the syntax of signatures and examples. */
+  void add(
+      String signatures, String description, String example, Function function, Trait... traits) {
+    Set<Trait> all = traits.length == 0 ? shared : with(traits).shared;
+    registry.add(
+        new FunctionDeclaration(kind, title, signatures, description, example, all), function);
+  }
+}

@@ -1,0 +1,93 @@
+package io.coppice.query;
+
+import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.base.error.EngineException;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.fixtures.SampleColumns;
+import io.coppice.fixtures.SampleColumns.Call;
+import io.coppice.parts.function.FunctionDeclaration;
+import io.coppice.parts.function.FunctionDeclaration.Kind;
+import io.coppice.parts.text.DataFormat;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+
+/** An engine with a table of sample columns, and the queries that call functions on it. */
+final class DeclaredCalls implements AutoCloseable {
+  static final int ROWS = 60;
+  static final List<String> TABLE = SampleColumns.table("samples", ROWS);
+
+  final Engine engine;
+  final Session session;
+
+  DeclaredCalls() throws IOException {
+    EngineConfig config = EngineConfig.on(new SimDisk(1));
+    engine =
+        Engine.open(
+            config.withDistribution(config.distribution().withMacros(Map.of("shard", "01"))));
+    session = new Session(engine);
+    for (String statement : TABLE) {
+      Texts.tsv(session, engine.allocator(), statement);
+    }
+  }
+
+  static List<Call> of(FunctionDeclaration function) {
+    return function.signatures().stream().map(SampleColumns::call).toList();
+  }
+
+  /** The places of the arguments that are columns of a type which can be Nullable. */
+  static int[] scalarColumns(Call call) {
+    return IntStream.range(0, call.arguments().size())
+        .filter(
+            i ->
+                call.arguments()
+                    .get(i)
+                    .kind()
+                    .filter(kind -> !kind.type().matches("(Array|Map|Tuple|Aggregate).*"))
+                    .isPresent())
+        .toArray();
+  }
+
+  /** The call with NULL in one of its columns, in the rows whose id is a multiple of 3. */
+  static Call withNulls(Call call, int index) {
+    return call.with(index, "if(id % 3 = 0, NULL, " + call.arguments().get(index).sql() + ")");
+  }
+
+  /** The query of a call, with the result's type if {@code typed}. */
+  static String query(FunctionDeclaration function, Call call, boolean typed) {
+    String value = call.sql() + (function.kind() == Kind.WINDOW ? " OVER (ORDER BY id)" : "");
+    String rest = function.kind() == Kind.AGGREGATE ? "" : " ORDER BY id";
+    if (function.name().equals("grouping")) {
+      rest = " GROUP BY ROLLUP(" + call.arguments().get(0).sql() + ") ORDER BY v";
+    }
+    return "SELECT " + value + " AS v" + (typed ? ", toTypeName(v)" : "") + " FROM samples" + rest;
+  }
+
+  /** Rows of one value in the format Values, as examples write them. */
+  static String asExample(String rows) {
+    return rows.strip().replaceAll("^\\(|\\)$", "").replaceAll("(?<=\\d)\\),\\((?=\\d)", ", ");
+  }
+
+  /** The result of a query, or its error. */
+  String answer(String query, DataFormat format) {
+    try {
+      return Texts.text(session, engine.allocator(), query, format);
+    } catch (EngineException e) {
+      return "error: " + e.getMessage();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  String answer(String query) {
+    return answer(query, DataFormat.TSV);
+  }
+
+  @Override
+  public void close() throws IOException {
+    engine.close();
+  }
+}

@@ -1,0 +1,147 @@
+package io.coppice.query;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.fixtures.SampleColumns.Call;
+import io.coppice.fixtures.peer.ChdbPeer;
+import io.coppice.parts.expression.Functions;
+import io.coppice.parts.function.FunctionDeclaration;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the example and the signatures of each function beside ClickHouse 26.7. */
+@Tag("peer")
+class FunctionDeclarationsPeerTest {
+  /** The calls that differ, as regular expressions. The reference names each difference. */
+  private static final List<String> KNOWN =
+      List.of(
+          // ClickHouse computes the value that happens to lie under NULL; here that is 0.
+          "(gcd|lcm)\\(.*NULL.*",
+          "moduloLegacy\\(\\w+, if.*",
+          "assumeNotNull\\(.*",
+          // The last digit; MathPeerTest bounds it.
+          "(sinh|cosh)\\(.*",
+          // ClickHouse refuses NULL; here it gives an empty array.
+          "(range|JSONExtract(ArrayRaw|Keys\\w*)?)\\(.*NULL.*",
+          // ClickHouse gives a Nullable(Tuple), which is not supported.
+          "IPv[46]CIDRToRange\\(.*NULL.*");
+
+  private static DeclaredCalls calls;
+  private static ChdbPeer peer;
+
+  @BeforeAll
+  static void open(@TempDir Path directory) throws IOException {
+    calls = new DeclaredCalls();
+    Path config =
+        Files.writeString(
+            directory.resolve("config.xml"),
+            "<clickhouse><macros><shard>01</shard></macros></clickhouse>");
+    peer = ChdbPeer.start(directory.resolve("data"), config);
+    DeclaredCalls.TABLE.forEach(peer::run);
+  }
+
+  @AfterAll
+  static void close() throws IOException {
+    peer.close();
+    calls.close();
+  }
+
+  private static String theirs(String query, String format) {
+    ChdbPeer.Answer answer = peer.ask(query, format);
+    return answer.ok()
+        ? new String(answer.bytes(), UTF_8).replaceFirst("\n$", "")
+        : "error: " + answer.error();
+  }
+
+  @Test
+  void examplesGiveTheirResults() {
+    List<String> faults = new ArrayList<>();
+    for (FunctionDeclaration function : Functions.all()) {
+      String result = DeclaredCalls.asExample(theirs(function.exampleQuery(), "Values"));
+      if (!result.equals(function.exampleResult())) {
+        faults.add(function.exampleQuery() + " gives " + result);
+      }
+    }
+    assertThat(String.join("\n", faults)).isEmpty();
+  }
+
+  @Test
+  void signaturesGiveTheSameValuesAndTypes() {
+    Map<String, String> differences = new LinkedHashMap<>();
+    for (FunctionDeclaration function : Functions.all()) {
+      for (Call plain : DeclaredCalls.of(function)) {
+        List<Call> forms = new ArrayList<>(List.of(plain));
+        IntStream.of(DeclaredCalls.scalarColumns(plain))
+            .forEach(i -> forms.add(DeclaredCalls.withNulls(plain, i)));
+        for (Call call : forms) {
+          String query = DeclaredCalls.query(function, call, true);
+          if (!function.deterministic()) {
+            query = "SELECT count(), any(toTypeName(v)) FROM (" + query + ")";
+          }
+          String ours = calls.answer(query);
+          String theirs = theirs(query, "TSV");
+          boolean bothRefuse =
+              !call.equals(plain) && ours.startsWith("error") && theirs.startsWith("error");
+          if (!ours.equals(theirs) && !bothRefuse) {
+            differences.put(call.sql(), firstDifference(ours, theirs));
+          }
+        }
+      }
+    }
+    for (String known : KNOWN) {
+      assertThat(differences.keySet().removeIf(call -> call.matches(known)))
+          .as("%s still differs", known)
+          .isTrue();
+    }
+    assertThat(
+            differences.entrySet().stream().map(Object::toString).collect(Collectors.joining("\n")))
+        .isEmpty();
+  }
+
+  private static String firstDifference(String ours, String theirs) {
+    List<String> a = ours.lines().toList();
+    List<String> b = theirs.lines().toList();
+    int row = 0;
+    while (row < Math.min(a.size(), b.size()) - 1 && a.get(row).equals(b.get(row))) {
+      row++;
+    }
+    return "row " + row + ": " + a.get(row) + ", in ClickHouse " + b.get(row);
+  }
+
+  @Test
+  void systemFunctionsHasClickHousesFacts() {
+    String query =
+        "SELECT name, is_aggregate, case_insensitive, alias_to, deterministic, higher_order FROM system.functions";
+    List<String> ours = new ArrayList<>(calls.answer(query).lines().toList());
+    assertThat(ours).hasSizeGreaterThan(700);
+    ours.removeAll(theirs(query, "TSV").lines().toList());
+    assertThat(ours)
+        .extracting(row -> row.substring(0, row.indexOf('\t')))
+        .containsExactlyInAnyOrder(
+            // ClickHouse does not list these, and lists DATE as a function of its own.
+            "grouping",
+            "sumMap",
+            "minMap",
+            "maxMap",
+            "DATE",
+            // Here it takes no lambda.
+            "mapSort",
+            // Here a side effect counts as not deterministic.
+            "throwIf",
+            "sleep",
+            "sleepEachRow");
+  }
+}
