@@ -416,7 +416,7 @@ SELECT sum(number) FROM numbers(1001) SETTINGS max_rows_to_read = 1e3;
 SELECT 1 SETTINGS max_memory_usage = '1Gi', max_result_rows = true, max_execution_time = '1e2';
 SELECT 1 SETTINGS max_execution_time = '1d';
 SELECT 1 SETTINGS totals_mode = 'afterwards';
-SELECT 1 SETTINGS join_use_nulls = 0.5;
+SELECT 1 SETTINGS join_use_nulls = 1.5;
 -- expect:
 -- error 158
 -- 500500

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SettingSpellingsPeerTest {
   private static final List<String> NUMBERS =
       List.of(
-          ("0 1 2 -1 1.0 1.5 -1.5 1e3 0x10 true false NULL inf '0' '1' '2' '-1' '+1' '01' '1.0'"
+          ("0 1 2 -1 0.5 -0.5 1.0 1.5 -1.5 1e3 0x10 true false NULL inf '0' '1' '2' '-1' '+1' '01' '1.0'"
                   + " '.5' '1e3' 'true' 'TRUE' 'False' 'yes' 'off' '' '4K' '4k' '4Ki' '2Mi' '4KiB'"
                   + " '-4K' '1d' 'auto' 'x'")
               .split(" "));

@@ -5,12 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.time.TimeSource;
+import io.coppice.coordination.sim.SimKeeper;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.language.parse.Parser;
 import io.coppice.parts.table.RegisteredSetting;
 import io.coppice.parts.table.RegisteredSetting.Status;
 import io.coppice.parts.table.SettingsRegistry;
+import io.coppice.parts.table.TableSettings;
+import io.coppice.replicated.exchange.InProcessTransport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -104,6 +108,35 @@ class SettingsRegistryTest {
       engine.alterTable("ALTER TABLE t RESET SETTING table_readonly");
       engine.runBackgroundWork();
       assertThat(engine.table("t").activeParts()).hasSizeLessThan(12);
+    }
+  }
+
+  @Test
+  void falseTurnsOffWaitingAndTheRemovalOfEmptyParts() throws IOException {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
+      Session session = new Session(engine);
+      engine.createTable(
+          "CREATE TABLE t (k Int8) ENGINE = MergeTree ORDER BY k SETTINGS remove_empty_parts = false");
+      session.update("INSERT INTO t VALUES (1)");
+      session.update("ALTER TABLE t DELETE WHERE 1 SETTINGS mutations_sync = false");
+      assertThat(engine.table("t").rowCount()).isEqualTo(1);
+
+      engine.runBackgroundWork();
+      assertThat(engine.table("t").rowCount()).isZero();
+      assertThat(engine.table("t").activeParts()).hasSize(1);
+    }
+  }
+
+  @Test
+  void aQuotedZeroGivesAReplicatedTableTheClassicProfile() throws IOException {
+    EngineConfig config = EngineConfig.at(directory).withBackgroundThreads(0);
+    try (TestReplica replica =
+        new TestReplica(
+            "r", config, new SimKeeper(TimeSource.system()).connect(), new InProcessTransport())) {
+      replica.run(
+          "CREATE TABLE t (k Int8) ENGINE = ReplicatedMergeTree('/t', 'r') ORDER BY k SETTINGS index_granularity_bytes = '0'");
+      assertThat(replica.engine.table("t").definition().settings().profile())
+          .isEqualTo(TableSettings.Profile.CLASSIC);
     }
   }
 }

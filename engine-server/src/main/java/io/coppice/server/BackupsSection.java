@@ -38,8 +38,8 @@ public final class BackupsSection {
     return new BackupConfig(
         destinations,
         root.replaceFirst("/$", ""),
-        flag(config, KEY + "allow_concurrent_backups"),
-        flag(config, KEY + "allow_concurrent_restores"),
+        config.flag(KEY + "allow_concurrent_backups", true),
+        config.flag(KEY + "allow_concurrent_restores", true),
         Duration.ofMillis(
             config.count(
                 KEY + "collect_metadata_timeout", (int) standard.collectTimeout().toMillis())));
@@ -55,13 +55,5 @@ public final class BackupsSection {
         config.text(key + "access_key_id").orElse(""),
         config.text(key + "secret_access_key").orElse(""),
         config.text(key + "region").orElse(""));
-  }
-
-  private static boolean flag(ServerConfig config, String key) {
-    String text = config.text(key).orElse("true");
-    if (!text.matches("true|false|0|1")) {
-      throw config.wrong(key, "true or false");
-    }
-    return text.matches("true|1");
   }
 }

@@ -8,7 +8,6 @@ import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 
 /** Reads the clusters of {@code remote_servers}. */
 public final class RemoteServers {
@@ -50,7 +49,7 @@ public final class RemoteServers {
       shards.add(
           new Cluster.Shard(
               (int) config.number(shard + "/weight", 1, 0, Integer.MAX_VALUE),
-              flag(shard + "/internal_replication"),
+              config.flag(shard + "/internal_replication", false),
               config.items(shard + "/replica").stream().map(this::replica).toList()));
     }
     return new Cluster(name, shards);
@@ -62,7 +61,7 @@ public final class RemoteServers {
             .text(key + "/host")
             .filter(text -> !text.isEmpty())
             .orElseThrow(() -> config.wrong(key + "/host", "a name or an address"));
-    boolean secure = flag(key + "/secure");
+    boolean secure = config.flag(key + "/secure", false);
     anySecure |= secure;
     int port = config.port(key + "/port", secure ? 9440 : 9000);
     String database = config.text(key + "/default_database").orElse("");
@@ -75,14 +74,6 @@ public final class RemoteServers {
         secure,
         config.number(key + "/priority", 1, 0, Integer.MAX_VALUE),
         database.isEmpty() && listensOn(host, port, secure));
-  }
-
-  private boolean flag(String key) {
-    return switch (config.text(key).orElse("0").toLowerCase(Locale.ROOT)) {
-      case "1", "true", "yes", "on" -> true;
-      case "0", "false", "no", "off" -> false;
-      default -> throw config.wrong(key, "true or false");
-    };
   }
 
   /** A host that cannot be resolved counts as remote; if it is this one, TCP still reaches it. */

@@ -111,10 +111,10 @@ public final class ReplicaLinks implements AutoCloseable {
 
   /** One client serves all nodes of an ensemble, so all are secure or none is. */
   private static Optional<ZooKeeperSettings.Tls> tls(ServerConfig config, String key) {
-    boolean all = flag(config, key + "/secure", false);
+    boolean all = config.flag(key + "/secure", false);
     List<Boolean> nodes =
         config.items(key + "/node").stream()
-            .map(node -> flag(config, node + "/secure", all))
+            .map(node -> config.flag(node + "/secure", all))
             .distinct()
             .toList();
     if (nodes.size() > 1) {
@@ -130,14 +130,6 @@ public final class ReplicaLinks implements AutoCloseable {
       throw config.wrong(key + "/secure", "1, as a trust_store or key_store is given");
     }
     return Optional.of(tls).filter(any -> nodes.get(0));
-  }
-
-  private static boolean flag(ServerConfig config, String key, boolean otherwise) {
-    Optional<String> text = config.text(key);
-    if (text.filter(value -> !value.matches("[01]|true|false")).isPresent()) {
-      throw config.wrong(key, "0 or 1");
-    }
-    return text.map(value -> value.matches("1|true")).orElse(otherwise);
   }
 
   private static Optional<ZooKeeperSettings.Store> store(ServerConfig config, String key) {

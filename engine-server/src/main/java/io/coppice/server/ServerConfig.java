@@ -3,6 +3,7 @@ package io.coppice.server;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.keeper.KeeperSettings;
+import io.coppice.language.setting.SettingType;
 import io.coppice.parts.text.DecodedText;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -201,6 +202,12 @@ public record ServerConfig(SortedMap<String, String> values) {
 
   int count(String key, int otherwise) {
     return (int) number(key, otherwise, 1, Integer.MAX_VALUE / 2);
+  }
+
+  boolean flag(String key, boolean otherwise) {
+    return text(key)
+        .map(text -> SettingType.flag(text).orElseThrow(() -> wrong(key, "true or false")))
+        .orElse(otherwise);
   }
 
   int port(String key, int otherwise) {

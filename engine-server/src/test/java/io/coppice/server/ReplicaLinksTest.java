@@ -51,8 +51,8 @@ class ReplicaLinksTest {
         .hasMessageContaining("zookeeper/secure");
     assertThatThrownBy(() -> settings(PLAIN.with("zookeeper/node/0/secure", 1)))
         .hasMessageContaining("secure and plain");
-    assertThatThrownBy(() -> settings(PLAIN.with("zookeeper/secure", "yes")))
-        .hasMessageContaining("0 or 1");
+    assertThatThrownBy(() -> settings(PLAIN.with("zookeeper/secure", "maybe")))
+        .hasMessageContaining("true or false");
   }
 
   @Test

@@ -98,7 +98,7 @@ public enum SettingType {
           "a number");
     }
     boolean unsigned = this == UNSIGNED || this == POSITIVE || this == AUTO;
-    if (unsigned && value instanceof FloatLiteral number && number.value() <= -1) {
+    if (unsigned && value instanceof FloatLiteral number && number.value() < 0) {
       throw refused(ErrorCode.CANNOT_CONVERT_TYPE, name, value, "a number from 0 on");
     }
     return parse(name, value);
@@ -151,10 +151,10 @@ public enum SettingType {
           .orElseThrow(() -> refused(ErrorCode.CANNOT_PARSE_BOOL, name, value, "0 or 1"));
     }
     double number = number(name, value);
-    if (number != 0 && number != 1) {
+    if (number < 0 || number > 1) {
       throw refused(ErrorCode.CANNOT_CONVERT_TYPE, name, value, "0 or 1");
     }
-    return number == 1;
+    return number != 0; // ClickHouse takes a fraction for true
   }
 
   private static IntegerLiteral unsigned(String name, Literal value) {

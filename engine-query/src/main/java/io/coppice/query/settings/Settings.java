@@ -7,6 +7,7 @@ import io.coppice.language.parse.Parser;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.setting.LimitKeys;
 import io.coppice.language.setting.QueryKeys;
+import io.coppice.language.setting.SettingKey;
 import io.coppice.language.setting.SettingType;
 import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.SettingsRegistry;
@@ -84,14 +85,24 @@ public final class Settings {
     return parsed;
   }
 
-  /** A count or a size that is 0 unless it is set. */
+  /**
+   * A count or a size that is 0 unless it is set.
+   *
+   * @deprecated Read the setting through its {@link SettingKey}.
+   */
+  @Deprecated
   public static long number(Map<String, Literal> settings, String name) {
-    return number(settings, name, 0);
+    return settings.containsKey(name) ? new SettingValue(name, settings.get(name)).whole() : 0;
   }
 
+  /**
+   * A count or a size.
+   *
+   * @deprecated Read the setting through its {@link SettingKey}.
+   */
+  @Deprecated
   public static long number(Map<String, Literal> settings, String name, long otherwise) {
-    Literal value = settings.get(name);
-    return value == null ? otherwise : new SettingValue(name, value).whole();
+    return settings.containsKey(name) ? number(settings, name) : otherwise;
   }
 
   /** {@code max_threads}, unless it is 0 or {@code auto}. */
@@ -100,7 +111,12 @@ public final class Settings {
     return threads > 0 ? OptionalLong.of(threads) : OptionalLong.empty();
   }
 
-  /** Whether a Bool setting is on. */
+  /**
+   * Whether a Bool setting is on.
+   *
+   * @deprecated Read the setting through its {@link SettingKey}.
+   */
+  @Deprecated
   public static boolean flag(Map<String, Literal> settings, String name) {
     return SettingsRegistry.queryKey(name)
         .<Boolean>map(key -> key.in(settings).equals(true))

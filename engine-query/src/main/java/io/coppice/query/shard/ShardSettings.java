@@ -19,14 +19,24 @@ import java.util.Set;
 /** The settings of a statement that concern its reading of shards. */
 public record ShardSettings(Map<String, Literal> all) {
 
-  /** A whole number or a flag, which has its default unless it is set. */
+  /**
+   * A whole number or a flag, which has its default unless it is set.
+   *
+   * @deprecated Use {@link #get}.
+   */
+  @Deprecated
   public long number(String name) {
     return (long) Double.parseDouble(text(name));
   }
 
-  /** Whether a flag is on. */
+  /**
+   * Whether a flag is on.
+   *
+   * @deprecated Use {@link #get}.
+   */
+  @Deprecated
   public boolean flag(String name) {
-    return number(name) != 0;
+    return Double.parseDouble(text(name)) != 0;
   }
 
   /** The value of a setting. */
