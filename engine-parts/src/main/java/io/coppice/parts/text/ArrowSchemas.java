@@ -80,10 +80,23 @@ final class ArrowSchemas {
               false,
               index == null ? null : new ArrowType.Int(index.bitWidth(), index.isSigned()));
     }
+    ArrowType type = type(field);
+    if (!hasRequiredChildren(type, children)) {
+      throw new IllegalArgumentException("a field of type " + type + " lacks its elements");
+    }
     return new Field(
         Objects.requireNonNullElse(field.name(), ""),
-        new FieldType(field.nullable(), type(field), encoding, metadata),
+        new FieldType(field.nullable(), type, encoding, metadata),
         children);
+  }
+
+  private static boolean hasRequiredChildren(ArrowType type, List<Field> children) {
+    return switch (type.getTypeID()) {
+      case List, LargeList, FixedSizeList, ListView, LargeListView -> !children.isEmpty();
+      case Map -> !children.isEmpty() && children.get(0).getChildren().size() >= 2;
+      case RunEndEncoded -> children.size() >= 2;
+      default -> true;
+    };
   }
 
   private static ArrowType type(org.apache.arrow.flatbuf.Field field) {
