@@ -2,6 +2,7 @@ package io.coppice.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.Seeds;
 import io.coppice.bench.InsertPattern.Insert;
 import io.coppice.bench.MergeSimulation.Result;
 import io.coppice.bench.MergeSimulation.Simulated;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Merges on virtual time: parts stay few, and no row is lost or doubled. */
 class MergeSimulationTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261201);
+  private static final long SEED = Seeds.seed();
   private static final long MINUTES = 20;
 
   @TempDir Path directory;
@@ -32,7 +33,6 @@ class MergeSimulationTest {
 
   @Test
   void everyRowIsInOnePart() {
-    System.out.println("-Dcoppice.seed=" + SEED);
     for (InsertPattern pattern : InsertPattern.values()) {
       List<Insert> inserts = pattern.inserts(SEED, MINUTES * 60_000);
       Result result = run(inserts, 4);

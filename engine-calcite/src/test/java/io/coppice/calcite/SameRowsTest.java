@@ -4,6 +4,7 @@ import static io.coppice.calcite.CalciteFixture.plan;
 import static io.coppice.calcite.CalciteFixture.rows;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.Seeds;
 import io.coppice.calcite.CalciteFixture.Way;
 import io.coppice.fixtures.Sweep;
 import java.nio.file.Path;
@@ -29,8 +30,7 @@ class SameRowsTest {
   @TempDir Path directory;
 
   private static Random random() {
-    long seed = Long.getLong("coppice.seed", 20261226L);
-    System.out.println("seed: -Dcoppice.seed=" + seed);
+    long seed = Seeds.seed();
     return new Random(seed);
   }
 
@@ -106,7 +106,7 @@ class SameRowsTest {
                     + any(random, likes)
                 : comparison(random, operand, values.get(operand));
           };
-      for (int i = 0; i < Sweep.size(15, 80); i++) {
+      for (int i = 0; i < Seeds.count(Sweep.size(15, 80), 300); i++) {
         String form =
             any(
                 random,
@@ -167,7 +167,7 @@ class SameRowsTest {
         try (Connection calcite =
             CalciteFixture.connect(
                 Way.CALCITE_DRIVER, CoppiceSchema.of(db.engine, "default"), zone)) {
-          for (int i = 0; i < Sweep.size(2, 30); i++) {
+          for (int i = 0; i < Seeds.count(Sweep.size(2, 30)); i++) {
             // Calcite refuses to make an instant of a time that clocks skip.
             String operand =
                 any(random, zone.equals("UTC") ? operands : operands.subList(1, operands.size()));

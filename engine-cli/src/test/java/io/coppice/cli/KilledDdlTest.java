@@ -2,6 +2,7 @@ package io.coppice.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.Seeds;
 import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
 import java.io.BufferedReader;
@@ -21,15 +22,14 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Timeout(900)
 class KilledDdlTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261226L);
-  private static final int KILLS = Integer.getInteger("coppice.kills", 4);
+  private static final long SEED = Seeds.seed();
+  private static final int KILLS = Seeds.count(4);
   private static final int ROUNDS_PER_KILL = 5;
 
   @TempDir Path directory;
 
   @Test
   void everyStatementTakesEffectOnce() throws Exception {
-    System.out.println("seed: -Dcoppice.seed=" + SEED);
     Random random = new Random(SEED);
     List<ServerProcess> servers =
         List.of(new ServerProcess(directory, "a"), new ServerProcess(directory, "b"));

@@ -3,6 +3,7 @@ package io.coppice.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.Seeds;
 import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.Ensemble;
 import io.coppice.coordination.MultiResult;
@@ -42,12 +43,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Three {@code coppice keeper} processes under load, which are killed, stopped and cut off. {@code
- * -Dcoppice.kills=N} sets the number of faults.
+ * -Dcoppice.count=N} sets the number of faults.
  */
 @Timeout(1800)
 class KilledKeeperTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261226L);
-  private static final int FAULTS = Integer.getInteger("coppice.kills", 2);
+  private static final long SEED = Seeds.seed();
+  private static final int FAULTS = Seeds.count(2);
   private static final int WRITERS = 3;
   private static final int WINDOW = 50;
 
@@ -118,7 +119,6 @@ class KilledKeeperTest {
   }
 
   private void run(int kindCount) throws Exception {
-    System.out.println("seed: -Dcoppice.seed=" + SEED);
     ports.addAll(FreePorts.next(6));
     for (int i = 0; i < 3; i++) {
       start(i);

@@ -2,6 +2,7 @@ package io.coppice.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.Seeds;
 import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.Ensemble;
 import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
@@ -20,12 +21,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The process of {@code coppice load} gets real signals beside a real 18.16.1: while it joins,
- * while a part waits for its quorum, and between parts. {@code -Dcoppice.kills} says how many.
+ * while a part waits for its quorum, and between parts. {@code -Dcoppice.count} says how many.
  */
 @Tag("peer")
 class KilledLoadPeerTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261225L);
-  private static final int KILLS = Integer.getInteger("coppice.kills", 4);
+  private static final long SEED = Seeds.seed();
+  private static final int KILLS = Seeds.count(4, 6);
   private static final int PARTS = 20 * KILLS;
   private static final int ROWS_OF_A_PART = 50;
   private static final String SCRATCH = "glob:**/coppice-load*";
@@ -50,7 +51,6 @@ class KilledLoadPeerTest {
   @Test
   @Timeout(3000)
   void wholePartsAreLeftAndTheSameLoadAddsTheOthers() throws Exception {
-    System.out.println("seed: -Dcoppice.seed=" + SEED);
     Random random = new Random(SEED);
     Path temporary = Files.createDirectory(place.resolve("tmp"));
     Path rows =

@@ -2,6 +2,7 @@ package io.coppice.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.Seeds;
 import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
 import java.io.IOException;
@@ -23,15 +24,14 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("slow")
 class KilledSpoolTest {
-  private static final int KILLS = Integer.getInteger("coppice.kills", 6);
+  private static final int KILLS = Seeds.count(6);
   private static final TimeSource TIME = TimeSource.system();
 
   @TempDir Path directory;
 
   @Test
   void noAcknowledgedRowIsLostOrDoubled() throws Exception {
-    long seed = Long.getLong("coppice.seed", 1);
-    System.out.println("-Dcoppice.seed=" + seed);
+    long seed = Seeds.seed();
     SplittableRandom random = new SplittableRandom(seed);
     List<ServerProcess> servers =
         List.of(

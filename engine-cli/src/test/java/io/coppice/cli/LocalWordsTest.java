@@ -2,6 +2,7 @@ package io.coppice.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.Seeds;
 import java.io.ByteArrayInputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -104,7 +105,7 @@ class LocalWordsTest {
   @Test
   @Tag("slow")
   void whateverIsReadIsWhatPicocliReads() {
-    long seed = Long.getLong("coppice.seed", 20261226L);
+    long seed = Seeds.seed();
     Random random = new Random(seed);
     List<String> names =
         new CommandLine(command())

@@ -3,6 +3,7 @@ package io.coppice.coordination;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.seed.Seeds;
 import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.sim.SimKeeper;
 import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
@@ -43,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A real server; each test works below a root of its own. */
 @Tag("zookeeper")
 class ZooKeeperEnsembleTest extends CoordinatorContract {
-  private static final long SEED = Long.getLong("coppice.seed", 20261225);
+  private static final long SEED = Seeds.seed();
   private static EmbeddedZooKeeper server;
   private static ZooKeeperEnsemble whole;
 
@@ -79,7 +80,6 @@ class ZooKeeperEnsembleTest extends CoordinatorContract {
   @Test
   @Tag("slow")
   void randomTransactionsDoTheSameHereAndInTheSimulation() {
-    System.out.println("-Dcoppice.seed=" + SEED);
     SimKeeper keeper = new SimKeeper(TimeSource.system());
     List<String> real = story(this::connect);
     List<String> simulated = story(keeper::connect);

@@ -3,6 +3,7 @@ package io.coppice.keeper;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.Seeds;
 import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
 import io.coppice.fixtures.Sweep;
 import java.nio.file.Path;
@@ -58,12 +59,10 @@ class DifferentialTest {
 
   @Test
   void randomRequestsGiveTheSameAnswersStatsAndEvents() throws Exception {
-    long first = Long.getLong("coppice.seed", 1);
+    long first = Seeds.seed();
     Set<String> outcomes = new TreeSet<>();
-    for (long seed = first;
-        seed < first + Integer.getInteger("coppice.keeper.seeds", Sweep.size(1, 6));
-        seed++) {
-      System.out.println("seed: -Dcoppice.seed=" + seed);
+    for (long seed = first; seed < first + Seeds.count(Sweep.size(1, 6)); seed++) {
+      System.out.println("seed " + seed);
       try (EmbeddedZooKeeper zookeeper =
               EmbeddedZooKeeper.start(directory.resolve("zookeeper" + seed));
           Keeper keeper =

@@ -3,6 +3,7 @@ package io.coppice.keeper;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Sweep;
 import io.coppice.keeper.wire.OpCode;
 import io.coppice.keeper.wire.PacketReader;
@@ -20,7 +21,6 @@ import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -32,16 +32,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 @ExtendWith(QuietLog.class)
 class FuzzTest {
-  private static final long SEED = Long.getLong("coppice.seed", 1);
+  private static final long SEED = Seeds.seed();
 
   private final Random random = new Random(SEED);
 
   @TempDir Path directory;
-
-  @BeforeEach
-  void printSeed() {
-    System.out.println("seed: -Dcoppice.seed=" + SEED);
-  }
 
   private byte[] damaged(byte[] valid) {
     byte[] bytes =
@@ -131,7 +126,7 @@ class FuzzTest {
     Set<Integer> statuses = new TreeSet<>();
     try (Keeper keeper = Keeper.start(settings)) {
       try (RawClient client = RawClient.withSession(keeper.port())) {
-        for (int i = 0; i < Sweep.size(2000, 10_000); i++) {
+        for (int i = 0; i < Seeds.count(Sweep.size(2000, 10_000)); i++) {
           int opCode = opCodes[random.nextInt(opCodes.length)];
           statuses.add(
               client
@@ -167,7 +162,7 @@ class FuzzTest {
   @Test
   void damagedStreamsLeaveNoConnectionBehind() throws Exception {
     try (Keeper keeper = Keeper.start(directory)) {
-      for (int i = 0; i < Sweep.size(100, 1000); i++) {
+      for (int i = 0; i < Seeds.count(Sweep.size(100, 1000)); i++) {
         boolean greeted = random.nextBoolean();
         PacketWriter stream =
             greeted
@@ -218,7 +213,7 @@ class FuzzTest {
       try (RawClient stranger = new RawClient(ensemble.peerPort(1))) {
         assertThat(introduce(stranger, "guessed")).isFalse();
       }
-      for (int i = 0; i < Sweep.size(150, 1500); i++) {
+      for (int i = 0; i < Seeds.count(Sweep.size(150, 1500)); i++) {
         RawClient peer = new RawClient(ensemble.peerPort(1));
         byte[] noise = new byte[random.nextInt(80)];
         random.nextBytes(noise);

@@ -5,23 +5,21 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Sweep;
 import io.coppice.keeper.raft.Replacement;
 import io.coppice.keeper.raft.ReplicaConfig;
 import io.coppice.keeper.store.LogContents;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/**
- * {@code -Dcoppice.keeper.seeds=N} runs that many seeds, and {@code -Dcoppice.seed=N} one. {@code
- * -Dcoppice.keeper.stride=1} cuts the power at every disk operation of an ensemble too.
- */
+/** {@code -Dcoppice.keeper.stride=1} cuts the power at every disk operation of an ensemble too. */
 @Tag("sweep")
 @ExtendWith(QuietLog.class)
 class SimulationTest {
@@ -39,44 +37,38 @@ class SimulationTest {
 
   @Test
   void writesAreLinearizableAndNoneIsLostWhateverFails() {
-    Long only = Long.getLong("coppice.seed");
-    long first = Long.getLong("coppice.keeper.first", 0);
-    int count = Integer.getInteger("coppice.keeper.seeds", Sweep.size(15, 300));
     Map<String, Long> counts = new TreeMap<>();
     SortedMap<Long, Throwable> failures = new TreeMap<>();
-    for (long seed :
-        only != null ? new long[] {only} : LongStream.range(first, first + count).toArray()) {
-      try {
-        faulty(seed).counts.forEach((what, times) -> counts.merge(what, times, Long::sum));
-      } catch (AssertionError | RuntimeException e) {
-        System.out.println("failed: -Dcoppice.seed=" + seed + ": " + e);
-        failures.put(seed, e);
-      }
-      if (seed % 1000 == 999) {
-        System.out.println("keeper simulation: up to seed " + seed);
-      }
-    }
+    String[] events = {
+      "power cuts",
+      "rollbacks",
+      "snapshot installs",
+      "replaced members",
+      "expired sessions",
+      "resumed sessions",
+      "watch events",
+      "equal snapshots"
+    };
+    Seeds.until(
+            Seeds.count(Sweep.size(15, 300)), () -> counts.keySet().containsAll(List.of(events)))
+        .forEach(
+            seed -> {
+              try {
+                faulty(seed).counts.forEach((what, times) -> counts.merge(what, times, Long::sum));
+              } catch (AssertionError | RuntimeException e) {
+                System.out.println("failed: -Dcoppice.seed=" + seed + ": " + e);
+                failures.put(seed, e);
+              }
+              if (seed % 1000 == 999) {
+                System.out.println("keeper simulation: up to seed " + seed);
+              }
+            });
     if (!failures.isEmpty()) {
       throw new AssertionError(
           "these seeds fail: " + failures.keySet(), failures.get(failures.firstKey()));
     }
-    System.out.println(
-        "keeper simulation, "
-            + (only != null ? "seed " + only : count + " seeds from " + first)
-            + ": "
-            + counts);
-    if (only == null) {
-      assertThat(counts)
-          .containsKeys(
-              "power cuts",
-              "rollbacks",
-              "snapshot installs",
-              "replaced members",
-              "expired sessions",
-              "resumed sessions",
-              "watch events",
-              "equal snapshots");
-    }
+    System.out.println("keeper simulation: " + counts);
+    assertThat(counts).containsKeys(events);
   }
 
   /** In this seed a member has no leader when it acknowledges a snapshot. */

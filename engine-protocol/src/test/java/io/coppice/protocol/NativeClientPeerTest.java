@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.Closing;
+import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Golden;
 import io.coppice.fixtures.RandomData;
 import io.coppice.fixtures.RandomSchemas;
@@ -103,7 +104,7 @@ class NativeClientPeerTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void randomRowsComeBackAsTheyWereSent(boolean old) throws IOException {
-    long seed = Long.getLong("coppice.seed", 20);
+    long seed = Seeds.seed();
     System.out.println("seed " + seed);
     RandomSchemas schemas =
         RandomSchemas.of(seed, old ? Golden.Engine.V18_16_1 : Golden.Engine.V26_7);

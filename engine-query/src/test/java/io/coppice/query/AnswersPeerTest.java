@@ -3,6 +3,7 @@ package io.coppice.query;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.peer.ChdbPeer;
@@ -54,8 +55,7 @@ class AnswersPeerTest {
   /** Around changes of clocks in zones of all the world, since 1970. */
   @Test
   void timesAroundChangesOfClocksAreTheSame() throws IOException {
-    long seed = Long.getLong("coppice.seed", 20261201L);
-    System.out.println("seed: -Dcoppice.seed=" + seed);
+    long seed = Seeds.seed();
     Random random = new Random(seed);
     List<String> zones =
         ZoneId.getAvailableZoneIds().stream()

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
@@ -431,8 +432,16 @@ class ArrowInputTest {
 
   @Test
   void aDamagedFileIsReadOrRefusedAndLeavesNoMemory() throws IOException {
-    long seed = Long.getLong("coppice.seed", 7);
-    System.out.println("damaged Arrow files: seed " + seed);
+    damageEachByte(Seeds.seed());
+  }
+
+  /** With this seed, a list without an element type threw IndexOutOfBoundsException. */
+  @Test
+  void aListWithoutAnElementTypeIsRefused() throws IOException {
+    damageEachByte(10_000);
+  }
+
+  private void damageEachByte(long seed) throws IOException {
     Random random = new Random(seed);
     dictionaries.put(new Dictionary(texts("Oslo", "Lund"), ENCODING));
     LargeListVector list =

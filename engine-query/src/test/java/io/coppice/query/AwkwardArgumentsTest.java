@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.base.time.SimTime;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
@@ -40,8 +41,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Whatever its arguments are, a function gives a value or an error with a code of its own. */
 class AwkwardArgumentsTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261226L);
-  private static final int TRIES = Integer.getInteger("coppice.tries", Sweep.size(20, 150));
+  private static final long SEED = Seeds.seed();
+  private static final int TRIES = Seeds.count(Sweep.size(20, 150));
 
   /** On each line a column's type and its three values. */
   private static final String COLUMNS =
@@ -126,7 +127,6 @@ class AwkwardArgumentsTest {
 
   @BeforeEach
   void createTable() throws IOException {
-    System.out.println("seed: -Dcoppice.seed=" + SEED);
     engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0));
     session = new Session(engine);
     List<String[]> columns = COLUMNS.lines().map(line -> line.split(" \\| ", -1)).toList();

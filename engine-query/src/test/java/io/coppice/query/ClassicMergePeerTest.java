@@ -2,6 +2,7 @@ package io.coppice.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.Seeds;
 import io.coppice.base.time.TimeSource;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
@@ -31,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("peer")
 @Timeout(300)
 class ClassicMergePeerTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261225L);
+  private static final long SEED = Seeds.seed();
   private static final String COLUMNS =
       "(d Date, k UInt32, v Int64, f Float64, s String, n Nullable(String), a Array(UInt16),"
           + " sign Int8, version UInt8, total AggregateFunction(sum, UInt64))";
@@ -52,7 +53,6 @@ class ClassicMergePeerTest {
 
   @BeforeAll
   static void start() {
-    System.out.println("seed: -Dcoppice.seed=" + SEED);
     peer = ClickHousePeer.up(servers);
   }
 

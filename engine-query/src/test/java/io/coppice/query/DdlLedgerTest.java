@@ -3,6 +3,7 @@ package io.coppice.query;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Sweep;
 import java.io.IOException;
 import java.time.Duration;
@@ -22,12 +23,11 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("sweep")
 class DdlLedgerTest {
-  private static final long SEED = Long.getLong("coppice.seed", 1);
+  private static final long SEED = Seeds.seed();
   private static final Logger LOG = Logger.getLogger("io.coppice");
 
   @BeforeAll
   static void beQuiet() {
-    System.out.println("inserts against DDL: -Dcoppice.seed=" + SEED);
     LOG.setLevel(Level.OFF);
   }
 
@@ -42,7 +42,7 @@ class DdlLedgerTest {
     long seed = SEED;
     long rows = 0;
     List<AssertionError> failures = new ArrayList<>();
-    while (seed < SEED + Sweep.size(6, 24) || System.nanoTime() < end) {
+    while (seed < SEED + Seeds.count(Sweep.size(6, 24)) || System.nanoTime() < end) {
       try (LedgerWorld world = new LedgerWorld(seed)) {
         world.run(Sweep.size(20, 30));
         rows += world.check();

@@ -3,6 +3,7 @@ package io.coppice.query;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import java.io.IOException;
@@ -65,8 +66,7 @@ class FilterShortcutsTest {
   @ParameterizedTest
   @ValueSource(ints = {0, 1_000_000_000})
   void theSameRowsPass(int wideFromBytes) throws IOException {
-    long seed = Long.getLong("coppice.seed", 20261226L);
-    System.out.println("seed: -Dcoppice.seed=" + seed);
+    long seed = Seeds.seed();
     Random random = new Random(seed + wideFromBytes);
     try (Engine engine = Engine.open(EngineConfig.on(new SimDisk(1)).withBackgroundThreads(0))) {
       Session session = new Session(engine);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.Sweep;
@@ -18,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** SELECT ... FINAL gives what merging all parts would leave, whatever is asked of it. */
 class FinalTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261224L);
+  private static final long SEED = Seeds.seed();
 
   @TempDir Path directory;
 
@@ -45,7 +46,6 @@ class FinalTest {
   @Tag("sweep")
   @Test
   void whatIsReadIsWhatAMergeLeaves() {
-    System.out.println("seed: -Dcoppice.seed=" + SEED);
     Random random = new Random(SEED);
     int compared = 0;
     try (Engine engine =

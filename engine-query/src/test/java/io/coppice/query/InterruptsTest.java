@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.sim.SimKeeper;
 import io.coppice.engine.Appender;
@@ -36,7 +37,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("sweep")
 @Timeout(300)
 class InterruptsTest {
-  private static final String SEED = System.getProperty("coppice.seed", "");
 
   @TempDir Path directory;
 
@@ -84,13 +84,12 @@ class InterruptsTest {
         "ReplicatedMergeTree('/t', 'a') PARTITION BY k % 3 ORDER BY k"
       })
   void anInterruptedStatementSucceedsOrLeavesNothing(String engineClause) throws Exception {
-    long seed = SEED.isEmpty() ? 1 : Long.parseLong(SEED);
-    System.out.println("InterruptsTest: -Dcoppice.seed=" + seed);
+    long seed = Seeds.seed();
     SplittableRandom random = new SplittableRandom(seed);
     TreeSet<Integer> keys = new TreeSet<>();
     try (Engine engine = open()) {
       sql(engine, "CREATE TABLE t (k Int32) ENGINE = " + engineClause);
-      for (int round = 0; round < Sweep.size(25, 200); round++) {
+      for (int round = 0; round < Seeds.count(Sweep.size(25, 200)); round++) {
         Change change = change(round, random);
         if (!interrupted(engine, change.sql(), random.nextInt(3) * random.nextLong(3_000_000))) {
           expect(engine, keys, "after the failure of " + change.sql());

@@ -3,6 +3,7 @@ package io.coppice.query;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Random queries with joins, ARRAY JOIN, subtotals and windows beside ClickHouse 26.7: equal names,
- * types and rows. {@code -Dcoppice.scripts} sets how many scripts run.
+ * types and rows.
  */
 @Tag("peer")
 class JoinsPeerTest {
@@ -30,9 +31,8 @@ class JoinsPeerTest {
 
   @Test
   void randomQueriesGiveTheSameRows() throws IOException {
-    long first = Long.getLong("coppice.seed", 20261226L);
-    int scripts = Integer.getInteger("coppice.scripts", 60);
-    System.out.println("seed: -Dcoppice.seed=" + first);
+    long first = Seeds.seed();
+    int scripts = Seeds.count(60, 100);
     List<String> unlike = new ArrayList<>();
     int compared = 0;
     try (ChdbPeer peer = ChdbPeer.start();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import java.io.IOException;
@@ -52,8 +53,7 @@ class KeyOrderTest {
 
   @Test
   void rowsAreThoseOfSortingThemAll() throws IOException {
-    long seed = Long.getLong("coppice.seed", 20261202L);
-    System.out.println("seed: -Dcoppice.seed=" + seed);
+    long seed = Seeds.seed();
     Random random = new Random(seed);
     for (String key : KEYS) {
       try (Engine engine = engine(1 + random.nextInt(3))) {
@@ -96,8 +96,7 @@ class KeyOrderTest {
 
   @Test
   void groupsInKeyOrderAreThoseOfTheHashTable() throws IOException {
-    long seed = Long.getLong("coppice.seed", 20261227L);
-    System.out.println("seed: -Dcoppice.seed=" + seed);
+    long seed = Seeds.seed();
     Random random = new Random(seed);
     int inOrder = 0;
     for (String key :

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** GROUP BY and DISTINCT give the same in one table, in partitions and on disk. */
 class ManyGroupsTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261226L);
+  private static final long SEED = Seeds.seed();
   private static final int ROWS = 200_000;
   private static final String SPILLING = " SETTINGS max_bytes_before_external_group_by = 1000000";
 
@@ -59,7 +60,6 @@ class ManyGroupsTest {
 
   @BeforeAll
   static void load() throws IOException {
-    System.out.println("seed: -Dcoppice.seed=" + SEED);
     one = filled(1);
     three = filled(3);
   }

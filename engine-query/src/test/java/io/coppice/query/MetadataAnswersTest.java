@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.disk.sim.TrackingDisk;
+import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.parts.text.DataFormat;
@@ -100,8 +101,7 @@ class MetadataAnswersTest {
 
   @Test
   void answersAreThoseOfRowsWhateverIsAsked() throws IOException {
-    long seed = Long.getLong("coppice.seed", 20261201L);
-    System.out.println("seed: -Dcoppice.seed=" + seed);
+    long seed = Seeds.seed();
     Random random = new Random(seed);
     List<String> keys =
         List.of(

@@ -2,6 +2,7 @@ package io.coppice.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
@@ -34,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("peer")
 class ParquetPeerTest {
   private static final int ROWS = 300;
-  private static final long SEED = Long.getLong("coppice.seed", 20261201L);
+  private static final long SEED = Seeds.seed();
 
   /** The types that have a form in Parquet. */
   private static final List<String> TYPES =

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Parquet files in statements. */
 class ParquetTest {
-  private static final long SEED = Long.getLong("coppice.seed", 0x9A4);
+  private static final long SEED = Seeds.seed();
 
   private static final String ROWS =
       "SELECT number AS a, if(number % 3 = 0, NULL, toString(number)) AS b, [number, number * 2] AS"
@@ -164,7 +165,7 @@ class ParquetTest {
                       + "'"));
       Path damaged = directory.resolve("damaged.parquet");
       int footer = whole.length / 3;
-      for (int i = 0; i < Sweep.size(15, 150); i++) {
+      for (int i = 0; i < Seeds.count(Sweep.size(15, 150)); i++) {
         byte[] bytes = whole.clone();
         if (i % 10 == 0) {
           bytes = Arrays.copyOf(bytes, random.nextInt(bytes.length));

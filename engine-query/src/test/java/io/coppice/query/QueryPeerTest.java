@@ -3,6 +3,7 @@ package io.coppice.query;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.RandomQueries;
@@ -29,8 +30,7 @@ class QueryPeerTest {
 
   @Test
   void queriesAreEqual() throws IOException {
-    long seed = Long.getLong("coppice.seed", 20261130L);
-    System.out.println("seed: -Dcoppice.seed=" + seed);
+    long seed = Seeds.seed();
     RandomQueries queries = new RandomQueries(seed);
     Set<String> asked = new LinkedHashSet<>();
     while (asked.size() < QUERIES) {

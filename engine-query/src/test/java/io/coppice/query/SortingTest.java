@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.Sweep;
@@ -73,8 +74,7 @@ class SortingTest {
   }
 
   private static Random random() {
-    long seed = Long.getLong("coppice.seed", 20261226L);
-    System.out.println("seed: -Dcoppice.seed=" + seed);
+    long seed = Seeds.seed();
     return new Random(seed);
   }
 
@@ -112,7 +112,7 @@ class SortingTest {
     statements.add("DELETE FROM t WHERE id % 17 = 3 AND id < 2000");
     try (Engine one = engine(1, statements);
         Engine three = engine(3, statements)) {
-      for (int round = 0; round < COLUMNS.size() * Sweep.size(1, 10); round++) {
+      for (int round = 0; round < COLUMNS.size() * Seeds.count(Sweep.size(1, 10)); round++) {
         Engine engine = random.nextBoolean() ? one : three;
         String order = order(round % COLUMNS.size(), random);
         String where = WHERES.get(random.nextInt(WHERES.size()));

@@ -7,6 +7,7 @@ import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.Ensemble;
@@ -40,7 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("sweep")
 @Timeout(900)
 class StagedTableTest {
-  private static final long SEED = Long.getLong("coppice.seed", 1);
+  private static final long SEED = Seeds.seed();
   private static final Logger LOG = Logger.getLogger("io.coppice");
   private static final String PLAIN = "MergeTree PARTITION BY k % 2 ORDER BY k";
   private static final String TENFOLD = " AS SELECT k * 10 AS k FROM t";
@@ -69,7 +70,6 @@ class StagedTableTest {
 
   @BeforeAll
   static void beQuiet() {
-    System.out.println("staged tables and power cuts: -Dcoppice.seed=" + SEED);
     LOG.setLevel(Level.OFF);
   }
 

@@ -3,6 +3,7 @@ package io.coppice.query;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Sweep;
 import io.coppice.language.parse.Script;
 import io.coppice.language.statement.Alter;
@@ -39,8 +40,7 @@ import org.junit.jupiter.api.TestFactory;
 @Tag("sweep")
 class StatementFaultsTest {
   private static final Logger LOG = Logger.getLogger("io.coppice");
-  private static final String SEED = System.getProperty("coppice.seed", "");
-  private static final long FIRST_SEED = SEED.isEmpty() ? 1 : Long.parseLong(SEED);
+  private static final long FIRST_SEED = Seeds.seed();
   private static final String COLUMNS = "(k UInt32, p UInt8, v Int64, s String DEFAULT 'x')";
   private static final String PARTED = "ENGINE = MergeTree PARTITION BY p ORDER BY k";
   private static final String THREE =
@@ -183,7 +183,6 @@ class StatementFaultsTest {
   @BeforeAll
   static void makeTables() throws IOException {
     LOG.setLevel(Level.OFF);
-    System.out.println("StatementFaultsTest: -Dcoppice.seed=" + FIRST_SEED);
     tables = FaultTrial.directory(new SimDisk(FIRST_SEED), schema("index_granularity = 2"), false);
   }
 
@@ -248,7 +247,9 @@ class StatementFaultsTest {
         System.out.println(failures.get(failures.size() - 1));
       }
       seed++;
-    } while (minutes > 0 ? System.nanoTime() < endNanos : seed < FIRST_SEED + Sweep.size(1, 10));
+    } while (minutes > 0
+        ? System.nanoTime() < endNanos
+        : seed < FIRST_SEED + Seeds.count(Sweep.size(1, 10)));
     System.out.println("StatementFaultsTest: " + (seed - FIRST_SEED) + " histories");
     assertThat(failures).isEmpty();
   }

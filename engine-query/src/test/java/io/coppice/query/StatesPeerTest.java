@@ -3,6 +3,7 @@ package io.coppice.query;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.peer.ChdbPeer;
@@ -33,8 +34,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("peer")
 class StatesPeerTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261224L);
-  private static final int QUERIES = Integer.getInteger("coppice.queries", 600);
+  private static final long SEED = Seeds.seed();
+  private static final int QUERIES = Seeds.count(600, 1500);
   private static final String ONLY = System.getProperty("coppice.functions", "");
   private static final int MOST_SHOWN = 40;
 
@@ -122,7 +123,6 @@ class StatesPeerTest {
 
   @Test
   void statesHaveTheSameBytes() throws IOException {
-    System.out.println("seed: -Dcoppice.seed=" + SEED + ", queries: " + QUERIES);
     Random random = new Random(SEED);
     try (ChdbPeer peer = ChdbPeer.start();
         Engine engine = Engine.open(EngineConfig.at(directory))) {

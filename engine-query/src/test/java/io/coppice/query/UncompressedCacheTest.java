@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import java.io.IOException;
@@ -18,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Queries of a few granules keep what they have decompressed. */
 class UncompressedCacheTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261226L);
+  private static final long SEED = Seeds.seed();
   private static final int ROWS = 200_000;
 
   @TempDir Path directory;
@@ -53,7 +54,6 @@ class UncompressedCacheTest {
 
   @Test
   void cachedAndUncachedFramesGiveTheRightRowsAlsoAfterAChange() throws IOException {
-    System.out.println("seed: -Dcoppice.seed=" + SEED);
     Random random = new Random(SEED);
     for (long wideFromBytes : new long[] {0, 1L << 40}) {
       create(wideFromBytes);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.Table;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.Test;
 /** Materialized views with the power cut at each disk operation. */
 @Tag("sweep")
 class ViewCrashTest {
-  private static final long SEED = Long.getLong("coppice.seed", 1);
+  private static final long SEED = Seeds.seed();
   private static final Logger LOG = Logger.getLogger("io.coppice");
   private static final String COUNTS =
       "SELECT (SELECT count() FROM t), (SELECT count() FROM copy), (SELECT sum(n) FROM total)";
@@ -35,7 +36,6 @@ class ViewCrashTest {
 
   @BeforeAll
   static void beQuiet() {
-    System.out.println("views and power cuts: -Dcoppice.seed=" + SEED);
     LOG.setLevel(Level.OFF);
   }
 

@@ -39,7 +39,8 @@ final class S3Server implements AutoCloseable {
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "-XX:TieredStopAtLevel=1",
             "-jar",
-            "target/s3proxy.jar",
+            Path.of(System.getProperty("coppice.root", ".."), "engine-s3/target/s3proxy.jar")
+                .toString(),
             "--properties",
             properties.toString());
     builder.environment().put("AWS_EC2_METADATA_DISABLED", "true");

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
 import io.coppice.engine.Event;
 import io.coppice.fixtures.Sweep;
@@ -42,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A server as clients meet it, good ones and bad ones. */
 @Timeout(180)
 class HttpInterfaceTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261224L);
+  private static final long SEED = Seeds.seed();
   private static final String INSERT = "?query=INSERT INTO t FORMAT TSV";
 
   @TempDir Path directory;
@@ -389,10 +390,9 @@ class HttpInterfaceTest {
   @Tag("sweep")
   @Test
   void damagedRequestsAreAnsweredOrHungUpOn() throws IOException {
-    System.out.println("seed: -Dcoppice.seed=" + SEED);
     start("");
     Random random = new Random(SEED);
-    for (int i = 0; i < Sweep.size(50, 1000); i++) {
+    for (int i = 0; i < Seeds.count(Sweep.size(50, 1000)); i++) {
       byte[] request =
           bytes(
               "POST /?param_a=1&max_memory_usage=99999999&session_id=1&decompress=%d&query=SELECT+%%7Ba:Int8%%7D HTTP/1.1\r\nHost: x\r\nAuthorization: Basic ZGVmYXVsdDo=\r\nContent-Encoding: %s\r\nTransfer-Encoding: chunked\r\n\r\n6\r\nFROM t\r\n0\r\n\r\n"
@@ -684,7 +684,6 @@ class HttpInterfaceTest {
   @Tag("slow")
   @Test
   void damagedRequestsForAPartAreAnsweredOrHungUpOnAndHoldNothing() throws IOException {
-    System.out.println("seed: -Dcoppice.seed=" + SEED);
     try (EmbeddedZooKeeper zookeeper = EmbeddedZooKeeper.start(directory.resolve("zookeeper"))) {
       start(
           "zookeeper: {hosts: '127.0.0.1:"
@@ -696,7 +695,7 @@ class HttpInterfaceTest {
       String good =
           "POST /?endpoint=DataPartsExchange:%2Fr/replicas/a&part=all_0_0_0&client_protocol_version=9 HTTP/1.1\r\nHost: x\r\nAuthorization: Basic YTpi\r\nContent-Length: 0\r\n\r\n";
       Random random = new Random(SEED);
-      for (int i = 0; i < Sweep.size(50, 1000); i++) {
+      for (int i = 0; i < Seeds.count(Sweep.size(50, 1000)); i++) {
         byte[] request = bytes(good);
         request[random.nextInt(request.length)] = (byte) random.nextInt(i % 2 == 0 ? 128 : 256);
         assertThat(answer(port, request)).matches("(?s)|HTTP/1.*").doesNotContain("\tat ");

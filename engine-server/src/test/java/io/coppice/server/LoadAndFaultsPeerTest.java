@@ -3,6 +3,7 @@ package io.coppice.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
 import io.coppice.base.time.TimeSource;
 import io.coppice.server.Shard.Node;
 import io.coppice.server.Shard.Ours;
@@ -34,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("peer")
 class LoadAndFaultsPeerTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261225L);
+  private static final long SEED = Seeds.seed();
   private static final int INSERTERS = 100;
   private static final int READERS = 30;
   private static final int ROWS = 10;
@@ -50,7 +51,6 @@ class LoadAndFaultsPeerTest {
 
   @Test
   void noAcknowledgedRowIsLostOrDoubledAndNothingLeaks() throws Exception {
-    System.out.println("seed: -Dcoppice.seed=" + SEED);
     ExecutorService clients = Executors.newFixedThreadPool(INSERTERS + READERS);
     try (Shard shard = new Shard(directory)) {
       String create =

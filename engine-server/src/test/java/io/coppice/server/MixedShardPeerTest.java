@@ -2,6 +2,7 @@ package io.coppice.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.Seeds;
 import io.coppice.replicated.znode.PartHeader;
 import io.coppice.server.Shard.Node;
 import java.io.IOException;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("peer")
 class MixedShardPeerTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261224L);
+  private static final long SEED = Seeds.seed();
   private static final long MEGABYTES = Long.getLong("coppice.megabytes", 20);
   private static final String CREATE =
       "CREATE TABLE t (p UInt8, x Int32, v Int32, s String, a Array(Nullable(Int16))) ENGINE = ReplicatedMergeTree('/t', '{replica}') PARTITION BY p ORDER BY x SETTINGS index_granularity = 16";
@@ -208,7 +209,6 @@ class MixedShardPeerTest {
 
   @Test
   void rowsNamesAndChecksumsAgreeWhoeverLeadsWritesAndDies() throws IOException {
-    System.out.println("seed: -Dcoppice.seed=" + SEED);
 
     nodes.addAll(List.of(shard.server, shard.add("a"), shard.add("b")));
     // Killed between a change of its parts and that of their znodes, 18.16 may refuse to start.

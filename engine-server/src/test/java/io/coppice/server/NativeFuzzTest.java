@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Sweep;
 import io.coppice.parts.compress.CodecChain;
 import io.coppice.parts.stream.ChannelSink;
@@ -49,8 +50,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("sweep")
 @Timeout(1200)
 class NativeFuzzTest {
-  private static final long SEED = Long.getLong("coppice.seed", 54488);
-  private static final int ROUNDS = Integer.getInteger("coppice.rounds", Sweep.size(150, 1000));
+  private static final long SEED = Seeds.seed();
+  private static final int ROUNDS = Seeds.count(Sweep.size(150, 1000), 2000);
   private static final List<Integer> REVISIONS = List.of(Revision.OLDEST, 54453, Revision.CURRENT);
   private static final String COLUMNS =
       "k UInt64, s String, n Nullable(Int32), a Array(LowCardinality(Nullable(String))),"

@@ -48,7 +48,6 @@ final class ShardedRows {
   }
 
   static List<String> queries(long seed, int count) {
-    System.out.println("seed: -Dcoppice.seed=" + seed);
     return Stream.generate(new RandomQueries(seed)::next)
         .filter(OF_PARTS.asPredicate().negate())
         .distinct()

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.Closing;
+import io.coppice.base.seed.Seeds;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.distributed.cluster.Cluster.Replica;
 import io.coppice.distributed.cluster.Clusters;
@@ -35,8 +36,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(900)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ShardedSelectPeerTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261227L);
-  private static final int QUERIES = Integer.getInteger("coppice.queries", 100);
+  private static final long SEED = Seeds.seed();
+  private static final int QUERIES = Seeds.count(100, 200);
 
   /** A table and queries within what 18.16 has. */
   private static final String OLD_TABLE =

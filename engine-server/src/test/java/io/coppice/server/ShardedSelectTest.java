@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.distributed.cluster.Cluster.Replica;
 import io.coppice.distributed.cluster.Clusters;
@@ -142,8 +143,8 @@ class ShardedSelectTest {
 
   @Test
   void randomQueriesOverThreeShardsEqualThoseOverOneTable() throws IOException {
-    long seed = Long.getLong("coppice.seed", 20261226L);
-    int count = Integer.getInteger("coppice.queries", Sweep.size(120, 350));
+    long seed = Seeds.seed();
+    int count = Seeds.count(Sweep.size(120, 350), 1500);
     assertThat(differences(ShardedRows.queries(seed, count))).isEmpty();
   }
 

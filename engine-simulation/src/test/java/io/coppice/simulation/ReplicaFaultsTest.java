@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.coppice.base.disk.sim.FaultyDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.Sweep;
 import java.time.Duration;
@@ -24,7 +25,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("simulation")
 @Tag("sweep")
 class ReplicaFaultsTest {
-  private static final String SEED = System.getProperty("coppice.seed", "");
   private static final String CREATE =
       "CREATE TABLE %s (k Int32, p Int8, v Int32) ENGINE = ReplicatedMergeTree('/%1$s', '{replica}') PARTITION BY p ORDER BY k";
 
@@ -117,7 +117,7 @@ class ReplicaFaultsTest {
         "DROP TABLE u SYNC"
       })
   void aStatementHappensWholeOrNotAtAll(String script) {
-    long seed = SEED.isEmpty() ? 1 : Long.parseLong(SEED);
+    long seed = Seeds.seed();
     List<String> steps = List.of(script.split("; "));
     List<String> earlier = steps.subList(0, steps.size() - 1);
     String statement = steps.get(earlier.size());

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.ForwardingCoordinator;
 import io.coppice.coordination.MultiResult;
@@ -13,6 +14,7 @@ import io.coppice.fixtures.Sweep;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -26,7 +28,6 @@ import org.junit.jupiter.api.Test;
 @Tag("simulation")
 @Tag("sweep")
 class ViewSimulationTest {
-  private static final long FIRST_SEED = Long.getLong("coppice.seed", 0);
   private static final int CLIENTS = 2;
   private static final int INSERTS = 3;
   private static final String REPLICATED = " ENGINE = Replicated%sMergeTree('/%s', '{replica}') ";
@@ -46,13 +47,11 @@ class ViewSimulationTest {
 
   @Test
   void sourceAndViewsAgreeAfterRetries() {
-    int seeds = Integer.getInteger("coppice.view.seeds", Sweep.size(4, 30));
-    System.out.printf("views: %d seeds from -Dcoppice.seed=%d%n", seeds, FIRST_SEED);
-    int failures = 0;
-    for (long seed = FIRST_SEED; seed < FIRST_SEED + seeds; seed++) {
-      failures += run(seed, session -> session);
-    }
-    assertThat(failures).as("inserts that failed and were sent again").isPositive();
+    int seeds = Seeds.count(Sweep.size(4, 30), 60);
+    AtomicInteger failures = new AtomicInteger();
+    Seeds.until(seeds, () -> failures.get() > 0)
+        .forEach(seed -> failures.addAndGet(run(seed, session -> session)));
+    assertThat(failures.get()).as("inserts that failed and were sent again").isPositive();
   }
 
   @Test

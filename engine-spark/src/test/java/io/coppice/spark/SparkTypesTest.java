@@ -6,6 +6,7 @@ import static io.coppice.spark.Sparks.read;
 import static io.coppice.spark.Sparks.writer;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Appender;
 import io.coppice.engine.Engine;
 import io.coppice.fixtures.EdgeValues;
@@ -178,8 +179,7 @@ class SparkTypesTest {
   /** Each edge value of each type, with a comparison that the seed chooses. */
   @Test
   void pushedFiltersKeepTheRowsThatSparkWouldKeep() {
-    long seed = Long.getLong("coppice.seed", 20261226L);
-    System.out.println("seed: -Dcoppice.seed=" + seed);
+    long seed = Seeds.seed();
     Random random = new Random(seed);
     Dataset<Row> table = read(directory, "t");
     List<Row> rows = table.collectAsList();

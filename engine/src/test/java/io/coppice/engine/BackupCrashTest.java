@@ -10,13 +10,13 @@ import io.coppice.base.disk.sim.FaultyDisk;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Sweep;
 import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.BackupLocation;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,14 +25,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** BACKUP and RESTORE of several tables, with a power cut or an error at each disk operation. */
 @Tag("sweep")
 class BackupCrashTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261226L);
+  private static final long SEED = Seeds.seed();
   private static final int STRIDE = Sweep.size(7, 1);
   private static final List<String> TABLES = List.of("t", "u");
-
-  @BeforeAll
-  static void printSeed() {
-    System.out.println("seed: -Dcoppice.seed=" + SEED);
-  }
 
   private static Engine open(Disk data, Disk backups) {
     Engine engine = Engine.open(EngineConfig.on(data).withBackgroundThreads(0).withThreads(1));

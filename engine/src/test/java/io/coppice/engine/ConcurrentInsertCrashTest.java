@@ -9,6 +9,7 @@ import io.coppice.base.disk.WritableFile;
 import io.coppice.base.disk.sim.FaultyDisk;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Sweep;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
@@ -39,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("sweep")
 class ConcurrentInsertCrashTest {
-  private static final long SEED = Long.getLong("coppice.seed", 1);
+  private static final long SEED = Seeds.seed();
   private static final String CREATE = "CREATE TABLE t (a Int64) ENGINE = MergeTree ORDER BY a";
   private static final int THREADS = 4;
   private static final int INSERTS = 4;
@@ -72,12 +73,14 @@ class ConcurrentInsertCrashTest {
 
   @Test
   void acknowledgedRowsOfConcurrentInsertsSurviveAPowerCut() throws IOException {
-    sweep(Fault.NONE, Sweep.size(15, 100), false);
+    sweep(Fault.NONE, Seeds.count(Sweep.size(15, 100)), false);
   }
 
   @Test
   void acknowledgedRowsOfGroupedInsertsSurviveAPowerCut() throws IOException {
-    assertThat(sweep(Fault.NONE, Sweep.size(15, 100), true)).as("parts of groups").isPositive();
+    assertThat(sweep(Fault.NONE, Seeds.count(Sweep.size(15, 100)), true))
+        .as("parts of groups")
+        .isPositive();
     assertThatThrownBy(() -> sweep(Fault.GROUP_NOT_SYNCED, 200, true))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("acknowledged rows");
@@ -149,7 +152,6 @@ class ConcurrentInsertCrashTest {
   private static long sweep(Fault fault, int cuts, boolean grouping) throws IOException {
     int inserters = grouping ? 2 * THREADS : THREADS;
     long groups = 0;
-    System.out.printf("concurrent inserts, fault %s: -Dcoppice.seed=%d%n", fault, SEED);
     Random random = new Random(SEED);
     ExecutorService threads = Executors.newFixedThreadPool(inserters);
     try {

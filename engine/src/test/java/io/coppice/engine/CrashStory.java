@@ -6,6 +6,7 @@ import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.hash.FileHash;
+import io.coppice.base.seed.Seeds;
 import io.coppice.base.time.SimTime;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.CreateDatabase;
@@ -41,7 +42,7 @@ final class CrashStory {
   }
 
   /** The first seed; which writes survive a cut depends on it. */
-  private static final long FIRST_SEED = Long.getLong("coppice.seed", 1);
+  private static final long FIRST_SEED = Seeds.seed();
 
   /** With so many seeds every operation is cut; 0 leaves it to the test. */
   private static final int FULL_SWEEPS = Integer.getInteger("coppice.crash.seeds", 0);

@@ -3,6 +3,7 @@ package io.coppice.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.disk.Disk;
+import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.ForkedJvm;
 import io.coppice.fixtures.Sweep;
 import io.coppice.parts.scan.BatchStream;
@@ -24,12 +25,12 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * A process that inserts, merges and deletes at random is killed in the midst of it, again and
  * again on the same directory: each time all that it had acknowledged is there, once, and nothing
- * is left lying about. {@code -Dcoppice.kills=200} for as many kills.
+ * is left lying about. {@code -Dcoppice.count=200} for as many kills.
  */
 @Tag("sweep")
 class KillTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261224L);
-  private static final int KILLS = Integer.getInteger("coppice.kills", Sweep.size(1, 4));
+  private static final long SEED = Seeds.seed();
+  private static final int KILLS = Seeds.count(Sweep.size(1, 4));
 
   @TempDir Path directory;
 
@@ -49,7 +50,6 @@ class KillTest {
 
   @Test
   void whatWasAcknowledgedIsThereOnceAfterEveryKill() throws Exception {
-    System.out.printf("seed: -Dcoppice.seed=%d, kills: %d%n", SEED, KILLS);
     Random random = new Random(SEED);
     int acknowledged = 0;
     for (int kill = 0; kill < KILLS; kill++) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.Random;
@@ -25,7 +26,7 @@ class BytesTest {
 
   @Test
   void whatIsWrittenIsReadBack() {
-    Random random = new Random(7);
+    Random random = new Random(Seeds.seed());
     for (int round = 0; round < 200; round++) {
       long a = random.nextLong() >>> random.nextInt(64);
       byte[] text = new byte[random.nextInt(1000)];

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.bytes.Memory;
+import io.coppice.base.seed.Seeds;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
@@ -147,7 +148,7 @@ class CityAndSipHashTest {
 
   @Test
   void howBytesAreCutAmongUpdatesDoesNotMatter() {
-    Random random = new Random(42);
+    Random random = new Random(Seeds.seed());
     byte[] input = random(9000);
     ByteBuffer direct = ByteBuffer.allocateDirect(input.length).put(input);
     long address = Memory.address(direct);

@@ -9,6 +9,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.CityHash;
 import io.coppice.base.hash.FileHash;
 import io.coppice.base.hash.Hash128Slot;
+import io.coppice.base.seed.Seeds;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -56,9 +57,7 @@ class FrameTest {
   }
 
   private static Random random(String test) {
-    String given = System.getProperty("coppice.seed", "");
-    long seed = given.isEmpty() ? 0x5EED : Long.decode(given);
-    System.out.println(test + ": -Dcoppice.seed=" + seed);
+    long seed = Seeds.seed();
     return new Random(seed);
   }
 

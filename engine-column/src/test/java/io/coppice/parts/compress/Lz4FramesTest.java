@@ -3,6 +3,7 @@ package io.coppice.parts.compress;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.seed.Seeds;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -15,7 +16,7 @@ import net.jpountz.xxhash.XXHashFactory;
 import org.junit.jupiter.api.Test;
 
 class Lz4FramesTest {
-  private static final long SEED = Long.getLong("coppice.seed", 0x124F);
+  private static final long SEED = Seeds.seed();
 
   private static byte[] compressed(byte[] plain, LZ4FrameOutputStream.FLG.Bits... bits)
       throws IOException {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Golden;
 import io.coppice.fixtures.Sweep;
 import io.coppice.language.parse.Parser;
@@ -117,9 +118,7 @@ class DamagedFilesTest {
   @Tag("slow")
   @Test
   void filesAreReadOrRefused() {
-    String given = System.getProperty("coppice.seed", "");
-    long seed = given.isEmpty() ? 5 : Long.decode(given);
-    System.out.println("-Dcoppice.seed=" + seed);
+    long seed = Seeds.seed();
     Random random = new Random(seed);
     GoldenParts.Part tuples = part("b_composite_wide");
     GoldenParts.Part minmax = part("f_part_minmax_multi");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Golden;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -90,9 +91,7 @@ class PartNameTest {
 
   @Test
   void coveringIsTransitiveAndNeverBetweenDisjointParts() {
-    String given = System.getProperty("coppice.seed", "");
-    long seed = given.isEmpty() ? 7 : Long.decode(given);
-    System.out.println("-Dcoppice.seed=" + seed);
+    long seed = Seeds.seed();
     Random random = new Random(seed);
     List<PartName> names = new ArrayList<>();
     for (int i = 0; i < 120; i++) {

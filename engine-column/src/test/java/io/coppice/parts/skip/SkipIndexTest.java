@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
@@ -392,9 +393,7 @@ class SkipIndexTest {
 
   @Test
   void damagedBlocksAreRefusedOrReadButNeverMore() throws IOException {
-    String given = System.getProperty("coppice.seed", "");
-    long seed = given.isEmpty() ? 11 : Long.decode(given);
-    System.out.println("-Dcoppice.seed=" + seed);
+    long seed = Seeds.seed();
     Random random = new Random(seed);
     int refused = 0;
     int read = 0;

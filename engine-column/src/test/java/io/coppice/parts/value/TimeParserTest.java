@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.language.parse.Parser;
 import io.coppice.parts.value.TimeParser.DayOrder;
 import java.nio.charset.StandardCharsets;
@@ -107,8 +108,7 @@ class TimeParserTest {
 
   @Test
   void anyTextIsReadOrRefusedWithACode() {
-    long seed = Long.getLong("coppice.seed", 20261226L);
-    System.out.println("seed: -Dcoppice.seed=" + seed);
+    long seed = Seeds.seed();
     Random random = new Random(seed);
     List<String> pieces =
         List.of(

@@ -3,6 +3,7 @@ package io.coppice.distributed.ddl;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Golden;
 import io.coppice.language.text.ByteText;
 import java.io.IOException;
@@ -15,7 +16,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 class DdlEntryTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261226L);
+  private static final long SEED = Seeds.seed();
 
   private static final String NEWEST =
       """
@@ -63,7 +64,6 @@ class DdlEntryTest {
 
   @Test
   void aDamagedEntryIsReadOrRefused() {
-    System.out.println("seed: -Dcoppice.seed=" + SEED);
     Random random = new Random(SEED);
     int refused = 0;
     for (int i = 0; i < 3000; i++) {

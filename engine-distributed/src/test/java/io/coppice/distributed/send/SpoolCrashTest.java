@@ -8,6 +8,7 @@ import io.coppice.base.disk.sim.FaultyDisk;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.distributed.cluster.Cluster.Replica;
 import io.coppice.distributed.cluster.Cluster.Shard;
@@ -29,8 +30,8 @@ import org.junit.jupiter.api.Test;
 /** One scenario of inserts, batches, splits and lost replies, with a fault at each operation. */
 @Tag("sweep")
 class SpoolCrashTest {
-  private static final long FIRST_SEED = Long.getLong("coppice.seed", 1);
-  private static final int SEEDS = Sweep.size(2, 40);
+  private static final long FIRST_SEED = Seeds.seed();
+  private static final int SEEDS = Seeds.count(Sweep.size(2, 40));
   private static final Logger LOG = Logger.getLogger("io.coppice.distributed");
   private static final Cluster CLUSTER =
       Cluster.of(
@@ -38,7 +39,6 @@ class SpoolCrashTest {
 
   @BeforeAll
   static void silenceExpectedWarnings() {
-    System.out.println("-Dcoppice.seed=" + FIRST_SEED);
     LOG.setLevel(Level.OFF);
   }
 

@@ -12,6 +12,7 @@ import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.CityHash;
+import io.coppice.base.seed.Seeds;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.distributed.cluster.Cluster.Replica;
 import io.coppice.distributed.link.ShardConnection.Column;
@@ -227,8 +228,7 @@ class SpoolFormatTest {
   @Test
   @Tag("sweep")
   void fuzzedFilesAreReadOrRefused() throws IOException {
-    long seed = Long.getLong("coppice.seed", 1);
-    System.out.println("-Dcoppice.seed=" + seed);
+    long seed = Seeds.seed();
     SplittableRandom random = new SplittableRandom(seed);
     List<Path> files = new ArrayList<>(goldenFiles());
     files.addAll(
@@ -239,7 +239,7 @@ class SpoolFormatTest {
                 .findFirst()
                 .orElseThrow()));
     int refused = 0;
-    int rounds = Sweep.size(3000, 40_000);
+    int rounds = Seeds.count(Sweep.size(3000, 40_000), 200_000);
     for (int round = 0; round < rounds; round++) {
       Path path = files.get(random.nextInt(files.size()));
       byte[] bytes = fuzzed(Files.readAllBytes(path), (int) open(path).dataOffset(), random);

@@ -8,6 +8,7 @@ import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Random;
@@ -63,8 +64,7 @@ class RegexTest {
   /** The search for required bytes and the rewriting for stray bytes must not change an answer. */
   @Test
   void shortcutsAgreeWithRe2j() {
-    long seed = Long.getLong("coppice.seed", 20261226L);
-    System.out.println("seed: -Dcoppice.seed=" + seed);
+    long seed = Seeds.seed();
     Random random = new Random(seed);
     int compared = 0;
     for (int i = 0; i < 30_000; i++) {
@@ -94,8 +94,7 @@ class RegexTest {
   /** The backtracking engines must find the matches and the groups that RE2/J finds. */
   @Test
   void backtrackingAgreesWithRe2j() {
-    long seed = Long.getLong("coppice.seed", 20261226L);
-    System.out.println("seed: -Dcoppice.seed=" + seed);
+    long seed = Seeds.seed();
     Random random = new Random(seed);
     List<String> syntax =
         List.of(

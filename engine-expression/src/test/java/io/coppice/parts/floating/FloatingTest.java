@@ -3,13 +3,14 @@ package io.coppice.parts.floating;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import io.coppice.base.seed.Seeds;
 import java.math.BigDecimal;
 import java.util.Random;
 import java.util.function.DoubleUnaryOperator;
 import org.junit.jupiter.api.Test;
 
 class FloatingTest {
-  private static final long SEED = 20261201;
+  private static final long SEED = Seeds.seed();
 
   /** Against series of many digits, also where the quick way is not enough and for large angles. */
   @Test

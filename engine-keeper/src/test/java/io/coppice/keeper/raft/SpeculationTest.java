@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.seed.Seeds;
 import io.coppice.keeper.state.AccessList;
 import io.coppice.keeper.state.Command;
 import io.coppice.keeper.state.Identity;
@@ -22,7 +23,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class SpeculationTest {
-  private static final long SEED = Long.getLong("coppice.seed", 1);
+  private static final long SEED = Seeds.seed();
   private static final List<Identity> ALICE =
       List.of(Identity.ofDigest("alice:secret".getBytes(UTF_8)));
 
@@ -82,7 +83,6 @@ class SpeculationTest {
    */
   @Test
   void machinesThatCommitWithDifferentLagsAgreeAtEachIndex() {
-    System.out.println("seed: -Dcoppice.seed=" + SEED);
     Speculation leader = machine();
     List<Entry> log = new ArrayList<>();
     List<Long> digests = new ArrayList<>();

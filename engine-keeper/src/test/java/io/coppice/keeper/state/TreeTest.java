@@ -3,6 +3,7 @@ package io.coppice.keeper.state;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.Seeds;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class TreeTest {
   @Test
   void aNameMapBehavesLikeASortedSetAndOldVersionsStay() {
-    Random random = new Random(1);
+    Random random = new Random(Seeds.seed());
     NameMap<NameMap.Name> map = NameMap.empty();
     TreeSet<String> model = new TreeSet<>();
     Map<NameMap<NameMap.Name>, List<String>> versions = new LinkedHashMap<>();

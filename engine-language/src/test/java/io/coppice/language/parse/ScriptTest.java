@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.language.statement.Insert;
 import java.util.ArrayList;
 import java.util.List;
@@ -101,7 +102,7 @@ class ScriptTest {
 
   @Test
   void damagedStatementsEndInATreeOrATypedError() {
-    long seed = 20261130;
+    long seed = Seeds.seed();
     System.out.println("damaged statements: seed " + seed);
     Random random = new Random(seed);
     List<String> statements =

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Golden;
 import io.coppice.fixtures.PartFiles;
 import io.coppice.fixtures.RandomData;
@@ -50,9 +51,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Parts mutated by the engine and by us: the names and the bytes are the same. */
 @Tag("peer")
 class MutationPeerTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261224L);
-  private static final long FIRST = Long.getLong("coppice.first", 0);
-  private static final int TABLES = Integer.getInteger("coppice.tables", 40);
+  private static final long SEED = Seeds.seed();
+  private static final int TABLES = Seeds.count(40, 150);
   private static final int MOST_COLUMNS = 8;
   private static final List<Integer> ROW_COUNTS = List.of(1, 2, 17, 100, 500, 1500, 5000);
 
@@ -207,7 +207,7 @@ class MutationPeerTest {
           "SET input_format_parallel_parsing = 0, max_partitions_per_insert_block = 0,"
               + " max_insert_block_size = 10000000, min_insert_block_size_rows = 0,"
               + " min_insert_block_size_bytes = 0");
-      for (long i = FIRST; i < FIRST + TABLES; i++) {
+      for (long i = 0; i < TABLES; i++) {
         long seed = SEED + i;
         RandomTables.Table table = new RandomTables(seed, Golden.Engine.V26_7).next(MOST_COLUMNS);
         String sql = table.createSql("d.t");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Column;
 import io.coppice.fixtures.Golden;
 import io.coppice.fixtures.PartFiles;
@@ -46,9 +47,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("peer")
 class FoldPeerTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261224L);
-  private static final long FIRST = Long.getLong("coppice.first", 0);
-  private static final int TABLES = Integer.getInteger("coppice.tables", 20);
+  private static final long SEED = Seeds.seed();
+  private static final int TABLES = Seeds.count(20, 40);
   private static final int MOST_COLUMNS = 8;
   private static final int MOST_ROWS = 3000;
 
@@ -130,7 +130,7 @@ class FoldPeerTest {
       peer.run("CREATE DATABASE d");
       peer.run(RandomSchemas.sessionSettings());
       peer.run("SET optimize_on_insert = 0, max_threads = 1, max_insert_threads = 1");
-      for (long i = FIRST; i < FIRST + TABLES; i++) {
+      for (long i = 0; i < TABLES; i++) {
         long seed = SEED + i;
         Random random = new Random(seed * 0x9E3779B97F4A7C15L);
         List<Column> columns = columns(seed, random);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Golden;
 import io.coppice.fixtures.PartFiles;
 import io.coppice.fixtures.RandomData;
@@ -38,15 +39,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Parts of random tables, merged by the engine and by us: the names and the bytes are the same. */
 @Tag("peer")
 class MergePeerTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261201L);
-  private static final long FIRST = Long.getLong("coppice.first", 0);
-  private static final int TABLES = Integer.getInteger("coppice.tables", 40);
+  private static final long SEED = Seeds.seed();
+  private static final int TABLES = Seeds.count(40, 150);
   private static final int MOST_COLUMNS = 8;
   private static final List<Integer> ROW_COUNTS = List.of(1, 2, 17, 100, 500, 1500, 5000);
-
-  /** Tables whose merges are known to differ, and in what; one that does no more is taken out. */
-  private static final Map<Long, String> UNLIKE =
-      Map.of(20261339L, "the engine packs an index over a key column in a vertical merge");
 
   @TempDir Path directory;
 
@@ -54,9 +50,38 @@ class MergePeerTest {
   private int merged;
   private int vertical;
   private int compact;
+  private int packedByTheEngine;
 
   @Test
   void partsMergedHaveTheBytesOfTheEngine() throws Exception {
+    compare(SEED, TABLES);
+    assertThat(merged).isGreaterThan(TABLES / 2);
+  }
+
+  @Tag("kept")
+  @Test
+  void theEngineStillPacksAnIndexOverAKeyColumnInAVerticalMerge() throws Exception {
+    compare(20261339, 1);
+    assertThat(packedByTheEngine).as("if this is 0, remove isOnlyPackedOtherwise").isEqualTo(1);
+  }
+
+  /**
+   * The known difference: in a vertical merge, ClickHouse packs an index over a key column into
+   * skp_idx.packed, and Coppice gives it files of its own. All other files must be equal.
+   */
+  private static boolean isOnlyPackedOtherwise(
+      String create, Merges.Result result, List<String> differences) {
+    return result.vertical()
+        && create.contains("packed_skip_index_max_bytes")
+        && differences.stream().anyMatch(line -> line.startsWith("only ours: skp_idx_"))
+        && differences.stream()
+            .allMatch(
+                line ->
+                    line.matches(
+                        "only ours: skp_idx_.*|checksums\\.txt differs .*|.*skp_idx\\.packed.*"));
+  }
+
+  private void compare(long firstSeed, int tables) throws Exception {
     try (BufferAllocator allocator = new RootAllocator();
         ChdbPeer peer = ChdbPeer.start()) {
       peer.run("CREATE DATABASE d");
@@ -65,8 +90,7 @@ class MergePeerTest {
           "SET max_threads = 1, max_insert_threads = 1, input_format_parallel_parsing = 0,"
               + " max_partitions_per_insert_block = 0, max_insert_block_size = 10000000,"
               + " min_insert_block_size_rows = 0, min_insert_block_size_bytes = 0");
-      for (long i = FIRST; i < FIRST + TABLES; i++) {
-        long seed = SEED + i;
+      for (long seed = firstSeed; seed < firstSeed + tables; seed++) {
         RandomTables.Table table = new RandomTables(seed, Golden.Engine.V26_7).next(MOST_COLUMNS);
         String create = create(table, new Random(seed * 0x9E3779B97F4A7C15L + 5));
         if (create.contains("with_block_number_offset")) {
@@ -87,10 +111,9 @@ class MergePeerTest {
       }
     }
     System.out.printf(
-        "seed %d, %d tables: %d merges with equal bytes, %d of them vertical, %d to Compact%n",
-        SEED, TABLES, merged, vertical, compact);
+        "seed %d, %d tables: %d merges with equal bytes, %d of them vertical, %d to Compact; %d packed otherwise%n",
+        firstSeed, tables, merged, vertical, compact, packedByTheEngine);
     assertThat(problems).as("%d problems".formatted(problems.size())).isEmpty();
-    assertThat(merged).isGreaterThan(TABLES / 2);
   }
 
   @ParameterizedTest
@@ -203,6 +226,7 @@ class MergePeerTest {
     List<String> names = new ArrayList<>();
     boolean wasVertical = false;
     boolean wasCompact = false;
+    boolean packedOtherwise = false;
     for (List<PartName> sources : partitions.values()) {
       sources.sort(java.util.Comparator.comparingLong(PartName::minBlock));
       Merges.Result result = Merges.merge(create, new LocalDisk(ours), sources, allocator);
@@ -210,9 +234,12 @@ class MergePeerTest {
       wasCompact |= result.compact();
       names.add(result.name());
       if (after.contains(result.name())) {
-        for (String line :
-            PartFiles.differences(theirs.resolve(result.name()), ours.resolve(result.name()))) {
-          differences.add(result.name() + "/" + line);
+        List<String> lines =
+            PartFiles.differences(theirs.resolve(result.name()), ours.resolve(result.name()));
+        if (isOnlyPackedOtherwise(create, result, lines)) {
+          packedOtherwise = true;
+        } else {
+          lines.forEach(line -> differences.add(result.name() + "/" + line));
         }
         if (!differences.isEmpty()) {
           differences.add(explain(theirs, result.name(), allocator));
@@ -223,12 +250,8 @@ class MergePeerTest {
     if (!names.stream().sorted().toList().equals(after.stream().sorted().toList())) {
       differences.add("parts " + after + ", ours " + names);
     }
-    if (UNLIKE.containsKey(seed)) {
-      System.out.println("known to differ: seed " + seed + ", " + UNLIKE.get(seed));
-      if (differences.isEmpty()) {
-        problems.add(label + "\n    differs no more: take it out of the list");
-      }
-      differences.forEach(System.out::println);
+    if (differences.isEmpty() && packedOtherwise) {
+      packedByTheEngine++;
     } else if (differences.isEmpty()) {
       merged++;
       vertical += wasVertical ? 1 : 0;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.PartFiles;
 import io.coppice.fixtures.peer.ChdbPeer;
 import io.coppice.fixtures.peer.PeerException;
@@ -27,9 +28,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("peer")
 class TtlPeerTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261224L);
-  private static final long FIRST = Long.getLong("coppice.first", 0);
-  private static final int TABLES = Integer.getInteger("coppice.tables", 30);
+  private static final long SEED = Seeds.seed();
+  private static final int TABLES = Seeds.count(30, 60);
 
   private static final List<String> SETTINGS =
       List.of(
@@ -59,7 +59,7 @@ class TtlPeerTest {
         ChdbPeer peer = ChdbPeer.start()) {
       peer.run("CREATE DATABASE d");
       peer.run("SET max_threads = 1, max_insert_threads = 1, optimize_on_insert = 0");
-      for (long i = FIRST; i < FIRST + TABLES; i++) {
+      for (long i = 0; i < TABLES; i++) {
         Random random = new Random((SEED + i) * 0x9E3779B97F4A7C15L);
         String create = create(random);
         String label = "table %d: %s".formatted(i, create);

@@ -2,6 +2,7 @@ package io.coppice.merge.select;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.Seeds;
 import io.coppice.merge.select.DueQueue.Due;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -10,7 +11,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class DueQueueTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261201);
+  private static final long SEED = Seeds.seed();
 
   /** Seen of 26.7: with n parts that are due since the same second, this one is merged first. */
   @Test
@@ -29,7 +30,6 @@ class DueQueueTest {
 
   @Test
   void thatWhichIsDueForLongestComesFirst() {
-    System.out.println("-Dcoppice.seed=" + SEED);
     Random random = new Random(SEED);
     for (int round = 0; round < 200; round++) {
       List<Due> parts = new ArrayList<>();

@@ -2,6 +2,7 @@ package io.coppice.merge.select;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.Seeds;
 import io.coppice.base.setting.Setting;
 import io.coppice.fixtures.peer.ChdbPeer;
 import io.coppice.language.expression.Literal;
@@ -35,14 +36,13 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("peer")
 class MergeChoosingPeerTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261201);
+  private static final long SEED = Seeds.seed();
 
   @TempDir static Path directory;
   private static ChdbPeer peer;
 
   @BeforeAll
   static void start() throws IOException {
-    System.out.println("-Dcoppice.seed=" + SEED);
     peer = oneMergeAtATime(directory);
   }
 

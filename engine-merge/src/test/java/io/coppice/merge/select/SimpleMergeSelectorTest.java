@@ -7,6 +7,7 @@ import static io.coppice.merge.select.Parts.ofSizesAndAge;
 import static io.coppice.merge.select.Parts.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.Seeds;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -15,7 +16,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class SimpleMergeSelectorTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261201);
+  private static final long SEED = Seeds.seed();
 
   private static String one(MergeSettings settings, List<CandidatePart> parts) {
     return one(SimpleMergeSelector.of(settings, false), parts, MergeLimits.NONE);
@@ -135,7 +136,6 @@ class SimpleMergeSelectorTest {
 
   @Test
   void whatIsChosenIsWithinTheRules() {
-    System.out.println("-Dcoppice.seed=" + SEED);
     Random random = new Random(SEED);
     int chosen = 0;
     for (int round = 0; round < 400; round++) {

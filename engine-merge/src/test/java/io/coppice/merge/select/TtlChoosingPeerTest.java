@@ -2,6 +2,7 @@ package io.coppice.merge.select;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.peer.ChdbPeer;
 import io.coppice.language.expression.Literal;
 import io.coppice.merge.select.PeerParts.Written;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("peer")
 class TtlChoosingPeerTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261201);
+  private static final long SEED = Seeds.seed();
   private static final String CODEC = "ZSTD(3)";
 
   @TempDir static Path directory;
@@ -34,7 +35,6 @@ class TtlChoosingPeerTest {
 
   @BeforeAll
   static void start() throws IOException {
-    System.out.println("-Dcoppice.seed=" + SEED);
     peer = MergeChoosingPeerTest.oneMergeAtATime(directory);
   }
 

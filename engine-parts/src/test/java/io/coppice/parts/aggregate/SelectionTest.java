@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.Seeds;
 import java.util.Arrays;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -9,8 +10,7 @@ import org.junit.jupiter.api.Test;
 class SelectionTest {
   @Test
   void aRankHasTheValueThatSortingPutsThere() {
-    long seed = Long.getLong("coppice.seed", 20261226L);
-    System.out.println("seed: -Dcoppice.seed=" + seed);
+    long seed = Seeds.seed();
     Random random = new Random(seed);
     Selection selection = new Selection();
     for (int round = 0; round < 300; round++) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.peer.ChdbPeer;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.parse.Parser;
@@ -35,8 +36,8 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("peer")
 class PruningPeerTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261130L);
-  private static final int CONDITIONS = Integer.getInteger("coppice.conditions", 200);
+  private static final long SEED = Seeds.seed();
+  private static final int CONDITIONS = Seeds.count(200, 300);
   private static final Pattern READ = Pattern.compile("Parts: \\d+ \\| Granules: (\\d+)");
   private static final String ASKED =
       " SETTINGS use_skip_indexes_on_data_read = 0, optimize_trivial_count_query = 0,"

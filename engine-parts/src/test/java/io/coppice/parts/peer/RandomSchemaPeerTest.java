@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Column;
 import io.coppice.fixtures.Golden;
 import io.coppice.fixtures.PartFiles;
@@ -13,6 +14,8 @@ import io.coppice.fixtures.RandomTables;
 import io.coppice.fixtures.peer.ChdbPeer;
 import io.coppice.fixtures.peer.ClickHousePeer;
 import io.coppice.fixtures.peer.PeerException;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.statement.CreateTable;
 import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.Scan;
@@ -30,6 +33,8 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.DateDayVector;
@@ -46,8 +51,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("peer")
 class RandomSchemaPeerTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261130L);
-  private static final int TABLES = Integer.getInteger("coppice.tables", 150);
+  private static final long SEED = Seeds.seed();
+  private static final int TABLES = Seeds.count(150, 300);
   private static final int MOST_COLUMNS = 8;
   private static final List<Integer> ROW_COUNTS = List.of(1, 2, 17, 100, 500, 1500, 1500, 5000);
 
@@ -68,6 +73,7 @@ class RandomSchemaPeerTest {
   private int checked;
   private int merged;
   private int equalBytes;
+  private int sizedOtherwise;
   private int theirs;
   private long rows;
 
@@ -88,6 +94,28 @@ class RandomSchemaPeerTest {
 
   @Test
   void engine26TakesOurPartsAsItsOwnAndWritesTheSame() throws Exception {
+    compareWith26(LongStream.range(SEED, SEED + TABLES).toArray());
+    assertThat(reordered)
+        .as("about one table in 150 has such rows")
+        .hasSizeLessThan(3 + TABLES / 25);
+    assertThat(equalBytes).isGreaterThanOrEqualTo(TABLES * 9 / 10);
+  }
+
+  @Tag("kept")
+  @Test
+  void onlyTheOrderOfRowsWithEqualKeysMayDiffer() throws Exception {
+    compareWith26(20261263, 20261426);
+    assertThat(reordered).containsExactly(20261263L, 20261426L);
+  }
+
+  @Tag("kept")
+  @Test
+  void theEngineStillSizesGranulesWithComputedKeysAndIndexes() throws Exception {
+    compareWith26(10043, 10045);
+    assertThat(sizedOtherwise).as("if this is 0, remove isSizedWithComputedColumns").isEqualTo(3);
+  }
+
+  private void compareWith26(long... seeds) throws Exception {
     ExecutorService threads = Executors.newFixedThreadPool(2);
     try (BufferAllocator allocator = new RootAllocator();
         ChdbPeer peer = ChdbPeer.start()) {
@@ -97,12 +125,11 @@ class RandomSchemaPeerTest {
           "SET max_threads = 1, max_insert_threads = 1, input_format_parallel_parsing = 0,"
               + " max_partitions_per_insert_block = 0, max_insert_block_size = 10000000,"
               + " min_insert_block_size_rows = 0, min_insert_block_size_bytes = 0");
-      for (int i = 0; i < TABLES; i++) {
-        RandomTables.Table random =
-            new RandomTables(SEED + i, Golden.Engine.V26_7).next(MOST_COLUMNS);
-        String label = "seed %d: %s".formatted(SEED + i, random.createSql("d.t"));
+      for (long seed : seeds) {
+        RandomTables.Table random = new RandomTables(seed, Golden.Engine.V26_7).next(MOST_COLUMNS);
+        String label = "seed %d: %s".formatted(seed, random.createSql("d.t"));
         try {
-          Case one = build(i, random, Profile.MODERN, allocator);
+          Case one = build(seed, random, Profile.MODERN, allocator);
           modern(peer, one, label, threads, allocator);
         } catch (PeerException | EngineException | IllegalStateException e) {
           problems.add(label + "\n    " + e);
@@ -117,42 +144,27 @@ class RandomSchemaPeerTest {
     } finally {
       threads.shutdown();
     }
-    say("26.7", TABLES, List.of(20261263L, 20261426L));
+    say("26.7", seeds.length);
   }
 
-  private void say(String engine, int tables, List<Long> knownReordered) {
+  private void say(String engine, int tables) {
     System.out.printf(
-        "%s: seed %d, %d tables, %d rows; ours attached and read %d, checked %d, merged %d; theirs"
+        "%s: %d tables, %d rows; ours attached and read %d, checked %d, merged %d; theirs"
             + " read %d; equal bytes in %d of %d, other order of equal keys in %s; 0 skipped%n",
-        engine,
-        SEED,
-        tables,
-        rows,
-        attached,
-        checked,
-        merged,
-        theirs,
-        equalBytes,
-        tables,
-        reordered);
+        engine, tables, rows, attached, checked, merged, theirs, equalBytes, tables, reordered);
     assertThat(problems).as("%d problems".formatted(problems.size())).isEmpty();
-    assertThat(reordered)
-        .as("seeds whose rows with equal keys the engine orders otherwise; each is named")
-        .isEqualTo(knownReordered.stream().filter(s -> s >= SEED && s < SEED + tables).toList());
     assertThat(attached).isEqualTo(tables);
     assertThat(theirs).isEqualTo(tables);
     assertThat(merged).isEqualTo(tables);
   }
 
   private Case build(
-      int number, RandomTables.Table random, Profile profile, BufferAllocator allocator)
+      long seed, RandomTables.Table random, Profile profile, BufferAllocator allocator)
       throws IOException {
     TableDefinition table = TableDefinition.parse(random.createSql("d.t"), profile).existing();
-    Path ours = Files.createDirectories(directory.resolve("ours" + number));
-    int count =
-        ROW_COUNTS.get(
-            new Random((SEED + number) * 0x9E3779B97F4A7C15L).nextInt(ROW_COUNTS.size()));
-    RandomData data = new RandomData(SEED + number).withoutLongStrings();
+    Path ours = Files.createDirectories(directory.resolve("ours" + seed));
+    int count = ROW_COUNTS.get(new Random(seed * 0x9E3779B97F4A7C15L).nextInt(ROW_COUNTS.size()));
+    RandomData data = new RandomData(seed).withoutLongStrings();
     List<String> inserted = new ArrayList<>();
     List<String> names;
     byte[] input;
@@ -170,7 +182,7 @@ class RandomSchemaPeerTest {
     List<String> columns = random.columns().stream().map(Column::name).toList();
     List<LoadedPart> parts = Rows.parts(ours, names, table, allocator);
     List<String> expected = Rows.ofScan(Scan.of(parts).table(table).columns(columns), allocator);
-    return new Case("t" + number, random, table, input, inserted, ours, names, expected);
+    return new Case("t" + seed, random, table, input, inserted, ours, names, expected);
   }
 
   /** The calendar of 18.16.1 has no 2106, and no Monday before 1970. */
@@ -216,7 +228,7 @@ class RandomSchemaPeerTest {
     List<String> names = active(peer, "t");
     List<LoadedPart> theirParts = Rows.parts(table, names, one.table(), allocator);
     boolean tiesDiffer = readTheirs(label, one, theirParts, allocator);
-    compare(label, one, table, names, tiesDiffer);
+    compare(label, one, table, names, tiesDiffer, allocator);
 
     // Ours, attached.
     peer.run(one.random().createSql("d.o"));
@@ -282,20 +294,52 @@ class RandomSchemaPeerTest {
     return ties;
   }
 
-  private void compare(String label, Case one, Path table, List<String> names, boolean tiesDiffer)
+  /**
+   * A known difference: 26.7 counts the values of computed keys and indexes in the size of an
+   * inserted block. So its granules can have fewer rows, and its part can be Wide where ours is
+   * not.
+   */
+  private static boolean isSizedWithComputedColumns(
+      Case one, Path table, String name, BufferAllocator allocator) throws IOException {
+    boolean computes =
+        Stream.concat(
+                one.table().sortingKey().stream(),
+                one.table().indexes().stream().map(CreateTable.Index::expression))
+            .anyMatch(expression -> !(expression instanceof Expression.Identifier));
+    LoadedPart theirs = Rows.parts(table, List.of(name), one.table(), allocator).get(0);
+    LoadedPart ours = Rows.parts(one.ours(), List.of(name), one.table(), allocator).get(0);
+    return computes
+        && one.table().settings().adaptive()
+        && (theirs.compact() == ours.compact()
+            ? theirs.rowsIn(0) < ours.rowsIn(0)
+            : ours.compact());
+  }
+
+  private void compare(
+      String label,
+      Case one,
+      Path table,
+      List<String> names,
+      boolean tiesDiffer,
+      BufferAllocator allocator)
       throws IOException {
     List<String> differences = new ArrayList<>();
+    int sizedBefore = sizedOtherwise;
     if (!sorted(names).equals(sorted(one.parts()))) {
       differences.add("parts " + names + ", ours " + one.parts());
     } else {
       for (String name : names) {
+        if (isSizedWithComputedColumns(one, table, name, allocator)) {
+          sizedOtherwise++;
+          continue;
+        }
         for (String line : PartFiles.differences(table.resolve(name), one.ours().resolve(name))) {
           differences.add(name + "/" + line);
         }
       }
     }
     if (differences.isEmpty()) {
-      equalBytes++;
+      equalBytes += sizedOtherwise == sizedBefore ? 1 : 0;
       return;
     }
     if (tiesDiffer && differences.stream().noneMatch(d -> d.startsWith("parts "))) {
@@ -347,12 +391,12 @@ class RandomSchemaPeerTest {
     try (BufferAllocator allocator = new RootAllocator();
         ClickHousePeer peer = ClickHousePeer.up(directory.resolve("server"))) {
       peer.run("CREATE DATABASE d");
-      for (int i = 0; i < TABLES; i++) {
+      for (long seed = SEED; seed < SEED + TABLES; seed++) {
         RandomTables.Table random =
-            new RandomTables(SEED + i, Golden.Engine.V18_16_1).next(MOST_COLUMNS);
-        String label = "seed %d: %s".formatted(SEED + i, random.createSql("d.t"));
+            new RandomTables(seed, Golden.Engine.V18_16_1).next(MOST_COLUMNS);
+        String label = "seed %d: %s".formatted(seed, random.createSql("d.t"));
         try {
-          Case one = build(i, random, Profile.CLASSIC, allocator);
+          Case one = build(seed, random, Profile.CLASSIC, allocator);
           classic(peer, one, label, allocator);
         } catch (PeerException | EngineException | IllegalStateException e) {
           problems.add(label + "\n    " + e);
@@ -365,7 +409,8 @@ class RandomSchemaPeerTest {
         }
       }
     }
-    say("18.16.1", TABLES, List.of());
+    say("18.16.1", TABLES);
+    assertThat(reordered).isEmpty();
   }
 
   private void classic(ClickHousePeer peer, Case one, String label, BufferAllocator allocator)
@@ -378,7 +423,7 @@ class RandomSchemaPeerTest {
     List<String> names = active(peer, "t");
     List<LoadedPart> theirParts = Rows.parts(table, names, one.table(), allocator);
     boolean tiesDiffer = readTheirs(label, one, theirParts, allocator);
-    compare(label, one, table, names, tiesDiffer);
+    compare(label, one, table, names, tiesDiffer, allocator);
 
     peer.run(one.random().createSql("d.o"));
     Path other = peer.tableDirectory("d", "o");

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Column;
 import io.coppice.fixtures.Sweep;
 import io.coppice.parts.format.ChecksumsFile;
@@ -42,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
  * is made anew) rows may be wrong, but nothing else may happen.
  */
 class DamageTest {
-  private static final long SEED = Long.getLong("coppice.seed", 11L);
+  private static final long SEED = Seeds.seed();
   private static final long DIRECT_LIMIT = 192L << 20;
   private static final long MOST_HEAP_BYTES = 256L << 20;
 
@@ -351,7 +352,7 @@ class DamageTest {
   @Tag("sweep")
   @Test
   void nonsenseUnderRightChecksumsIsReadAsSomethingOrRefused() {
-    sealed(Sweep.size(150, 1_500), SEED);
+    sealed(Seeds.count(Sweep.size(150, 1_500)), SEED);
     print("nonsense under right checksums");
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Column;
 import io.coppice.fixtures.RandomData;
 import io.coppice.fixtures.Sweep;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class BatchReaderTest {
-  private static final long SEED = Long.getLong("coppice.seed", 42L);
+  private static final long SEED = Seeds.seed();
 
   private final BufferAllocator allocator = new RootAllocator();
 
@@ -415,7 +416,7 @@ class BatchReaderTest {
   @Test
   void damagedInputIsReadOrRefusedAndNothingElse() throws IOException {
     Random random = new Random(SEED);
-    int tries = Sweep.size(20, 200);
+    int tries = Seeds.count(Sweep.size(20, 200), 400);
     int refused = 0;
     int read = 0;
     List<Column> columns = Batches.columns(Batches.TYPES);

@@ -3,6 +3,7 @@ package io.coppice.parts.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.bytes.Memory;
+import io.coppice.base.seed.Seeds;
 import io.coppice.language.text.FloatText;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.value.EightBytes;
@@ -12,7 +13,6 @@ import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.Optional;
 import java.util.Random;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** The quick ways of text and memory against plain ones. */
@@ -24,13 +24,8 @@ class ShortCutsTest {
           TimeParser.DayOrder.UNKNOWN,
           TimeParser.Loss.NONE);
 
-  private static final long SEED = Long.getLong("coppice.seed", 20261225L);
+  private static final long SEED = Seeds.seed();
   private final Random random = new Random(SEED);
-
-  @BeforeAll
-  static void tellSeed() {
-    System.out.println("seed: -Dcoppice.seed=" + SEED);
-  }
 
   private static String text(TextBuffer buffer) {
     return new String(buffer.toByteArray(), StandardCharsets.ISO_8859_1);

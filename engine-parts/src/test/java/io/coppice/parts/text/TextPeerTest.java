@@ -3,6 +3,7 @@ package io.coppice.parts.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Column;
 import io.coppice.fixtures.RandomData;
 import io.coppice.fixtures.RandomSchemas;
@@ -25,8 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("peer")
 class TextPeerTest {
   private static final int ROWS = 200;
-  private static final int ROUNDS = Integer.getInteger("coppice.rounds", 2);
-  private static final long SEED = Long.getLong("coppice.seed", 20261130L);
+  private static final int ROUNDS = Seeds.count(2, 3);
+  private static final long SEED = Seeds.seed();
 
   /** All but Arrow's forms, in which the engine has types of its own. */
   private static final List<DataFormat> FORMATS =
@@ -116,6 +117,7 @@ class TextPeerTest {
     assertThat(differences).isEmpty();
   }
 
+  @Tag("kept")
   @Test
   void timesOutsideTheCalendarArePrintedAsTheEnginePrintsThem() throws Exception {
     List<String> differences = new ArrayList<>();
@@ -196,6 +198,7 @@ class TextPeerTest {
         && !(format == DataFormat.NATIVE && zoned);
   }
 
+  @Tag("kept")
   @Test
   void valuesAreReadAsTheEngineReadsThem() {
     List<String[]> cases = new ArrayList<>();

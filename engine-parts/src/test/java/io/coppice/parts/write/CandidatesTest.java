@@ -2,22 +2,17 @@ package io.coppice.parts.write;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.Seeds;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Random;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 class CandidatesTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261201L);
+  private static final long SEED = Seeds.seed();
 
   private final Random random = new Random(SEED);
-
-  @BeforeAll
-  static void printSeed() {
-    System.out.println("-Dcoppice.seed=" + SEED);
-  }
 
   @Test
   void theNthValueIsThatOfSortedValues() {

@@ -2,6 +2,7 @@ package io.coppice.parts.write;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.Seeds;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
@@ -12,8 +13,7 @@ import org.junit.jupiter.api.Test;
 class RadixSortTest {
   @Test
   void theOrderAndTheTiesAreThoseOfAStableSort() {
-    long seed = Long.getLong("coppice.seed", 20261227L);
-    System.out.println("seed: -Dcoppice.seed=" + seed);
+    long seed = Seeds.seed();
     Random random = new Random(seed);
     RadixSort sort = new RadixSort();
     for (int round = 0; round < 400; round++) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
@@ -32,13 +33,11 @@ import org.junit.jupiter.api.io.TempDir;
  * finds the rows that {@code countIf(c)} counts, also after ALTERs, mutations and detaching. A
  * DELETE removes the rows that its condition finds in the session's zone, and MATERIALIZED columns
  * stay what their expressions give.
- *
- * <p>{@code -Dcoppice.seeds=N} runs N seeds, from {@code -Dcoppice.seed} on.
  */
 @Tag("sweep")
 class PruningPropertyTest {
-  private static final long FIRST = Long.getLong("coppice.seed", 1);
-  private static final int SEEDS = Integer.getInteger("coppice.seeds", Sweep.size(20, 150));
+  private static final long FIRST = Seeds.seed();
+  private static final int SEEDS = Seeds.count(Sweep.size(20, 150), 300);
   private static final int MAX_FAILURES = 12;
   private static final List<String> ZONES =
       List.of("UTC", "UTC", "UTC", "UTC", "Asia/Dubai", "America/New_York");
@@ -50,7 +49,6 @@ class PruningPropertyTest {
 
   @Test
   void keysAndIndexesNeverChangeAnAnswer() throws IOException {
-    System.out.println("seeds: -Dcoppice.seed=" + FIRST + " -Dcoppice.seeds=" + SEEDS);
     List<String> failures = new ArrayList<>();
     EngineConfig config =
         EngineConfig.at(directory)
@@ -64,7 +62,7 @@ class PruningPropertyTest {
           run.all();
         } catch (AssertionError | RuntimeException e) {
           failures.add(
-              "-Dcoppice.seed=%d -Dcoppice.seeds=1\n%s;\n%s\n"
+              "-Dcoppice.seed=%d -Dcoppice.count=1\n%s;\n%s\n"
                   .formatted(seed, String.join(";\n", run.log), described(e)));
           System.out.println("failed: seed " + seed);
         }

@@ -3,6 +3,7 @@ package io.coppice.query.scan;
 import static io.coppice.query.scan.ScanFixture.sorted;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.Seeds;
 import io.coppice.engine.scan.Filter;
 import io.coppice.engine.scan.ScanCatalog;
 import io.coppice.engine.scan.ScanPlan;
@@ -59,8 +60,7 @@ class RandomSplitsTest {
   }
 
   private static long seed() {
-    long seed = Long.getLong("coppice.seed", 20261226L);
-    System.out.println("seed: -Dcoppice.seed=" + seed);
+    long seed = Seeds.seed();
     return seed;
   }
 
@@ -69,7 +69,7 @@ class RandomSplitsTest {
     long seed = seed();
     ExecutorService other = Executors.newSingleThreadExecutor();
     try (ScanFixture db = new ScanFixture(directory, 1)) {
-      for (int round = 0; round < Sweep.size(6, 42); round++) {
+      for (int round = 0; round < Seeds.count(Sweep.size(6, 42)); round++) {
         Random random = new Random(new SplittableRandom(seed + round).nextLong());
         String create = fill(db, random, ENGINES.get(round % ENGINES.size()));
         List<Planned> plans = new ArrayList<>();

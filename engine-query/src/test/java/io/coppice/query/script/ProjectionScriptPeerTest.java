@@ -3,6 +3,7 @@ package io.coppice.query.script;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
@@ -32,9 +33,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("peer")
 class ProjectionScriptPeerTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261226L);
-  private static final int SCRIPTS = Integer.getInteger("coppice.projection.scripts", 40);
-  private static final int FIRST = Integer.getInteger("coppice.first", 0);
+  private static final long SEED = Seeds.seed();
+  private static final int SCRIPTS = Seeds.count(40, 100);
 
   /** Scripts that share a pair of directories: engines slow down with thousands of tables. */
   private static final int TOGETHER = 100;
@@ -65,10 +65,9 @@ class ProjectionScriptPeerTest {
 
   @Test
   void scriptsHaveTheSameResultsAndBytes() throws IOException {
-    System.out.println("seed: -Dcoppice.seed=" + SEED + ", scripts: " + SCRIPTS);
-    for (int from = FIRST; from < FIRST + SCRIPTS; from += TOGETHER) {
+    for (int from = 0; from < SCRIPTS; from += TOGETHER) {
       List<ProjectionScript> scripts =
-          IntStream.range(from, Math.min(from + TOGETHER, FIRST + SCRIPTS))
+          IntStream.range(from, Math.min(from + TOGETHER, SCRIPTS))
               .mapToObj(number -> new ProjectionScript(SEED, number))
               .collect(Collectors.toCollection(ArrayList::new));
       Path one = directory.resolve("one" + from);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
@@ -42,12 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("peer")
 class ScriptPeerTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261201L);
-  private static final int SCRIPTS = Integer.getInteger("coppice.scripts", 70);
-  private static final int FIRST = Integer.getInteger("coppice.first", 0);
-
-  /** Scripts of the usual seed that once failed. */
-  private static final int[] KEPT = {2009, 3472, 3921, 3932, 4599};
+  private static final int SCRIPTS = Seeds.count(70, 300);
 
   private static final int MOST_SHOWN = 3;
 
@@ -71,17 +67,24 @@ class ScriptPeerTest {
 
   @Test
   void scriptsHaveTheSameResults() throws IOException {
-    System.out.println("seed: -Dcoppice.seed=" + SEED + ", scripts: " + SCRIPTS);
-    int[] numbers =
+    compare(
+        Seeds.seed(),
         ONLY.isEmpty()
-            ? IntStream.concat(IntStream.range(FIRST, FIRST + SCRIPTS), IntStream.of(KEPT))
-                .distinct()
-                .toArray()
-            : Stream.of(ONLY.split(",")).mapToInt(Integer::parseInt).toArray();
+            ? IntStream.range(0, SCRIPTS).toArray()
+            : Stream.of(ONLY.split(",")).mapToInt(Integer::parseInt).toArray());
+  }
+
+  @Tag("kept")
+  @Test
+  void scriptsThatOnceFailedHaveTheSameResults() throws IOException {
+    compare(20261201, 2009, 3472, 3921, 3932, 4599);
+  }
+
+  private void compare(long seed, int... numbers) throws IOException {
     for (int from = 0; from < numbers.length; from += TOGETHER) {
       int to = Math.min(numbers.length, from + TOGETHER);
       int before = problems.size();
-      runTogether(Arrays.copyOfRange(numbers, from, to), directory.resolve("both"));
+      runTogether(seed, Arrays.copyOfRange(numbers, from, to), directory.resolve("both"));
       new LocalDisk(directory).deleteRecursively("both");
       problems.stream().skip(before).forEach(System.out::println);
       System.out.printf("%d scripts, %d problems%n", to, problems.size());
@@ -89,12 +92,12 @@ class ScriptPeerTest {
     System.out.printf(
         "26.7: seed %d, %d scripts, %d statements, %d of them errors; %d tables merged by the"
             + " other; kinds %s%n",
-        SEED, numbers.length, statements, errors, mergedByTheOther, kinds);
+        seed, numbers.length, statements, errors, mergedByTheOther, kinds);
     assertThat(problems.stream().limit(MOST_SHOWN)).as("%d problems", problems.size()).isEmpty();
     assertThat(mergedByTheOther).isGreaterThan(numbers.length * 9 / 10);
   }
 
-  private void runTogether(int[] numbers, Path both) throws IOException {
+  private void runTogether(long seed, int[] numbers, Path both) throws IOException {
     Path theirs = both.resolve("theirs");
     Path ours = both.resolve("ours");
     Map<Integer, List<RandomScript.Step>> sound = new LinkedHashMap<>();
@@ -108,7 +111,7 @@ class ScriptPeerTest {
         List<RandomScript.Step> run = new ArrayList<>();
         try {
           RandomScript.run(
-              SEED, number, engine.allocator(), step -> run(number, run, step, peer, session));
+              seed, number, engine.allocator(), step -> run(number, run, step, peer, session));
         } catch (RandomScript.Unlike e) {
           continue;
         }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
@@ -28,13 +29,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Random scripts of views in 26.7 and here. Then each engine opens the other's directory, and the
- * scripts go on. {@code -Dcoppice.view.scripts=N} sets their number.
+ * scripts go on.
  */
 @Tag("peer")
 class ViewScriptPeerTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261226L);
-  private static final int SCRIPTS = Integer.getInteger("coppice.view.scripts", 40);
-  private static final int FIRST = Integer.getInteger("coppice.first", 0);
+  private static final long SEED = Seeds.seed();
+  private static final int SCRIPTS = Seeds.count(40, 100);
 
   /** Scripts that share a pair of directories: engines slow down with thousands of tables. */
   private static final int TOGETHER = 50;
@@ -47,10 +47,8 @@ class ViewScriptPeerTest {
 
   @Test
   void scriptsHaveTheSameResultsInEitherDirectory() throws IOException {
-    System.out.println("seed: -Dcoppice.seed=" + SEED + ", scripts: " + SCRIPTS);
-    for (int from = FIRST; from < FIRST + SCRIPTS; from += TOGETHER) {
-      runTogether(
-          from, Math.min(FIRST + SCRIPTS, from + TOGETHER), directory.resolve("from" + from));
+    for (int from = 0; from < SCRIPTS; from += TOGETHER) {
+      runTogether(from, Math.min(SCRIPTS, from + TOGETHER), directory.resolve("from" + from));
       new LocalDisk(directory).deleteRecursively("from" + from);
     }
     System.out.printf("%d statements, %d of them errors%n", statements, errors);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
@@ -59,7 +60,7 @@ final class ValueSweep implements AutoCloseable {
 
   /** Runs so many rounds, and fails if an answer is wrong. */
   void run(int rounds) {
-    long seed = Long.getLong("coppice.seed", 20261229);
+    long seed = Seeds.seed();
     long minutes = Long.getLong("coppice.minutes", 0);
     long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes);
     int done = 0;

@@ -2,6 +2,7 @@ package io.coppice.query.values;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Sweep;
 import io.coppice.language.type.DataType;
 import java.nio.file.Path;
@@ -22,7 +23,7 @@ class ValueSweepTest {
   @Test
   void noValueIsNarrowedInSilence(@TempDir Path directory) {
     try (ValueSweep sweep = new ValueSweep(directory, (check, answer) -> Optional.empty())) {
-      sweep.run(Scalar.all().size() * Sweep.size(1, 5));
+      sweep.run(Scalar.all().size() * Seeds.count(Sweep.size(1, 5)));
     }
   }
 

@@ -11,6 +11,7 @@ import io.coppice.base.disk.sim.TrackingDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.Hash128;
+import io.coppice.base.seed.Seeds;
 import io.coppice.base.time.SimTime;
 import io.coppice.fixtures.Golden;
 import io.coppice.fixtures.GoldenZnodes;
@@ -35,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class PartExchangeTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261225);
+  private static final long SEED = Seeds.seed();
   private static final ReplicaAddress ADDRESS = new ReplicaAddress("a", 1, 2, "d", "t", "http");
   private static final PartName PART = PartName.parse("all_1_1_0");
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -51,7 +52,6 @@ class PartExchangeTest {
 
   @BeforeEach
   void serveAPartWithProjections(@TempDir Path directory) {
-    System.out.println("-Dcoppice.seed=" + SEED);
     part = Golden.of(Golden.Engine.V26_7, "i_proj_wide").unpackParts(directory).get(0);
     files = new TrackingDisk(new LocalDisk(part));
     stop =

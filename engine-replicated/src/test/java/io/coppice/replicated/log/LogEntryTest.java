@@ -3,6 +3,7 @@ package io.coppice.replicated.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.GoldenZnodes;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.znode.Garbled;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.Test;
  * sources.
  */
 class LogEntryTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261225);
+  private static final long SEED = Seeds.seed();
   private static final PartName A = PartName.parse("all_0_0_0");
   private static final PartName B = PartName.parse("all_0_0_1");
   private static final String MERGE = "merge\nall_0_0_0\ninto\nall_0_0_1\ndeduplicate: 1\n";
@@ -184,7 +185,6 @@ class LogEntryTest {
 
   @Test
   void damagedEntriesNeverThrowAndKeepTheirText() throws IOException {
-    System.out.println("-Dcoppice.seed=" + SEED);
     Random random = new Random(SEED);
     List<String> texts = new ArrayList<>(golden(".*/log-\\d+"));
     texts.addAll(NEWER.keySet());

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.coppice.base.disk.DiskPath;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.GoldenZnodes;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.CreateTable;
@@ -22,7 +23,7 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
 class ZnodeFormatsTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261225);
+  private static final long SEED = Seeds.seed();
   private static final String PLAIN =
       "CREATE TABLE t (k UInt64, s String) ENGINE = ReplicatedMergeTree('/t', 'r') ORDER BY k";
   private static final String RICH =
@@ -67,7 +68,6 @@ class ZnodeFormatsTest {
 
   @Test
   void goldenValuesPrintBackAndDamagedOnesAreRefusedWithACode() throws IOException {
-    System.out.println("-Dcoppice.seed=" + SEED);
     Random random = new Random(SEED);
     Map<String, String> samples = new TreeMap<>();
     for (GoldenZnodes.Step step : GoldenZnodes.classicSteps()) {

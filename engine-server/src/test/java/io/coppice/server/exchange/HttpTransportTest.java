@@ -10,6 +10,7 @@ import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.base.time.SimTime;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
@@ -49,7 +50,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Both ends of the interserver port, against the bytes of 18.16.1 and against peers that lie. */
 @Timeout(120)
 class HttpTransportTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261224L);
+  private static final long SEED = Seeds.seed();
   private static final String REPLICA = "/clickhouse/tables/ev/replicas/r1";
   private static final PartName PART = PartName.parse("201801_0_0_0");
   private static final ExchangeSettings PLAIN = ExchangeSettings.at("127.0.0.1", 0);
@@ -241,7 +242,6 @@ class HttpTransportTest {
 
   @Test
   void aBodyOfAnyVersionIsThePartOrIfDamagedAnError() throws IOException {
-    System.out.println("seed: -Dcoppice.seed=" + SEED);
     Random random = new Random(SEED);
     byte[] expected = receive(golden("fetch_body.bin"), 0).bytes();
     disk.rename("tmp", "part");

@@ -8,6 +8,7 @@ import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.simulation.SimReplica;
@@ -23,24 +24,18 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assertions;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** BACKUP and RESTORE ON CLUSTER, one situation at a time. */
 class ClusterBackupTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261226L);
+  private static final long SEED = Seeds.seed();
   private static final String SLOW = BackupWorld.BACKUP + " SETTINGS max_backup_bandwidth = 1";
 
   private final BackupWorld cluster = new BackupWorld(SEED).filled();
   private final SimWorld world = cluster.world;
   private final SimReplica first = cluster.first();
   private final SimReplica last = cluster.last();
-
-  @BeforeAll
-  static void printSeed() {
-    System.out.println("seed: -Dcoppice.seed=" + SEED);
-  }
 
   @AfterEach
   void close() {

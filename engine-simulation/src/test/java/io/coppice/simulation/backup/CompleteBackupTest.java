@@ -7,6 +7,7 @@ import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.engine.DistributedTable;
 import io.coppice.fixtures.Sweep;
 import io.coppice.language.statement.TableName;
@@ -29,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("sweep")
 class CompleteBackupTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261229L);
+  private static final long SEED = Seeds.seed();
   private static final String TO = " ON CLUSTER grid TO Disk('b', 'one')";
 
   private BackupWorld cluster;
@@ -37,7 +38,6 @@ class CompleteBackupTest {
   private SimReplica b;
 
   private void start(long seed) {
-    System.out.println("seed: -Dcoppice.seed=" + seed);
     if (cluster != null) {
       cluster.close();
     }
@@ -203,7 +203,7 @@ class CompleteBackupTest {
 
   @Test
   void anInsertThroughAViewIsInAllOfItsTablesOrInNone() {
-    for (int i = 0; i < Sweep.size(1, 4); i++) {
+    for (int i = 0; i < Seeds.count(Sweep.size(1, 4)); i++) {
       assertThat(disagreements(SEED + i, true)).isEmpty();
     }
   }
@@ -211,7 +211,7 @@ class CompleteBackupTest {
   @Test
   void commitsThatEscapeThePauseAreNoticed() {
     boolean noticed = false;
-    for (int i = 0; i < 10 && !noticed; i++) {
+    for (int i = 0; i < 100 && !noticed; i++) {
       noticed = !disagreements(SEED + i, false).isEmpty();
     }
     assertThat(noticed).isTrue();

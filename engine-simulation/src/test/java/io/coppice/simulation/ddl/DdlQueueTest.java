@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.sim.Fault;
 import io.coppice.coordination.sim.SimEnsemble;
@@ -25,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The queue of ON CLUSTER statements: its output, its order, its cleaner, and absent hosts. */
 class DdlQueueTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261226L);
+  private static final long SEED = Seeds.seed();
   private static final String CREATE =
       "CREATE TABLE t ON CLUSTER grid (k UInt8, v Int32) ENGINE = "
           + DdlWorld.REPLICATED
@@ -36,7 +37,6 @@ class DdlQueueTest {
   private DdlWorld cluster;
 
   private void start(UnaryOperator<DdlConfig> adjust) {
-    System.out.println("seed: -Dcoppice.seed=" + SEED);
     cluster = new DdlWorld(SEED, Variant.SOUND, adjust);
   }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.coordination.sim.Fault;
 import io.coppice.fixtures.Sweep;
 import io.coppice.simulation.SimReplica;
@@ -17,7 +18,6 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,8 +26,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** An ON CLUSTER statement takes effect once per host or shard, whatever fails and when. */
 @Tag("sweep")
 class ExactlyOnceTest {
-  private static final long SEED = Long.getLong("coppice.seed", 20261226L);
-  private static final int SEEDS = Integer.getInteger("coppice.seeds", Sweep.size(3, 60));
+  private static final long SEED = Seeds.seed();
+  private static final int SEEDS = Seeds.count(Sweep.size(3, 60));
 
   /** The quick run tries every eleventh point of failure. */
   private static final int STRIDE = Sweep.size(11, 1);
@@ -59,11 +59,6 @@ class ExactlyOnceTest {
       this.statement = statement;
       this.value = value;
     }
-  }
-
-  @BeforeAll
-  static void printSeed() {
-    System.out.println("seed: -Dcoppice.seed=" + SEED);
   }
 
   private static DdlWorld prepared(Case what, Variant variant, long seed) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
 import io.coppice.distributed.link.BlockIds;
 import io.coppice.distributed.link.ShardConnection;
 import io.coppice.distributed.link.ShardConnector;
@@ -16,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
+import java.util.stream.LongStream;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -23,15 +25,15 @@ import org.junit.jupiter.api.Test;
 @Tag("simulation")
 @Tag("sweep")
 class SpoolSimulationTest {
-  private static final long FIRST = Long.getLong("coppice.seed", 0);
-  private static final int SEEDS = Integer.getInteger("coppice.seeds", Sweep.size(3, 80));
+  private static final long FIRST = Seeds.seed();
+  private static final int SEEDS = Seeds.count(Sweep.size(3, 80));
 
   private final Map<Fault, Long> faults = new EnumMap<>(Fault.class);
   private long acknowledged;
 
-  private void run(int seeds, UnaryOperator<ShardConnector> flaw) {
-    System.out.println("-Dcoppice.seed=" + FIRST + " -Dcoppice.seeds=" + seeds);
-    for (long seed = FIRST; seed < FIRST + seeds; seed++) {
+  private void run(LongStream seeds, UnaryOperator<ShardConnector> flaw) {
+    for (var next = seeds.iterator(); next.hasNext(); ) {
+      long seed = next.nextLong();
       try (SimWorld world = new SimWorld(seed)) {
         SpoolRun run = new SpoolRun(world, flaw);
         run.play();
@@ -47,7 +49,9 @@ class SpoolSimulationTest {
 
   @Test
   void noAcknowledgedRowIsLostAndNoneIsDoubled() {
-    run(SEEDS, UnaryOperator.identity());
+    run(
+        Seeds.until(SEEDS, () -> SEEDS < 20 || !faults.containsValue(0L)),
+        UnaryOperator.identity());
     System.out.println(acknowledged + " rows acknowledged; faults " + faults);
     assertThat(acknowledged).isGreaterThan(20L * SEEDS);
     assertThat(faults.values()).allMatch(count -> count > 0 || SEEDS < 20);
@@ -70,7 +74,7 @@ class SpoolSimulationTest {
     assertThatThrownBy(
             () ->
                 run(
-                    20,
+                    LongStream.range(0, 20),
                     sound ->
                         replica ->
                             new Flawed(sound.connect(replica)) {
@@ -91,7 +95,7 @@ class SpoolSimulationTest {
     assertThatThrownBy(
             () ->
                 run(
-                    20,
+                    LongStream.range(0, 20),
                     sound ->
                         replica ->
                             new Flawed(sound.connect(replica)) {

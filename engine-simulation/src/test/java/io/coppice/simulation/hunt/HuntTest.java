@@ -2,6 +2,7 @@ package io.coppice.simulation.hunt;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Sweep;
 import io.coppice.simulation.SimWorld;
 import java.util.ArrayList;
@@ -16,16 +17,21 @@ import org.junit.jupiter.api.Test;
 
 @Tag("simulation")
 class HuntTest {
-  private static final long FIRST = Long.getLong("coppice.seed", 0);
+  /** Each kind of story has a million seeds; this is the offset into them. */
+  private static final long FIRST = Math.floorMod(Seeds.seed(), 989_999);
 
   @Tag("sweep")
   @Test
   void storiesEndWellAndTakeEveryRarePath() {
     Hunt hunt = new Hunt(Variant.SOUND);
-    assertThat(hunt.run(FIRST, Sweep.size(15, 500), Optional.empty()))
-        .as("seeds that failed")
-        .isEmpty();
+    int seeds = Seeds.count(Sweep.size(15, 500));
+    assertThat(hunt.run(FIRST, seeds, Optional.empty())).as("seeds that failed").isEmpty();
     if (Sweep.isLong()) { // a few seeds cannot reach every rare path
+      for (long next = FIRST + seeds;
+          !hunt.neverHit().isEmpty() && next < FIRST + 10_000;
+          next += 50) {
+        assertThat(hunt.run(next, 50, Optional.empty())).as("seeds that failed").isEmpty();
+      }
       assertThat(hunt.neverHit()).isEmpty();
     }
   }
@@ -35,7 +41,10 @@ class HuntTest {
   void restoresInBadWeatherEndWell() {
     assertThat(
             new Hunt(Variant.SOUND)
-                .run(Hunt.FIRST_RESTORE_SEED + FIRST, Sweep.size(5, 60), Optional.empty()))
+                .run(
+                    Hunt.FIRST_RESTORE_SEED + FIRST,
+                    Seeds.count(Sweep.size(5, 60), 100),
+                    Optional.empty()))
         .as("seeds that failed")
         .isEmpty();
   }
@@ -45,7 +54,10 @@ class HuntTest {
   void storiesBesideAServerEndWell() {
     assertThat(
             new Hunt(Variant.SOUND)
-                .run(Hunt.FIRST_SERVER_SEED + FIRST, Sweep.size(5, 50), Optional.empty()))
+                .run(
+                    Hunt.FIRST_SERVER_SEED + FIRST,
+                    Seeds.count(Sweep.size(5, 50)),
+                    Optional.empty()))
         .as("seeds that failed")
         .isEmpty();
   }
@@ -56,7 +68,10 @@ class HuntTest {
   void storiesWithProjectionsEndWell() {
     assertThat(
             new Hunt(Variant.SOUND)
-                .run(Hunt.FIRST_PROJECTION_SEED + FIRST, Sweep.size(2, 40), Optional.empty()))
+                .run(
+                    Hunt.FIRST_PROJECTION_SEED + FIRST,
+                    Seeds.count(Sweep.size(2, 40)),
+                    Optional.empty()))
         .as("seeds that failed")
         .isEmpty();
   }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.ForwardingCoordinator;
 import io.coppice.coordination.Op;
@@ -253,7 +254,7 @@ class OlderKeeperStoriesTest extends TwoReplicas {
   @Test
   void noRowIsLostWhateverRanAfterTheCopy() {
     long first = world.random().nextLong(1_000_000_000);
-    for (int i = 0; i < Integer.getInteger("coppice.older.seeds", Sweep.size(8, 60)); i++) {
+    for (int i = 0; i < Seeds.count(Sweep.size(8, 60)); i++) {
       scenario(first + i);
     }
   }

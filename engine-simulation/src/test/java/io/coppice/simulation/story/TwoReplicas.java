@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.engine.InsertResult;
@@ -15,23 +16,17 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 
 /** A calm world with machines a and b, for stories that chance would not tell. */
 abstract class TwoReplicas {
   static final String COLUMNS = "(p UInt8, x Int32, v Int32)";
   static final Predicate<List<Op>> COMMIT = SimEnsemble.touching("/log/log-");
-  private static final long SEED = Long.getLong("coppice.seed", 20261224L);
+  private static final long SEED = Seeds.seed();
 
   SimWorld world;
   SimReplica a;
   SimReplica b;
-
-  @BeforeAll
-  static void sayTheSeed() {
-    System.out.println("seed: -Dcoppice.seed=" + SEED);
-  }
 
   @BeforeEach
   void begin() {

@@ -1,0 +1,99 @@
+package io.coppice.base.seed;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.stream.LongStream;
+
+/**
+ * The seed of a randomized test, and the number of cases that it tries. The number in {@code
+ * .ci/round} chooses the seed, so a checkout always runs the same cases and the next round runs new
+ * ones. A test must therefore hold for every seed. These system properties change the choice:
+ *
+ * <ul>
+ *   <li>{@code coppice.round=N}: the seed of another round
+ *   <li>{@code coppice.seed=N}: this seed
+ *   <li>{@code coppice.factor=N}: N times as many cases
+ *   <li>{@code coppice.count=N}: N cases
+ *   <li>{@code coppice.sweep=full}: the counts of {@code .ci/run full}
+ * </ul>
+ */
+public final class Seeds {
+  /** Tests use consecutive seeds from the first one. Rounds are this far apart. */
+  private static final long SEEDS_PER_ROUND = 10_000;
+
+  private static final List<String> COUNT_AND_ITS_ALIASES =
+      List.of(
+          "count",
+          "kills",
+          "scripts",
+          "seeds",
+          "keeper.seeds",
+          "older.seeds",
+          "view.seeds",
+          "view.scripts",
+          "projection.scripts");
+
+  private Seeds() {}
+
+  /** The first seed of this run. */
+  public static long seed() {
+    return property("seed").map(Long::decode).orElseGet(() -> round() * SEEDS_PER_ROUND);
+  }
+
+  /** The number of this round. */
+  public static int round() {
+    return Integer.parseInt(property("round").orElseGet(Seeds::roundOfCheckout));
+  }
+
+  /** The number of cases for a test that usually tries {@code usual}. */
+  public static int count(int usual) {
+    return count(usual, usual);
+  }
+
+  /** The number of cases for a test that tries {@code full} in {@code .ci/run full}. */
+  public static int count(int usual, int full) {
+    int unscaled = property("sweep").equals(Optional.of("full")) ? full : usual;
+    int factor = property("factor").map(Integer::parseInt).orElse(1);
+    return COUNT_AND_ITS_ALIASES.stream()
+        .flatMap(name -> property(name).stream())
+        .map(Integer::parseInt)
+        .findFirst()
+        .orElse(Math.multiplyExact(unscaled, factor));
+  }
+
+  /**
+   * Seeds for a test that must reach a rare case: {@code count} consecutive ones, and then more
+   * while {@code reached} is false. The stream is finite, so the test must still assert that it
+   * reached the case.
+   */
+  public static LongStream until(int count, BooleanSupplier reached) {
+    long first = seed();
+    return LongStream.range(first, first + 10L * count + 100)
+        .takeWhile(seed -> seed < first + count || !reached.getAsBoolean());
+  }
+
+  private static Optional<String> property(String name) {
+    return Optional.ofNullable(System.getProperty("coppice." + name)).filter(v -> !v.isEmpty());
+  }
+
+  private static String roundOfCheckout() {
+    Path start = Path.of(property("root").orElse("")).toAbsolutePath();
+    for (Path directory = start; directory != null; directory = directory.getParent()) {
+      Path file = directory.resolve(".ci/round");
+      if (Files.isRegularFile(file)) {
+        try {
+          return Files.readString(file).strip();
+        } catch (IOException e) {
+          throw new UncheckedIOException(e);
+        }
+      }
+    }
+    throw new IllegalStateException(
+        "no .ci/round in " + start + " or above; set -Dcoppice.root=PROJECT or -Dcoppice.round=N");
+  }
+}
