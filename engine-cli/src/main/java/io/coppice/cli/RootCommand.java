@@ -1,5 +1,7 @@
 package io.coppice.cli;
 
+import java.io.IOException;
+import java.net.JarURLConnection;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -21,15 +23,24 @@ import picocli.CommandLine.Spec;
 final class RootCommand implements Runnable {
   @Spec private CommandSpec spec;
 
-  /** Tells the version of the jar. */
+  /** Reports the version and the commit in the manifest of the jar. */
   static final class Version implements CommandLine.IVersionProvider {
     @Override
-    public String[] getVersion() {
+    public String[] getVersion() throws IOException {
       String version = RootCommand.class.getPackage().getImplementationVersion();
       return new String[] {
-        "coppice " + (version == null ? "(built from source)" : version),
+        "coppice " + (version == null ? "(built from source)" : version + commit()),
         "Java " + Runtime.version()
       };
+    }
+
+    private static String commit() throws IOException {
+      if (RootCommand.class.getResource("RootCommand.class").openConnection()
+          instanceof JarURLConnection jar) {
+        String commit = jar.getMainAttributes().getValue("Build-Commit");
+        return commit == null || commit.isEmpty() ? "" : " (commit " + commit + ")";
+      }
+      return "";
     }
   }
 

@@ -30,18 +30,23 @@ class ReleasedClusterTest {
     assertThat(tar.waitFor()).as(said).isZero();
 
     try (LocalCluster cluster = new LocalCluster(directory, 2, 2, 0, 0)) {
-      RemoteServer first = new RemoteServer(cluster.servers().get(0).addresses().get(0), "default");
-      sql(first, "SYSTEM FLUSH DISTRIBUTED d.every");
-      sql(first, "INSERT INTO d.t (k) VALUES (6)");
-      sql(first, "SYSTEM SYNC REPLICA ON CLUSTER local d.t");
-      sql(first, "SYSTEM SYNC REPLICA ON CLUSTER local d.copy");
-      assertThat(sql(first, ROWS.formatted("d.t"))).isEqualTo("[1,2,3,4,5,6,7]");
-      assertThat(sql(first, ROWS.formatted("d.copy"))).isEqualTo("[1,2,3,4,5,6,7]");
-      assertThat(sql(first, "SELECT sum(v) FROM clusterAllReplicas(local, d.t)")).isEqualTo("98");
-
-      sql(first, "RESTORE DATABASE d AS old ON CLUSTER local FROM File('more')");
-      assertThat(sql(first, ROWS.formatted("old.t"))).isEqualTo("[1,2,3,4]");
+      requireThatItContinues(
+          new RemoteServer(cluster.servers().get(0).addresses().get(0), "default"));
     }
+  }
+
+  /** Checks a cluster on which {@code make.sql} ran before its last start. */
+  static void requireThatItContinues(RemoteServer first) throws IOException {
+    sql(first, "SYSTEM FLUSH DISTRIBUTED d.every");
+    sql(first, "INSERT INTO d.t (k) VALUES (6)");
+    sql(first, "SYSTEM SYNC REPLICA ON CLUSTER local d.t");
+    sql(first, "SYSTEM SYNC REPLICA ON CLUSTER local d.copy");
+    assertThat(sql(first, ROWS.formatted("d.t"))).isEqualTo("[1,2,3,4,5,6,7]");
+    assertThat(sql(first, ROWS.formatted("d.copy"))).isEqualTo("[1,2,3,4,5,6,7]");
+    assertThat(sql(first, "SELECT sum(v) FROM clusterAllReplicas(local, d.t)")).isEqualTo("98");
+
+    sql(first, "RESTORE DATABASE d AS old ON CLUSTER local FROM File('more')");
+    assertThat(sql(first, ROWS.formatted("old.t"))).isEqualTo("[1,2,3,4]");
   }
 
   private static String sql(RemoteServer server, String statement) throws IOException {

@@ -1,0 +1,144 @@
+package io.coppice.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * The last recorded release opens what this code has written and closed. The test builds that
+ * release from git's history, and runs the scripts of the upgrade tests in the other direction.
+ */
+@Tag("slow")
+@Timeout(900)
+class DowngradeTest {
+  private static final String RELEASE = "60fa973e";
+  private static final Path ROOT =
+      Path.of(System.getProperty("coppice.root", "..")).toAbsolutePath();
+  private static final String RECORDED = "src/test/resources/releases/" + RELEASE;
+
+  @TempDir static Path release;
+  @TempDir Path directory;
+
+  @BeforeAll
+  static void buildTheRelease() throws Exception {
+    assumeTrue(
+        command(ROOT, "sh", "-c", "git cat-file -e " + RELEASE + "^{commit}").start().waitFor()
+            == 0,
+        "the downgrade is NOT tested: git lacks the commit "
+            + RELEASE
+            + "; run git fetch --unshallow");
+    Path sources = release.resolve("sources.tar");
+    output(command(ROOT, "git", "archive", "-o", sources, RELEASE));
+    output(command(release, "tar", "-xf", sources));
+    output(
+        command(
+            release,
+            "mvn",
+            "-B",
+            "-ntp",
+            "-q",
+            "-Dmaven.test.skip=true",
+            "-pl",
+            "engine-cli",
+            "-am",
+            "package"));
+  }
+
+  private static ProcessBuilder command(Path in, Object... words) {
+    return new ProcessBuilder(Stream.of(words).map(Object::toString).toList())
+        .directory(in.toFile());
+  }
+
+  /** The command {@code coppice} of the release. */
+  private ProcessBuilder old(Object... arguments) {
+    ProcessBuilder process = Cli.process(directory, arguments).directory(directory.toFile());
+    List<String> command = process.command();
+    command.set(
+        command.indexOf("-cp") + 1,
+        "%1$s/*:%1$s/lib/*".formatted(release.resolve("engine-cli/target")));
+    return process;
+  }
+
+  private ProcessBuilder current(Object... arguments) {
+    return Cli.process(directory, arguments).directory(directory.toFile());
+  }
+
+  private static String output(ProcessBuilder command) throws IOException, InterruptedException {
+    Path errors = release.resolve("errors");
+    Process process = command.redirectError(errors.toFile()).start();
+    process.getOutputStream().close();
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    int status = process.waitFor();
+    assertThat(status).as("%s%n%s%s", command.command(), output, Files.readString(errors)).isZero();
+    return output;
+  }
+
+  @Test
+  void theReleaseReadsAndChangesADirectoryAndRestoresItsBackup() throws Exception {
+    Path recorded = ROOT.resolve("engine-query").resolve(RECORDED);
+    output(current("local", "--path", "data", "--queries-file", recorded.resolve("make.sql")));
+
+    assertThat(
+            output(
+                old(
+                    "local",
+                    "--path",
+                    "data",
+                    "--queries-file",
+                    recorded.resolve("questions.sql"))))
+        .isEqualTo(Files.readString(recorded.resolve("answers.tsv")));
+    String restore =
+        "RESTORE TABLE shop.versions AS shop.again FROM File('backup'); SELECT s FROM shop.again FINAL ORDER BY k";
+    assertThat(output(old("local", "--path", "data", "-q", restore)))
+        .endsWith("RESTORED\nnew\nonly\n");
+
+    String again =
+        "SELECT (SELECT sum(cents) FROM shop.takings), (SELECT count() FROM shop.again FINAL)";
+    assertThat(output(current("local", "--path", "data", "-q", again)))
+        .as("after a second upgrade")
+        .isEqualTo("22\t2\n");
+  }
+
+  @Test
+  void theReleaseContinuesAClusterWithItsKeeperSpoolAndBackups() throws Exception {
+    Path data = directory.resolve("cluster");
+    try (LocalCluster cluster = new LocalCluster(data, 2, 2, 0, 0)) {
+      RemoteServer first = new RemoteServer(cluster.servers().get(0).addresses().get(0), "default");
+      for (String sql :
+          Files.readAllLines(ROOT.resolve("engine-cli").resolve(RECORDED).resolve("make.sql"))) {
+        first.send("", sql);
+      }
+    }
+
+    Process cluster =
+        old("cluster", "--path", data, "--http-port", 0, "--tcp-port", 0)
+            .redirectError(ProcessBuilder.Redirect.INHERIT)
+            .start();
+    try (BufferedReader lines = cluster.inputReader(StandardCharsets.UTF_8)) {
+      String address =
+          lines
+              .lines()
+              .filter(line -> line.contains("HTTP at"))
+              .findFirst()
+              .orElseThrow()
+              .replaceAll(".*HTTP at |,.*", "");
+      ReleasedClusterTest.requireThatItContinues(new RemoteServer(URI.create(address), "default"));
+    } finally {
+      cluster.destroy();
+      cluster.waitFor();
+    }
+  }
+}
