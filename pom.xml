@@ -70,11 +70,11 @@
     <test.pages/>
     <test.flags/>
     <test.tmpdir>${java.io.tmpdir}</test.tmpdir>
+    <test.options>${jvm.flags} ${test.heap} -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m ${test.pages} ${test.flags} "-Djava.io.tmpdir=${test.tmpdir}" -Duser.language=en -Duser.country=US -Dfile.encoding=UTF-8</test.options>
     <test.groups/>
     <test.excludedGroups>slow,peer,hunt</test.excludedGroups>
     <forkCount>2</forkCount>
     <coppice.sweep>quick</coppice.sweep>
-    <coppice.seed/>
   </properties>
 
   <dependencyManagement>
@@ -560,13 +560,16 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>${jvm.flags} ${test.heap} -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m ${test.pages} ${test.jit} ${test.flags} "-Djava.io.tmpdir=${test.tmpdir}" -Duser.language=en -Duser.country=US -Dfile.encoding=UTF-8</argLine>
+            <argLine>${test.jit} ${test.options}</argLine>
             <groups>${test.groups}</groups>
             <excludedGroups>${test.excludedGroups}</excludedGroups>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>false</redirectTestOutputToFile>
+            <additionalClasspathElements>
+              <!-- ReplayListener, which prints the command that replays a failed test. -->
+              <element>${maven.multiModuleProjectDirectory}/engine-base/target/test-classes</element>
+            </additionalClasspathElements>
             <systemPropertyVariables>
-              <coppice.seed>${coppice.seed}</coppice.seed>
               <coppice.sweep>${coppice.sweep}</coppice.sweep>
               <coppice.root>${maven.multiModuleProjectDirectory}</coppice.root>
             </systemPropertyVariables>
@@ -583,6 +586,7 @@
                 <archive>
                   <manifestEntries>
                     <Automatic-Module-Name>${module.name}</Automatic-Module-Name>
+                    <Build-Commit>${git.commit.id.describe}</Build-Commit>
                   </manifestEntries>
                 </archive>
               </configuration>
@@ -631,6 +635,34 @@
     </pluginManagement>
     <plugins>
       <plugin>
+        <!-- The commit for the manifests, with -dirty after local changes. It is empty without git. -->
+        <groupId>io.github.git-commit-id</groupId>
+        <artifactId>git-commit-id-maven-plugin</artifactId>
+        <version>9.0.2</version>
+        <inherited>false</inherited>
+        <executions>
+          <execution>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>revision</goal>
+            </goals>
+            <configuration>
+              <skipPoms>false</skipPoms>
+              <injectAllReactorProjects>true</injectAllReactorProjects>
+              <useNativeGit>true</useNativeGit>
+              <failOnNoGitDirectory>false</failOnNoGitDirectory>
+              <failOnUnableToExtractRepoInfo>false</failOnUnableToExtractRepoInfo>
+              <includeOnlyProperties>git.commit.id.describe</includeOnlyProperties>
+              <gitDescribe>
+                <abbrev>8</abbrev>
+                <always>true</always>
+                <match>no-tag</match>
+              </gitDescribe>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
         <version>3.6.2</version>
@@ -674,8 +706,9 @@
               <failOnWarning>true</failOnWarning>
               <ignoreNonCompile>true</ignoreNonCompile>
               <ignoredUsedUndeclaredDependencies>
-                <!-- What the aggregates junit-jupiter and archunit-junit5 stand for. -->
+                <!-- What junit-jupiter, junit-platform-launcher and archunit-junit5 bring with them. -->
                 <ignored>org.junit.jupiter:*</ignored>
+                <ignored>org.junit.platform:*</ignored>
                 <ignored>com.tngtech.archunit:*</ignored>
               </ignoredUsedUndeclaredDependencies>
               <!-- Test scope would take a module that another one needs off the runtime class path. -->
@@ -731,6 +764,66 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <!-- Writes each module's test class path and JVM options into target/ci, for the programs of .ci/run. -->
+      <id>ci</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>class-path</id>
+                <phase>test-compile</phase>
+                <goals>
+                  <goal>build-classpath</goal>
+                </goals>
+                <configuration>
+                  <outputFile>${project.build.directory}/ci/class-path</outputFile>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-resources-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>jvm-options</id>
+                <phase>test-compile</phase>
+                <goals>
+                  <goal>copy-resources</goal>
+                </goals>
+                <configuration>
+                  <outputDirectory>${project.build.directory}/ci</outputDirectory>
+                  <resources>
+                    <resource>
+                      <directory>${maven.multiModuleProjectDirectory}/.ci</directory>
+                      <includes>
+                        <include>jvm-options</include>
+                      </includes>
+                      <filtering>true</filtering>
+                    </resource>
+                  </resources>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- The class path of Error Prone, for the lint of changed files: mvn -N -Perror-prone dependency:build-classpath -->
+      <id>error-prone</id>
+      <dependencies>
+        <dependency>
+          <groupId>com.google.errorprone</groupId>
+          <artifactId>error_prone_core</artifactId>
+          <version>${errorprone.version}</version>
+        </dependency>
+      </dependencies>
     </profile>
     <profile>
       <id>newer-jvm</id>
