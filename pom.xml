@@ -586,7 +586,7 @@
                 <archive>
                   <manifestEntries>
                     <Automatic-Module-Name>${module.name}</Automatic-Module-Name>
-                    <Build-Commit>${git.commit.id.describe}</Build-Commit>
+                    <Build-Commit>${coppice.commit}</Build-Commit>
                   </manifestEntries>
                 </archive>
               </configuration>
@@ -634,34 +634,6 @@
       </plugins>
     </pluginManagement>
     <plugins>
-      <plugin>
-        <!-- The commit for the manifests, with -dirty after local changes. It is empty without git. -->
-        <groupId>io.github.git-commit-id</groupId>
-        <artifactId>git-commit-id-maven-plugin</artifactId>
-        <version>9.0.2</version>
-        <inherited>false</inherited>
-        <executions>
-          <execution>
-            <phase>prepare-package</phase>
-            <goals>
-              <goal>revision</goal>
-            </goals>
-            <configuration>
-              <skipPoms>false</skipPoms>
-              <injectAllReactorProjects>true</injectAllReactorProjects>
-              <useNativeGit>true</useNativeGit>
-              <failOnNoGitDirectory>false</failOnNoGitDirectory>
-              <failOnUnableToExtractRepoInfo>false</failOnUnableToExtractRepoInfo>
-              <includeOnlyProperties>git.commit.id.describe</includeOnlyProperties>
-              <gitDescribe>
-                <abbrev>8</abbrev>
-                <always>true</always>
-                <match>no-tag</match>
-              </gitDescribe>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
@@ -824,6 +796,40 @@
           <version>${errorprone.version}</version>
         </dependency>
       </dependencies>
+    </profile>
+    <profile>
+      <!-- Asks git once for the commit, for the manifests. Without git their entry is empty. -->
+      <id>commit</id>
+      <activation>
+        <file>
+          <exists>${basedir}/.git</exists>
+        </file>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>buildnumber-maven-plugin</artifactId>
+            <version>3.2.0</version>
+            <inherited>false</inherited>
+            <executions>
+              <execution>
+                <phase>prepare-package</phase>
+                <goals>
+                  <goal>create</goal>
+                </goals>
+                <configuration>
+                  <urlScm>scm:git:file://.</urlScm>
+                  <buildNumberPropertyName>coppice.commit</buildNumberPropertyName>
+                  <getRevisionOnlyOnce>true</getRevisionOnlyOnce>
+                  <shortRevisionLength>8</shortRevisionLength>
+                  <revisionOnScmFailure>unknown</revisionOnScmFailure>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <id>newer-jvm</id>
