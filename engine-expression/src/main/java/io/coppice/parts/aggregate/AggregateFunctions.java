@@ -5,7 +5,6 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.text.FloatText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.AggregateType;
-import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.SomeRows.Said;
 import io.coppice.parts.function.FunctionCatalog;
@@ -182,10 +181,11 @@ public final class AggregateFunctions {
     boolean nullable = false;
     boolean nothing = false;
     for (DataType type : types) {
-      DataType bare = Kinds.bare(type);
-      nullable |= bare instanceof NullableType;
-      nothing |= Kinds.notNull(bare) == PlainType.NOTHING;
-      plain.add(Kinds.notNull(bare) == PlainType.NOTHING ? PlainType.UINT8 : Kinds.notNull(bare));
+      DataType bare = type.withoutLowCardinality();
+      nullable |= bare.nullable();
+      nothing |= bare.withoutNullable() == PlainType.NOTHING;
+      plain.add(
+          bare.withoutNullable() == PlainType.NOTHING ? PlainType.UINT8 : bare.withoutNullable());
     }
     Resolved function = plain(name, parameters, plain, states);
     if (!nullable) {
@@ -213,13 +213,13 @@ public final class AggregateFunctions {
       return Said.NOTHING;
     }
     DataType type = function.type();
-    boolean never = type instanceof DataType.ArrayType || type instanceof DataType.MapType;
+    boolean never = type.isArray() || type.isMap();
     return never || StateLayout.ofNothing(function.name()) ? Said.ONE : Said.SEEN;
   }
 
   private static Resolved plain(
       String name, List<? extends Number> parameters, List<DataType> types, boolean states) {
-    boolean arrays = !types.isEmpty() && !(types.get(0) instanceof DataType.MapType);
+    boolean arrays = !types.isEmpty() && !types.get(0).isMap();
     if (arrays && MAPS.contains(name)) {
       return BaseFunctions.resolve(name, parameters, types, states);
     }
@@ -266,7 +266,7 @@ public final class AggregateFunctions {
 
   private static Resolved byMapKey(
       String name, List<? extends Number> parameters, DataType.MapType map, boolean states) {
-    DataType key = Kinds.bare(map.key());
+    DataType key = map.key().withoutLowCardinality();
     if (!MapKeys.takes(key)) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED, "%s: keys of type %s are not supported", name, key.text());
@@ -283,7 +283,7 @@ public final class AggregateFunctions {
     if (types.isEmpty()) {
       throw BaseFunctions.wrongCount(name, types, "one or more");
     }
-    DataType condition = Kinds.notNull(Kinds.bare(types.get(types.size() - 1)));
+    DataType condition = types.get(types.size() - 1).bare();
     boolean truth =
         condition == PlainType.UINT8
             || condition == PlainType.BOOL
@@ -304,7 +304,7 @@ public final class AggregateFunctions {
         of.name().startsWith("count") && (nullable || saysSo)
             || StateLayout.ofNothing(of.name()) && saysSo && !nullable;
     Said said = one ? Said.ONE : Said.NOTHING;
-    boolean silent = nullable && rest.startsWith("arg") && !(of.type() instanceof NullableType);
+    boolean silent = nullable && rest.startsWith("arg") && !of.type().nullable();
     return new Resolved(
         of.name() + "If",
         of.type(),
@@ -348,7 +348,7 @@ public final class AggregateFunctions {
     if (types.size() != 1) {
       throw BaseFunctions.wrongCount(name + "Merge", types, "one");
     }
-    if (!(Kinds.bare(types.get(0)) instanceof AggregateType type)) {
+    if (!(types.get(0).withoutLowCardinality() instanceof AggregateType type)) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
           "%sMerge of %s: it takes AggregateFunction(%s, …)",

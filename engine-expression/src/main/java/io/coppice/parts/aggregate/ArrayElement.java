@@ -46,6 +46,7 @@ final class ArrayElement {
   }
 
   static ArrayElement of(DataType type) {
+    Kinds.requireSerializable(type);
     return new ArrayElement(type, !StateLayout.keptPlain(type));
   }
 
@@ -93,10 +94,9 @@ final class ArrayElement {
       return;
     }
     int size = from.count("bytes of an element", from.remaining());
-    DataType element =
-        element(type) instanceof DataType.LowCardinalityType low ? low.inner() : element(type);
+    DataType element = element(type).withoutLowCardinality();
     memory.clear();
-    memory.u64(size / element.storage().widthBytes()).bytes(from.bytes(size), 0, size);
+    memory.u64(size / element.widthBytes()).bytes(from.bytes(size), 0, size);
     take(type, new ByteReader(memory.array(), 0, memory.size(), "an element", 0), vector, row);
   }
 
@@ -209,7 +209,7 @@ final class ArrayElement {
     long at = Vectors.data(vector) + (long) row * stride;
     Memory.copy(bytes, 0, at, width);
     if (width < stride) { // decimals are wider in vectors, and dates
-      boolean negative = type instanceof DataType.DecimalType && bytes[width - 1] < 0;
+      boolean negative = type.isDecimal() && bytes[width - 1] < 0;
       Memory.fill(at + width, stride - width, (byte) (negative ? -1 : 0));
     }
   }

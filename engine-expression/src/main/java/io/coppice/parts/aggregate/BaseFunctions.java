@@ -3,7 +3,6 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.AggregateFunctions.Resolved;
 import io.coppice.parts.aggregate.ChosenValues.Choice;
@@ -334,7 +333,7 @@ final class BaseFunctions {
     boolean sum = name.startsWith("sum");
     DataType type = sum ? number(call.one()) : call.one();
     if (!Kinds.integer(type)) {
-      throw wide(type) || Kinds.floating(type) && sum
+      throw wide(type) || type.isFloat() && sum
           ? EngineException.of(
               ErrorCode.NOT_IMPLEMENTED, "%s of %s is not supported yet", name, type.text())
           : illegal(name, type);
@@ -369,7 +368,7 @@ final class BaseFunctions {
 
   /** The type of a sum of numbers of up to 64 bits. */
   static DataType sumType(DataType type) {
-    return Kinds.floating(type) ? PlainType.FLOAT64 : LongSums.sum(type).type();
+    return type.isFloat() ? PlainType.FLOAT64 : LongSums.sum(type).type();
   }
 
   private static long most(String name, List<? extends Number> parameters) {
@@ -430,14 +429,14 @@ final class BaseFunctions {
     }
     List<DataType> numbers = measure.arguments == 1 ? List.of(number(types.get(0))) : types;
     for (DataType type : numbers) {
-      if (type instanceof DecimalType) {
+      if (type.isDecimal()) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
             "%s of %s is not supported yet; convert it by toFloat64",
             name,
             type.text());
       }
-      if (!Kinds.integer(type) && !Kinds.floating(type)) {
+      if (!Kinds.integer(type) && !type.isFloat()) {
         throw illegal(name, type);
       }
     }
@@ -445,64 +444,137 @@ final class BaseFunctions {
   }
 
   private static Resolved sum(String name, DataType type) {
-    if (Kinds.integer(type)) {
-      return new Resolved(name, LongSums.sum(type).type(), allocator -> LongSums.sum(type));
-    }
-    if (Kinds.floating(type)) {
-      return new Resolved(name, PlainType.FLOAT64, allocator -> new DoubleSums(false));
-    }
-    if (wide(type)) {
-      return new Resolved(name, WideSums.sum(type).type(), allocator -> WideSums.sum(type));
-    }
-    throw illegal(name, type);
+    return switch (type.kind()) {
+      case UINT8, UINT16, UINT32, UINT64, INT8, INT16, INT32, INT64, BOOL ->
+          new Resolved(name, LongSums.sum(type).type(), allocator -> LongSums.sum(type));
+      case FLOAT32, FLOAT64, BFLOAT16 ->
+          new Resolved(name, PlainType.FLOAT64, allocator -> new DoubleSums(false));
+      case UINT128, UINT256, INT128, INT256, DECIMAL ->
+          new Resolved(name, WideSums.sum(type).type(), allocator -> WideSums.sum(type));
+      case STRING,
+          DATE,
+          DATE32,
+          TIME,
+          UUID,
+          IPV4,
+          IPV6,
+          NOTHING,
+          FIXED_STRING,
+          DATE_TIME,
+          DATE_TIME64,
+          TIME64,
+          ENUM,
+          INTERVAL,
+          AGGREGATE,
+          NULLABLE,
+          LOW_CARDINALITY,
+          ARRAY,
+          TUPLE,
+          MAP,
+          ALIAS,
+          OPAQUE ->
+          throw illegal(name, type);
+    };
   }
 
   private static Resolved average(String name, DataType type) {
-    if (Kinds.integer(type)) {
-      return new Resolved(name, PlainType.FLOAT64, allocator -> LongSums.average(type));
-    }
-    if (Kinds.floating(type)) {
-      return new Resolved(name, PlainType.FLOAT64, allocator -> new DoubleSums(true));
-    }
-    if (wide(type)) {
-      return new Resolved(name, PlainType.FLOAT64, allocator -> WideSums.average(type));
-    }
-    if (type == PlainType.DATE
-        || type == PlainType.DATE32
-        || type == PlainType.TIME
-        || type instanceof DataType.DateTimeType) {
-      return new Resolved(name, type, allocator -> LongSums.average(type));
-    }
-    if (type instanceof DataType.DateTime64Type || type instanceof DataType.Time64Type) {
-      return new Resolved(name, type, allocator -> WideSums.average(type));
-    }
-    throw illegal(name, type);
+    DataType result = type.isNumber() ? PlainType.FLOAT64 : type;
+    return switch (type.kind()) {
+      case UINT8,
+          UINT16,
+          UINT32,
+          UINT64,
+          INT8,
+          INT16,
+          INT32,
+          INT64,
+          BOOL,
+          DATE,
+          DATE32,
+          TIME,
+          DATE_TIME ->
+          new Resolved(name, result, allocator -> LongSums.average(type));
+      case FLOAT32, FLOAT64, BFLOAT16 ->
+          new Resolved(name, result, allocator -> new DoubleSums(true));
+      case UINT128, UINT256, INT128, INT256, DECIMAL, DATE_TIME64, TIME64 ->
+          new Resolved(name, result, allocator -> WideSums.average(type));
+      case STRING,
+          UUID,
+          IPV4,
+          IPV6,
+          NOTHING,
+          FIXED_STRING,
+          ENUM,
+          INTERVAL,
+          AGGREGATE,
+          NULLABLE,
+          LOW_CARDINALITY,
+          ARRAY,
+          TUPLE,
+          MAP,
+          ALIAS,
+          OPAQUE ->
+          throw illegal(name, type);
+    };
   }
 
   private static Resolved extreme(String name, DataType type, boolean greatest) {
-    if (type instanceof DataType.AggregateType) {
-      throw illegal(name, type);
-    }
-    if (Kinds.whole(type) || type instanceof DecimalType && type.widthBytes() <= 8) {
-      return new Resolved(name, type, allocator -> new LongExtremes(type, greatest));
-    }
-    if (Kinds.floating(type)) {
-      return new Resolved(name, type, allocator -> new DoubleExtremes(type, greatest));
-    }
     Choice choice = greatest ? Choice.GREATEST : Choice.LEAST;
-    return new Resolved(name, type, allocator -> ChosenValues.of(type, choice, allocator));
+    AggregateFunctions.Maker longs = allocator -> new LongExtremes(type, greatest);
+    AggregateFunctions.Maker values = allocator -> ChosenValues.of(type, choice, allocator);
+    return new Resolved(
+        name,
+        type,
+        switch (type.kind()) {
+          case UINT8,
+              UINT16,
+              UINT32,
+              UINT64,
+              INT8,
+              INT16,
+              INT32,
+              INT64,
+              BOOL,
+              DATE,
+              DATE32,
+              DATE_TIME,
+              DATE_TIME64,
+              TIME,
+              TIME64,
+              ENUM,
+              IPV4,
+              INTERVAL ->
+              longs;
+          case DECIMAL -> type.widthBytes() <= 8 ? longs : values;
+          case FLOAT32, FLOAT64, BFLOAT16 -> allocator -> new DoubleExtremes(type, greatest);
+          case AGGREGATE -> throw illegal(name, type);
+          case UINT128,
+              UINT256,
+              INT128,
+              INT256,
+              STRING,
+              UUID,
+              IPV6,
+              NOTHING,
+              FIXED_STRING,
+              NULLABLE,
+              LOW_CARDINALITY,
+              ARRAY,
+              TUPLE,
+              MAP,
+              ALIAS,
+              OPAQUE ->
+              values;
+        });
   }
 
   /** An Enum as the integer that it is, all else as it is. */
   private static DataType number(DataType type) {
-    return type instanceof DataType.EnumType of
-        ? of.widthBytes() == 1 ? PlainType.INT8 : PlainType.INT16
-        : type;
+    return type.isEnum() ? type.widthBytes() == 1 ? PlainType.INT8 : PlainType.INT16 : type;
   }
 
   static boolean wide(DataType type) {
-    return type instanceof DecimalType
-        || (type instanceof PlainType plain && plain.integer() && plain.widthBytes() > 8);
+    return type.isDecimal() || type.isWideInteger();
   }
 
   private static List<DataType> some(String name, List<DataType> types) {

@@ -67,7 +67,7 @@ final class HashCounts extends Aggregator {
       } else {
         ValueHashes.mixed(vectors.get(0), type, count, longs);
       }
-      if (values && Kinds.floating(type)) {
+      if (values && type.isFloat()) {
         asNumbers(type, count);
       }
     }

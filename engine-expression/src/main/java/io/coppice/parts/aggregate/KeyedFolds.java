@@ -54,7 +54,7 @@ final class KeyedFolds extends Aggregator {
 
   /** The states for arguments; empty if there is a type among them that is not supported. */
   static Optional<KeyedFolds> of(Fold fold, List<DataType> arguments) {
-    boolean tuple = arguments.size() == 1 && arguments.get(0) instanceof TupleType;
+    boolean tuple = arguments.size() == 1 && arguments.get(0).isTuple();
     List<DataType> arrays =
         tuple
             ? ((TupleType) arguments.get(0))
@@ -65,12 +65,12 @@ final class KeyedFolds extends Aggregator {
       if (!(array.storage() instanceof ArrayType of)) {
         return Optional.empty();
       }
-      elements.add(Kinds.bare(of.element()));
+      elements.add(of.element().withoutLowCardinality());
     }
     boolean served =
         elements.size() > 1
             && MapKeys.takes(elements.get(0))
-            && elements.stream().skip(1).allMatch(t -> Kinds.integer(t) || Kinds.floating(t));
+            && elements.stream().skip(1).allMatch(t -> Kinds.integer(t) || t.isFloat());
     return served ? Optional.of(new KeyedFolds(fold, elements, tuple)) : Optional.empty();
   }
 
@@ -135,7 +135,7 @@ final class KeyedFolds extends Aggregator {
 
   private static long[] longs(FieldVector vector, DataType type, int count) {
     long[] longs = Heap.longs(count);
-    if (Kinds.floating(type)) {
+    if (type.isFloat()) {
       double[] doubles = Heap.doubles(count);
       Numbers.doubles(vector, count, doubles);
       Arrays.setAll(longs, i -> Double.doubleToRawLongBits(doubles[i]));
@@ -159,7 +159,7 @@ final class KeyedFolds extends Aggregator {
   }
 
   private long folded(DataType type, long a, long b) {
-    if (Kinds.floating(type)) {
+    if (type.isFloat()) {
       double x = Double.longBitsToDouble(a);
       double y = Double.longBitsToDouble(b);
       return switch (fold) {
@@ -220,7 +220,7 @@ final class KeyedFolds extends Aggregator {
 
   private boolean told(long[] folds) {
     for (int i = 0; i < folds.length; i++) {
-      boolean zero = Kinds.floating(values.get(i)) ? folds[i] << 1 == 0 : folds[i] == 0;
+      boolean zero = values.get(i).isFloat() ? folds[i] << 1 == 0 : folds[i] == 0;
       if (!zero) {
         return true;
       }
@@ -247,7 +247,7 @@ final class KeyedFolds extends Aggregator {
       int value = i - 1;
       if (i == 0) {
         keys.write(all.stream().map(Map.Entry::getKey).toList(), elements);
-      } else if (Kinds.floating(values.get(value))) {
+      } else if (values.get(value).isFloat()) {
         double[] doubles =
             all.stream().mapToDouble(e -> Double.longBitsToDouble(e.getValue()[value])).toArray();
         Numbers.write(doubles, all.size(), elements);

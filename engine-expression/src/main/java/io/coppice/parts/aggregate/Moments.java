@@ -85,7 +85,7 @@ final class Moments extends Aggregator {
   }
 
   private void numbers(FieldVector vector, DataType type, int rows, double[] to) {
-    if (Kinds.floating(type)) {
+    if (type.isFloat()) {
       Numbers.doubles(vector, rows, to);
       return;
     }

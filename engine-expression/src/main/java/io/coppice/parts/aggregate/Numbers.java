@@ -51,7 +51,7 @@ final class Numbers {
     longs(vector, type, rows, to);
     int width = type.widthBytes();
     long mask = width == 8 ? -1L : (1L << width * 8) - 1;
-    long negativeZero = Kinds.floating(type) ? 1L << width * 8 - 1 : 0;
+    long negativeZero = type.isFloat() ? 1L << width * 8 - 1 : 0;
     for (int row = 0; row < rows; row++) {
       long value = to[row] & mask;
       to[row] = value == negativeZero ? 0 : value;
@@ -134,7 +134,7 @@ final class Numbers {
 
   /** The same of averages; of dates and times they are the nearest, the even one of two. */
   static void writeAverages(double[] values, int count, DataType type, FieldVector to) {
-    if (Kinds.floating(type)) {
+    if (type.isFloat()) {
       write(values, count, to);
       return;
     }

@@ -4,7 +4,6 @@ import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.PlainType;
 import org.apache.arrow.vector.FieldVector;
 
@@ -21,17 +20,16 @@ final class OrderedValues {
 
   OrderedValues(DataType type) {
     this.type = type;
-    this.floating = Kinds.floating(type);
+    this.floating = type.isFloat();
     this.flip = type == PlainType.UINT64 ? Long.MIN_VALUE : 0;
   }
 
   static boolean takes(DataType type) {
     return Kinds.integer(type)
-        || Kinds.floating(type)
+        || type.isFloat()
         || type == PlainType.DATE
-        || type instanceof DataType.DateTimeType
-        || type instanceof DataType.DateTime64Type
-        || type instanceof DecimalType && type.widthBytes() <= 8;
+        || type.isInstant()
+        || type.isDecimal() && type.widthBytes() <= 8;
   }
 
   /** Takes the values of rows; {@link #get} gives them. */

@@ -2,7 +2,6 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
 import java.util.Arrays;
@@ -40,8 +39,8 @@ final class PackedKeys {
     boolean[] nullable = new boolean[types.size()];
     int least = 0;
     for (int i = 0; i < bits.length; i++) {
-      DataType bare = Kinds.bare(types.get(i));
-      DataType type = Kinds.notNull(bare);
+      DataType bare = types.get(i).withoutLowCardinality();
+      DataType type = bare.withoutNullable();
       int width = type.widthBytes();
       if (type == PlainType.STRING) {
         least += LENGTH_BITS;
@@ -51,7 +50,7 @@ final class PackedKeys {
       } else {
         return null;
       }
-      nullable[i] = bare instanceof NullableType;
+      nullable[i] = bare.nullable();
       least += nullable[i] ? 1 : 0;
     }
     return least <= 64 ? new PackedKeys(bits, nullable) : null;

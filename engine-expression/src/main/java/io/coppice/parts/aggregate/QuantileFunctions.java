@@ -3,7 +3,6 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.AggregateFunctions.Resolved;
 import java.util.List;
@@ -29,8 +28,7 @@ final class QuantileFunctions {
     DataType type = types.get(0);
     boolean exact = method.equals("Exact");
     boolean sketched = !exact && !method.isEmpty();
-    if (!OrderedValues.takes(type)
-        || (sketched && (type instanceof DecimalType || type instanceof DataType.DateTime64Type))) {
+    if (!OrderedValues.takes(type) || (sketched && (type.isDecimal() || type.isDateTime64()))) {
       throw BaseFunctions.wide(type) && !sketched
           ? EngineException.of(
               ErrorCode.NOT_IMPLEMENTED, "%s of %s is not supported yet", name, type.text())
@@ -56,7 +54,7 @@ final class QuantileFunctions {
       empty = () -> new LogarithmicBins(accuracy);
       numbers = numbers.subList(1, numbers.size());
     }
-    boolean number = Kinds.integer(type) || Kinds.floating(type);
+    boolean number = Kinds.integer(type) || type.isFloat();
     DataType result = !number ? type : digest ? PlainType.FLOAT32 : PlainType.FLOAT64;
     QuantileLevels levels = new QuantileLevels(type, result, levels(name, numbers), false, several);
     Supplier<Sketch> sketches = empty;

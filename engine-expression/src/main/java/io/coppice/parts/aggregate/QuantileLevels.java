@@ -4,7 +4,6 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
 import java.util.List;
@@ -28,7 +27,7 @@ record QuantileLevels(
   }
 
   static QuantileLevels of(DataType argument, List<Double> levels, boolean exact, boolean several) {
-    boolean number = Kinds.integer(argument) || Kinds.floating(argument);
+    boolean number = Kinds.integer(argument) || argument.isFloat();
     DataType element = exact || !number ? argument : PlainType.FLOAT64;
     return new QuantileLevels(argument, element, levels, exact, several);
   }
@@ -86,9 +85,9 @@ record QuantileLevels(
       }
       results = ((ListVector) to).getDataVector();
     }
-    if (Kinds.floating(element)) {
+    if (element.isFloat()) {
       Numbers.write(fractions, groups * count, results);
-    } else if (element instanceof DecimalType) { // 16 bytes in vectors
+    } else if (element.isDecimal()) { // 16 bytes in vectors
       Numbers.begin(results, groups * count);
       for (int i = 0; i < groups * count; i++) {
         Memory.putLong(Vectors.data(results) + i * 16L, whole[i]);

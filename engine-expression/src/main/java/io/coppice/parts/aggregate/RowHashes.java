@@ -34,21 +34,21 @@ final class RowHashes {
   private final byte[] one = new byte[1];
 
   RowHashes(List<DataType> arguments) {
-    this.tuple = arguments.size() == 1 && arguments.get(0) instanceof TupleType;
-    this.types =
-        tuple
-            ? ((TupleType) arguments.get(0))
-                .elements().stream().map(DataType.Element::type).toList()
-            : List.copyOf(arguments);
+    arguments.forEach(Kinds::requireSerializable);
+    this.tuple = arguments.size() == 1 && arguments.get(0).isTuple();
+    this.types = tuple ? arguments.get(0).children() : List.copyOf(arguments);
     this.pieces = types.stream().allMatch(RowHashes::inOnePiece);
   }
 
   /** Whether the bytes of a value lie in one piece in ClickHouse's memory. */
-  private static boolean inOnePiece(DataType given) {
-    DataType type = given.storage();
-    return type instanceof ArrayType array
-        ? array.element().storage().widthBytes() > 0
-        : type == PlainType.STRING || type.widthBytes() > 0;
+  private static boolean inOnePiece(DataType type) {
+    return switch (type.structure()) {
+      case SCALAR, AGGREGATE, NULLABLE, LOW_CARDINALITY, OPAQUE ->
+          type == PlainType.STRING || type.widthBytes() > 0;
+      case ARRAY -> type.children().get(0).storage().widthBytes() > 0;
+      case TUPLE, MAP -> false;
+      case ALIAS -> inOnePiece(type.storage());
+    };
   }
 
   private List<FieldVector> columns(List<FieldVector> arguments) {

@@ -175,7 +175,7 @@ final class SomeRows extends Wrapping {
   @Override
   void write(FieldVector to, int groups) {
     of.write(to, groups);
-    if (!condition && type() instanceof DataType.NullableType && !(to instanceof NullVector)) {
+    if (!condition && type().nullable() && !(to instanceof NullVector)) {
       for (int group = 0; group < groups; group++) {
         if (!seen[group]) {
           BitVectorHelper.unsetBit(to.getValidityBuffer(), group);

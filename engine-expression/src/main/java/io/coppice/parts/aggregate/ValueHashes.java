@@ -5,9 +5,6 @@ import io.coppice.base.hash.CityHash;
 import io.coppice.base.hash.IntHash;
 import io.coppice.base.hash.SipHash;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.DateTimeType;
-import io.coppice.language.type.DataType.EnumType;
-import io.coppice.language.type.DataType.FixedStringType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
 import org.apache.arrow.vector.BaseFixedWidthVector;
@@ -22,15 +19,54 @@ final class ValueHashes {
 
   /** Whether a type is one of these; values of others are hashed as rows are. */
   static boolean takes(DataType type) {
-    return type instanceof PlainType && type != PlainType.NOTHING && type != PlainType.TIME
-        || type instanceof EnumType
-        || type instanceof DateTimeType
-        || type instanceof FixedStringType;
+    return switch (type.kind()) {
+      case UINT8,
+          UINT16,
+          UINT32,
+          UINT64,
+          UINT128,
+          UINT256,
+          INT8,
+          INT16,
+          INT32,
+          INT64,
+          INT128,
+          INT256,
+          FLOAT32,
+          FLOAT64,
+          BFLOAT16,
+          BOOL,
+          STRING,
+          FIXED_STRING,
+          DATE,
+          DATE32,
+          DATE_TIME,
+          ENUM,
+          UUID,
+          IPV4,
+          IPV6 ->
+          true;
+      case TIME,
+          NOTHING,
+          DECIMAL,
+          DATE_TIME64,
+          TIME64,
+          INTERVAL,
+          AGGREGATE,
+          NULLABLE,
+          LOW_CARDINALITY,
+          ARRAY,
+          TUPLE,
+          MAP,
+          ALIAS,
+          OPAQUE ->
+          false;
+    };
   }
 
   /** Whether a value is hashed as a string is. */
   static boolean string(DataType type) {
-    return type == PlainType.STRING || type == PlainType.IPV6 || type instanceof FixedStringType;
+    return type == PlainType.STRING || type == PlainType.IPV6 || type.isFixedString();
   }
 
   /** The 64 bits of each value. */

@@ -45,7 +45,7 @@ final class WideSums extends Aggregator {
   }
 
   static WideSums average(DataType argument) {
-    boolean time = !(argument instanceof DecimalType) && argument.widthBytes() <= 8;
+    boolean time = !argument.isDecimal() && argument.widthBytes() <= 8;
     return new WideSums(argument, time ? argument : PlainType.FLOAT64, true);
   }
 

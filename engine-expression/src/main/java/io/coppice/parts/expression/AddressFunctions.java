@@ -117,7 +117,7 @@ final class AddressFunctions {
 
   private static Call requireText(Call call) {
     Families.count(call, 1, 1);
-    if (!Types.string(Types.notNull(call.type(0))) && !Types.isNothing(call.type(0))) {
+    if (!call.type(0).withoutNullable().isStringOrFixedString() && !Types.isNothing(call.type(0))) {
       throw Families.illegal(call, 0);
     }
     return call;
@@ -126,7 +126,7 @@ final class AddressFunctions {
   private static void requireIpv4(Call call, int count) {
     Families.count(call, count, count);
     DataType type = call.type(0);
-    if (type != PlainType.IPV4 && !(Types.integer(type) && Types.width(type) <= 4)) {
+    if (type != PlainType.IPV4 && !(type.isIntegerOrBool() && type.widthBytes() <= 4)) {
       throw Families.illegal(call, 0);
     }
   }
@@ -159,7 +159,7 @@ final class AddressFunctions {
   /** A NULL is in no network, and an address of a type of its own counts as its text. */
   private static Resolved inRange(Call call) {
     Families.count(call, 2, 2);
-    DataType type = Types.notNull(call.type(0));
+    DataType type = call.type(0).withoutNullable();
     if (type != PlainType.STRING && type != PlainType.IPV4 && type != PlainType.IPV6) {
       throw Families.illegal(call, 0);
     }

@@ -8,7 +8,6 @@ import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.Kernel;
@@ -189,27 +188,27 @@ final class ArithmeticFunctions {
     DataType a = call.type(0);
     DataType b = call.type(1);
     boolean sum = operation == Operation.PLUS || operation == Operation.MINUS;
-    if (sum && (Types.dateLike(a) || Types.dateLike(b) || Types.interval(a))) {
+    if (sum && (a.isDateOrInstant() || b.isDateOrInstant() || a.isInterval())) {
       return TimeFunctions.sum(call, operation == Operation.MINUS);
     }
-    if (sum && a == PlainType.TIME && Types.integer(b) && !Types.big(b)) {
+    if (sum && a == PlainType.TIME && b.isIntegerOrBool() && !Types.big(b)) {
       return secondsLater(operation == Operation.MINUS);
     }
-    if (operation.modulo()
-        && Types.number(b)
-        && (a == PlainType.DATE || a instanceof DataType.DateTimeType)) {
+    if (operation.modulo() && b.isNumber() && (a == PlainType.DATE || a.isDateTime())) {
       a = a == PlainType.DATE ? PlainType.UINT16 : PlainType.UINT32;
       DataType result =
-          Types.integer(b) ? Types.integerOf(Types.signed(b), b.widthBytes()) : PlainType.FLOAT64;
+          b.isIntegerOrBool()
+              ? Types.integerOf(Types.signed(b), b.widthBytes())
+              : PlainType.FLOAT64;
       return integers(operation, a, b, result, call);
     }
-    if (!Types.number(a) || !Types.number(b)) {
+    if (!a.isNumber() || !b.isNumber()) {
       throw Families.illegalPair(call);
     }
-    boolean floating = Types.floating(a) || Types.floating(b);
-    boolean decimal = a instanceof DecimalType || b instanceof DecimalType;
+    boolean floating = a.isFloat() || b.isFloat();
+    boolean decimal = a.isDecimal() || b.isDecimal();
     if (decimal && operation.intDiv()) {
-      DataType result = Types.integerOf(true, Types.width(a));
+      DataType result = Types.integerOf(true, a.widthBytes());
       return DecimalArithmetic.whole(operation, a, b, result, call);
     }
     if (decimal
@@ -236,7 +235,7 @@ final class ArithmeticFunctions {
           ErrorCode.NOT_IMPLEMENTED, "%s by %s is not supported by 26.7", call.name(), b.text());
     }
     DataType result = resultType(operation, a, b, floating);
-    if (Types.floating(result)) {
+    if (result.isFloat()) {
       return floats(operation, a, b, result, call);
     }
     return integers(operation, a, b, result, call);
@@ -250,8 +249,8 @@ final class ArithmeticFunctions {
 
   private static DataType resultType(
       Operation operation, DataType a, DataType b, boolean floating) {
-    int widthA = Types.width(a);
-    int widthB = Types.width(b);
+    int widthA = a.widthBytes();
+    int widthB = b.widthBytes();
     boolean signed = Types.signed(a) || Types.signed(b);
     return switch (operation) {
       case PLUS, MULTIPLY, GCD, LCM ->
@@ -277,22 +276,22 @@ final class ArithmeticFunctions {
   }
 
   private static DataType floatResult(DataType a, DataType b) {
-    if (a instanceof DecimalType || b instanceof DecimalType) {
+    if (a.isDecimal() || b.isDecimal()) {
       return PlainType.FLOAT64;
     }
-    return Types.floatOf(Types.nextWidth(Math.max(Types.width(a), Types.width(b))));
+    return Types.floatOf(Types.nextWidth(Math.max(a.widthBytes(), b.widthBytes())));
   }
 
   private static Resolved integers(
       Operation operation, DataType a, DataType b, DataType result, Call call) {
-    if (Types.floating(result)) {
+    if (result.isFloat()) {
       return floats(operation, a, b, result, call);
     }
     MonotonicityRule rule = rule(operation, a, b, result, call);
     if (Types.big(a) || Types.big(b) || Types.big(result)) {
       return new Resolved(result, bigKernel(operation, a, b, result), rule);
     }
-    if (operation.intDiv() && (Types.floating(a) || Types.floating(b))) {
+    if (operation.intDiv() && (a.isFloat() || b.isFloat())) {
       return new Resolved(result, intDivOfFloats(operation, a, b, result), rule);
     }
     Kernel kernel =
@@ -346,8 +345,8 @@ final class ArithmeticFunctions {
         // Of the wider type, of a sign if one has it; all bits of the first gone, nothing is left.
         boolean unsigned = !Types.signed(a) && !Types.signed(b);
         boolean leftward = operation == Operation.SHIFT_LEFT;
-        int bits = Types.width(a) * 8;
-        int rest = 64 - 8 * Math.max(Types.width(a), Types.width(b));
+        int bits = a.widthBytes() * 8;
+        int rest = 64 - 8 * Math.max(a.widthBytes(), b.widthBytes());
         for (int i = 0; i < out.length; i++) {
           long by = y[i & my];
           if (by < 0 && Types.signed(b)) {
@@ -369,19 +368,19 @@ final class ArithmeticFunctions {
         boolean ub = b == PlainType.UINT64;
         boolean signed = Types.signed(a) || Types.signed(b);
         if (operation.intDiv() && signed) {
-          int sa = 64 - Types.width(a) * 8;
+          int sa = 64 - a.widthBytes() * 8;
           // A narrower divisor is widened first, so that its sign stays.
-          int sb = Types.width(b) < Types.width(a) ? 0 : 64 - Types.width(b) * 8;
+          int sb = b.widthBytes() < a.widthBytes() ? 0 : 64 - b.widthBytes() * 8;
           long least = Long.MIN_VALUE >> sa;
           for (int i = 0; i < out.length; i++) {
             out[i] = signedQuotient(operation, x[i & mx] << sa >> sa, y[i & my] << sb >> sb, least);
           }
           return;
         }
-        int width = Math.max(4, Math.max(Types.width(a), Types.width(b)));
+        int width = Math.max(4, Math.max(a.widthBytes(), b.widthBytes()));
         boolean asUnsigned =
-            (Types.width(a) == width && !Types.signed(a))
-                || (Types.width(b) == width && !Types.signed(b));
+            (a.widthBytes() == width && !Types.signed(a))
+                || (b.widthBytes() == width && !Types.signed(b));
         if (operation.modulo() && asUnsigned) {
           // As C++ brings both to the unsigned type of the wider.
           long cut = width == 8 ? -1 : 0xffffffffL;
@@ -457,7 +456,7 @@ final class ArithmeticFunctions {
 
   /** What is added to a rest below zero. */
   private static long magnitude(long divisor, DataType type) {
-    if (Types.signed(type) && divisor == Long.MIN_VALUE >> 64 - Types.width(type) * 8) {
+    if (Types.signed(type) && divisor == Long.MIN_VALUE >> 64 - type.widthBytes() * 8) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_DIVISION, "positive modulo by the least number of %s", type.text());
     }
@@ -507,11 +506,11 @@ final class ArithmeticFunctions {
    */
   private static DataType operand(Operation operation, DataType type, DataType other) {
     boolean signed = Types.signed(type) || Types.signed(other);
-    int width = Math.max(Types.width(type), Types.width(other));
+    int width = Math.max(type.widthBytes(), other.widthBytes());
     if (operation.modulo()) {
       boolean unsigned =
-          (Types.width(type) == width && !Types.signed(type))
-              || (Types.width(other) == width && !Types.signed(other));
+          (type.widthBytes() == width && !Types.signed(type))
+              || (other.widthBytes() == width && !Types.signed(other));
       return unsigned ? Types.integerOf(false, width) : Types.integerOf(true, width);
     }
     boolean divides =
@@ -554,7 +553,7 @@ final class ArithmeticFunctions {
       throw EngineException.of(
           ErrorCode.ARGUMENT_OUT_OF_BOUND, "shift by %s bits, expected 0 or more", by);
     }
-    if (by.bitLength() > 30 || by.intValue() >= Types.width(type) * 8) {
+    if (by.bitLength() > 30 || by.intValue() >= type.widthBytes() * 8) {
       return BigInteger.ZERO;
     }
     return operation == Operation.SHIFT_LEFT
@@ -586,7 +585,7 @@ final class ArithmeticFunctions {
       double y = right.values[right.at(i)];
       out[i] = remainder(left.values[left.at(i)], y);
       if (out[i] < 0 && operation == Operation.POSITIVE_MODULO) {
-        out[i] += Types.integer(b) ? magnitude((long) y, b) : Math.abs(y);
+        out[i] += b.isIntegerOrBool() ? magnitude((long) y, b) : Math.abs(y);
       }
     }
     return out;
@@ -605,7 +604,7 @@ final class ArithmeticFunctions {
       Values.Doubles left = Numbers.doubles(args[0], a);
       Values.Doubles right = Numbers.doubles(args[1], b);
       long[] out = new long[count];
-      double limit = Math.scalb(1.0, Types.width(result) * 8 - (Types.signed(result) ? 1 : 0));
+      double limit = Math.scalb(1.0, result.widthBytes() * 8 - (Types.signed(result) ? 1 : 0));
       for (int i = 0; i < count; i++) {
         double x = left.values[left.at(i)];
         double y = right.values[right.at(i)];
@@ -643,13 +642,13 @@ final class ArithmeticFunctions {
       int sign = Numbers.big(right.get(), b, 0).signum();
       // The dividend is taken as the signed type of its width, unless the divisor is wider.
       boolean unsignedTwin =
-          !Types.signed(a) && Types.signed(b) && Types.width(a) >= Types.width(b);
+          !Types.signed(a) && Types.signed(b) && a.widthBytes() >= b.widthBytes();
       // A divisor beyond the signed type of the quotient is taken with another sign.
       boolean turns =
           !Types.signed(b)
               && Types.signed(a)
-              && Types.width(a) <= Types.width(b)
-              && Numbers.big(right.get(), b, 0).bitLength() == 8 * Types.width(b);
+              && a.widthBytes() <= b.widthBytes()
+              && Numbers.big(right.get(), b, 0).bitLength() == 8 * b.widthBytes();
       if (sign == 0 || unsignedTwin || turns) {
         return MonotonicityRule.NONE;
       }
@@ -723,7 +722,7 @@ final class ArithmeticFunctions {
   private static Resolved negate(Call call) {
     Families.count(call, 1, 1);
     DataType type = call.type(0);
-    if (Types.interval(type)) {
+    if (type.isInterval()) {
       return new Resolved(
           type,
           (args, rows) -> {
@@ -734,10 +733,10 @@ final class ArithmeticFunctions {
             return new Values.Longs(out, args[0].constant(), null);
           });
     }
-    if (!Types.number(type) || type == PlainType.BFLOAT16) {
+    if (!type.isNumber() || type == PlainType.BFLOAT16) {
       throw Families.illegal(call, 0);
     }
-    if (Types.floating(type)) {
+    if (type.isFloat()) {
       return new Resolved(
           type,
           (args, rows) -> {
@@ -750,10 +749,10 @@ final class ArithmeticFunctions {
           (low, high) -> Monotonicity.DECREASING);
     }
     DataType result =
-        type instanceof DecimalType
+        type.isDecimal()
             ? type
             : Types.integerOf(
-                true, Types.signed(type) ? Types.width(type) : Types.nextWidth(Types.width(type)));
+                true, Types.signed(type) ? type.widthBytes() : Types.nextWidth(type.widthBytes()));
     Kernel kernel = bigOrLong(type, result, BigInteger::negate, value -> -value);
     return new Resolved(
         result,
@@ -770,10 +769,10 @@ final class ArithmeticFunctions {
   private static Resolved abs(Call call) {
     Families.count(call, 1, 1);
     DataType type = call.type(0);
-    if (!Types.number(type) || type == PlainType.BFLOAT16) {
+    if (!type.isNumber() || type == PlainType.BFLOAT16) {
       throw Families.illegal(call, 0);
     }
-    if (Types.floating(type)) {
+    if (type.isFloat()) {
       return new Resolved(
           type,
           (args, rows) -> {
@@ -784,8 +783,7 @@ final class ArithmeticFunctions {
             return new Values.Doubles(out, args[0].constant(), null);
           });
     }
-    DataType result =
-        type instanceof DecimalType ? type : Types.integerOf(false, Types.width(type));
+    DataType result = type.isDecimal() ? type : Types.integerOf(false, type.widthBytes());
     boolean signed = Types.signed(type);
     Kernel kernel =
         bigOrLong(type, result, BigInteger::abs, value -> signed && value < 0 ? -value : value);
@@ -807,7 +805,7 @@ final class ArithmeticFunctions {
   private static Resolved sign(Call call) {
     Families.count(call, 1, 1);
     DataType type = call.type(0);
-    if (!Types.number(type)) {
+    if (!type.isNumber()) {
       throw Families.illegal(call, 0);
     }
     Kernel kernel =
@@ -828,10 +826,10 @@ final class ArithmeticFunctions {
   private static Resolved bitNot(Call call) {
     Families.count(call, 1, 1);
     DataType type = call.type(0);
-    if (!Types.integer(type)) {
+    if (!type.isIntegerOrBool()) {
       throw Families.illegal(call, 0);
     }
-    DataType result = Types.integerOf(Types.signed(type), Types.width(type));
+    DataType result = Types.integerOf(Types.signed(type), type.widthBytes());
     return new Resolved(result, bigOrLong(type, result, BigInteger::not, value -> ~value));
   }
 
@@ -877,27 +875,27 @@ final class ArithmeticFunctions {
   private static DataType extremeType(Call call, boolean least) {
     java.util.List<DataType> types =
         call.arguments().stream().map(Function.Argument::type).toList();
-    if (types.size() == 2 && types.stream().allMatch(Types::integer)) {
+    if (types.size() == 2 && types.stream().allMatch(DataType::isIntegerOrBool)) {
       boolean mixed = Types.signed(types.get(0)) != Types.signed(types.get(1));
       DataType unsigned = Types.signed(types.get(0)) ? types.get(1) : types.get(0);
-      boolean words = types.stream().allMatch(t -> Types.width(t) == 8);
+      boolean words = types.stream().allMatch(t -> t.widthBytes() == 8);
       if (mixed && words && unsigned == PlainType.UINT64) {
         return least ? PlainType.INT64 : PlainType.UINT64;
       }
     }
-    if (types.size() == 2 && types.stream().allMatch(Types::number)) {
+    if (types.size() == 2 && types.stream().allMatch(DataType::isNumber)) {
       DataType a = types.get(0);
       DataType b = types.get(1);
       if (DecimalArithmetic.oneIsInteger(a, b)) {
-        return a instanceof DecimalType ? a : b;
+        return a.isDecimal() ? a : b;
       }
-      if ((Types.floating(a) && Types.integer(b) && Types.width(b) >= 8)
-          || (Types.floating(b) && Types.integer(a) && Types.width(a) >= 8)) {
+      if ((a.isFloat() && b.isIntegerOrBool() && b.widthBytes() >= 8)
+          || (b.isFloat() && a.isIntegerOrBool() && a.widthBytes() >= 8)) {
         throw Families.illegalPair(call);
       }
     }
-    boolean decimal = types.stream().anyMatch(DecimalType.class::isInstance);
-    if (decimal && types.stream().anyMatch(Types::floating)) {
+    boolean decimal = types.stream().anyMatch(DataType::isDecimal);
+    if (decimal && types.stream().anyMatch(DataType::isFloat)) {
       return PlainType.FLOAT64;
     }
     DataType common = Types.common(types, call.name());
@@ -913,14 +911,14 @@ final class ArithmeticFunctions {
     DataType result = extremeType(call, least);
     boolean two = call.count() == 2;
     boolean aligned = two && DecimalArithmetic.oneIsInteger(call.type(0), call.type(1));
-    boolean words = two && Types.integer(call.type(0)) && Types.integer(call.type(1));
+    boolean words = two && call.type(0).isIntegerOrBool() && call.type(1).isIntegerOrBool();
     Kernel kernel =
         (args, rows) -> {
           int count = Families.rows(args, rows);
           Values best = null;
           for (int k = 0; k < args.length; k++) {
             Values next =
-                aligned && Types.integer(call.type(k))
+                aligned && call.type(k).isIntegerOrBool()
                     ? DecimalArithmetic.aligned(args[k], call.type(k), result, call)
                     : Conversions.convert(args[k], call.type(k), result, call, rows);
             if (best == null) {
@@ -944,8 +942,8 @@ final class ArithmeticFunctions {
                             i,
                             next,
                             i,
-                            Types.notNull(result),
-                            least || !LeafTypes.isContainer(result) ? 1 : -1);
+                            result.withoutNullable(),
+                            least || !result.isContainer() ? 1 : -1);
                 takeNext = least ? order > 0 : order < 0;
               }
               second[i] = takeNext;

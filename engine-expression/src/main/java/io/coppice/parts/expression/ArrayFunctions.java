@@ -64,7 +64,7 @@ final class ArrayFunctions {
     Families.count(call, 1, 3);
     List<DataType> types = new ArrayList<>();
     for (int i = 0; i < call.count(); i++) {
-      if (!Types.integer(call.type(i)) || Types.big(call.type(i))) {
+      if (!call.type(i).isIntegerOrBool() || Types.big(call.type(i))) {
         throw Families.illegal(call, i);
       }
       types.add(call.type(i));
@@ -133,7 +133,7 @@ final class ArrayFunctions {
 
   private static Resolved mapFromArrays(Call call) {
     Families.count(call, 2, 2);
-    if (array(call, 0).element() instanceof DataType.NullableType) {
+    if (array(call, 0).element().nullable()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS, "function %s: keys cannot be Nullable", call.name());
     }
@@ -233,7 +233,7 @@ final class ArrayFunctions {
   private static Resolved distinct(Call call) {
     Families.count(call, 1, 1);
     DataType element = array(call, 0).element();
-    DataType plain = Types.notNull(Types.bare(element));
+    DataType plain = element.bare();
     Resolved some =
         picked(
             new ArrayType(plain),
@@ -261,7 +261,7 @@ final class ArrayFunctions {
 
   private static Resolved uniq(Call call) {
     Families.count(call, 1, 1);
-    DataType plain = Types.notNull(Types.bare(array(call, 0).element()));
+    DataType plain = array(call, 0).element().bare();
     return new Resolved(
         PlainType.UINT32,
         (args, rows) -> {
@@ -318,7 +318,7 @@ final class ArrayFunctions {
             Values raw = ((Values.Lists) args[k]).elements;
             Values elements =
                 raw.size() == 0
-                    ? Defaults.of(Types.notNull(common))
+                    ? Defaults.of(common.withoutNullable())
                     : Conversions.convert(raw, types.get(k), common, call, raw.size());
             columns[k] = elements.pick(places[k], total);
           }

@@ -71,8 +71,8 @@ final class ArrayShapes {
       return new Resolved(call.type(0), (args, rows) -> args[0]);
     }
     for (int i = 1; i < call.count(); i++) {
-      DataType type = Types.notNull(call.type(i));
-      if (!Types.isNothing(type) && (!Types.integer(type) || Types.big(type))) {
+      DataType type = call.type(i).withoutNullable();
+      if (!Types.isNothing(type) && (!type.isIntegerOrBool() || Types.big(type))) {
         throw Families.illegal(call, i);
       }
     }
@@ -109,7 +109,7 @@ final class ArrayShapes {
     Families.count(call, 1, 1);
     DataType element = array(call, 0).element();
     int depth = 0;
-    for (; Types.bare(element) instanceof ArrayType inner; depth++) {
+    for (; element.withoutLowCardinality() instanceof ArrayType inner; depth++) {
       element = inner.element();
     }
     int levels = depth;
@@ -162,21 +162,21 @@ final class ArrayShapes {
   static Optional<Resolved> concatContainers(Call call) {
     List<DataType> types = call.arguments().stream().map(Argument::type).toList();
     if (types.size() < 2
-        || !LeafTypes.isContainer(types.get(0))
+        || !types.get(0).isContainer()
         || types.stream().map(DataType::getClass).distinct().count() > 1) {
       return Optional.empty();
     }
-    if (!(types.get(0) instanceof TupleType)) {
+    if (!types.get(0).isTuple()) {
       return Optional.of(
           FunctionRegistry.instance()
               .resolve(
-                  types.get(0) instanceof MapType ? "mapConcat" : "arrayConcat",
+                  types.get(0).isMap() ? "mapConcat" : "arrayConcat",
                   call.arguments(),
                   call.defaultZone()));
     }
     return Optional.of(
         new Resolved(
-            Types.tupleOf(types.stream().flatMap(type -> LeafTypes.inner(type).stream()).toList()),
+            Types.tupleOf(types.stream().flatMap(type -> type.children().stream()).toList()),
             (args, rows) -> {
               List<Values> elements = new ArrayList<>();
               for (Values tuple : args) {

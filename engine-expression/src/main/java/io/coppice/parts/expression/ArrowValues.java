@@ -5,10 +5,6 @@ import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.DecimalType;
-import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
@@ -32,13 +28,13 @@ final class ArrowValues {
   /** The values of {@code vector}, whose ClickHouse type is {@code type}, copied. */
   static Values read(ValueVector vector, DataType type) {
     int rows = vector.getValueCount();
-    DataType bare = Types.bare(type);
+    DataType bare = type.withoutLowCardinality();
     if (vector instanceof NullVector) {
       return Values.Nothings.of(rows, false);
     }
     Heap.taking(ValueSizes.ofRows(bare, rows));
-    boolean[] nulls = bare instanceof NullableType ? nulls(vector, rows) : null;
-    DataType inner = Types.notNull(bare);
+    boolean[] nulls = bare.nullable() ? nulls(vector, rows) : null;
+    DataType inner = bare.withoutNullable();
     if (vector instanceof BitVector bits) {
       long[] values = new long[rows];
       for (int i = 0; i < rows; i++) {
@@ -111,8 +107,7 @@ final class ArrowValues {
 
   private static Values list(ListVector vector, DataType type, int rows, boolean[] nulls) {
     int[] offsets = offsets(vector, rows);
-    DataType element =
-        type instanceof MapType map ? Families.pair(map) : ((ArrayType) type).element();
+    DataType element = LeafTypes.element(type);
     return new Values.Lists(offsets, read(vector.getDataVector(), element), false, nulls);
   }
 
@@ -120,7 +115,7 @@ final class ArrowValues {
       BaseFixedWidthVector vector, DataType type, int rows, boolean[] nulls) {
     long address = rows == 0 ? 0 : vector.getDataBuffer().memoryAddress();
     int stride = vector.getTypeWidth();
-    if (Types.floating(type)) {
+    if (type.isFloat()) {
       double[] values = new double[rows];
       if (stride == 8) {
         Memory.copy(address, values, rows);
@@ -185,10 +180,9 @@ final class ArrowValues {
 
   /** Whether what is stored in a few bytes has a sign. */
   static boolean signed(DataType type) {
-    if (type instanceof PlainType plain) {
-      return plain.signed() || plain == PlainType.DATE32 || plain == PlainType.TIME;
-    }
-    return !(type instanceof DataType.DateTimeType);
+    return type instanceof PlainType
+        ? type.isSignedInteger() || type == PlainType.DATE32 || type == PlainType.TIME
+        : !type.isDateTime();
   }
 
   private static BigInteger big(long address, int size, boolean signed) {
@@ -201,7 +195,7 @@ final class ArrowValues {
 
   /** Fills {@code vector}, empty and of the kind that {@code type} maps to, with {@code rows}. */
   static void write(Values values, DataType type, FieldVector vector, int rows) {
-    DataType inner = Types.notNull(Types.bare(type));
+    DataType inner = type.bare();
     if (vector instanceof NullVector nothing) {
       nothing.setValueCount(rows);
       return;
@@ -307,7 +301,7 @@ final class ArrowValues {
       }
       case 4 -> writeInts(from, address, rows);
       case 8 -> Memory.copy(from, address, rows);
-      default -> writeWide(from, type instanceof DecimalType ? -1 : 0, address, stride, rows);
+      default -> writeWide(from, type.isDecimal() ? -1 : 0, address, stride, rows);
     }
   }
 
@@ -381,8 +375,7 @@ final class ArrowValues {
       vector.startNewValue(i);
       vector.endValue(i, full.offsets[i + 1] - full.offsets[i]);
     }
-    DataType element =
-        type instanceof MapType map ? Families.pair(map) : ((ArrayType) type).element();
+    DataType element = LeafTypes.element(type);
     int from = full.offsets[0];
     int count = full.offsets[rows] - from;
     Values elements = full.elements;

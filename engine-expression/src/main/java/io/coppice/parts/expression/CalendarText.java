@@ -100,12 +100,12 @@ final class CalendarText {
    */
   private static RowWise.Row<OffsetDateTime> wallClock(Call call, int zoneAt) {
     DataType type = call.type(0);
-    if (!Types.dateLike(type)) {
+    if (!type.isDateOrInstant()) {
       throw Families.illegal(call, 0);
     }
     Calendar calendar = TimeFunctions.calendar(call, zoneAt);
-    boolean days = type == PlainType.DATE || type == PlainType.DATE32;
-    long ticks = Numbers.power10(Types.scale(type)).longValueExact();
+    boolean days = type.isDateOrDate32();
+    long ticks = Numbers.power10(type.scale()).longValueExact();
     return (args, row) -> {
       long value = RowWise.number(args[0], row);
       long second = days ? calendar.startOfDay(value) : Math.floorDiv(value, ticks);
@@ -139,10 +139,10 @@ final class CalendarText {
 
   private static Resolved fromSeconds(Call call) {
     Families.count(call, 1, 3);
-    if (call.count() > 1 && Types.dateLike(call.type(0))) {
+    if (call.count() > 1 && call.type(0).isDateOrInstant()) {
       return format(call);
     }
-    if (!Types.integer(call.type(0))) {
+    if (!call.type(0).isIntegerOrBool()) {
       throw Families.illegal(call, 0);
     }
     DataType type = new DateTimeType(Optional.empty());
@@ -160,7 +160,7 @@ final class CalendarText {
 
   private static Resolved format(Call call) {
     Families.count(call, 2, 3);
-    if (call.count() == 3 && call.type(0) instanceof PlainType) {
+    if (call.count() == 3 && call.type(0).isDateOrDate32()) {
       throw Families.illegal(call, 0); // a date has no zone
     }
     RowWise.Row<OffsetDateTime> clock = wallClock(call, 2);

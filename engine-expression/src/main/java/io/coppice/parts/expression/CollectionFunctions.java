@@ -12,7 +12,6 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.Element;
 import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Argument;
@@ -117,7 +116,7 @@ final class CollectionFunctions {
   private static Resolved tupleElement(Call call) {
     Families.count(call, 2, 3);
     DataType type = call.type(0);
-    if (type instanceof ArrayType array && array.element() instanceof TupleType) {
+    if (type instanceof ArrayType array && array.element().isTuple()) {
       return nestedElement(call, array);
     }
     if (!(type instanceof TupleType tuple)) {
@@ -271,12 +270,12 @@ final class CollectionFunctions {
       return mapElement(call, map);
     }
     if (!(type instanceof ArrayType array)
-        || !Types.integer(Types.notNull(call.type(1)))
-        || Types.big(Types.notNull(call.type(1)))) {
+        || !call.type(1).withoutNullable().isIntegerOrBool()
+        || Types.big(call.type(1).withoutNullable())) {
       throw Families.illegalPair(call);
     }
     DataType element = array.element();
-    boolean nullableIndex = call.type(1) instanceof NullableType;
+    boolean nullableIndex = call.type(1).nullable();
     DataType result = nullableIndex ? Types.nullable(element) : element;
     Values filler = Defaults.of(element);
     return new Resolved(
@@ -351,7 +350,7 @@ final class CollectionFunctions {
     Values filler = Defaults.of(map.value());
     Optional<CommonType> common = ofKey(call, map.key());
     DataType result =
-        call.type(1).nullable() ? Types.nullable(Types.bare(map.value())) : map.value();
+        call.type(1).nullable() ? Types.nullable(map.value().withoutLowCardinality()) : map.value();
     return new Resolved(
         result,
         (args, rows) -> {
@@ -408,17 +407,17 @@ final class CollectionFunctions {
    */
   private static Optional<CommonType> ofKey(Call call, DataType key) {
     DataType given = call.type(1).bare();
-    if (given == PlainType.STRING && key.bare() instanceof DataType.FixedStringType) {
+    if (given == PlainType.STRING && key.bare().isFixedString()) {
       return Optional.empty(); // it is filled up with zero bytes
     }
-    return LeafTypes.isContainer(given)
+    return given.isContainer()
         ? Optional.of(wanted(call, key))
         : CommonType.find(key, call.type(1));
   }
 
   /** The function for a constant text that is looked for among dates or times. */
   private static Optional<Resolved> ofText(Call call, DataType element, Function typed) {
-    return Types.number(element.bare())
+    return element.bare().isNumber()
         ? Optional.empty()
         : TextConstants.resolve(call, 1, element.bare(), typed);
   }
@@ -566,8 +565,8 @@ final class CollectionFunctions {
   private static Resolved has(Call call) {
     Families.count(call, 2, 2);
     DataType type = call.type(0);
-    boolean map = type instanceof MapType;
-    if (!map && !(type instanceof ArrayType)) {
+    boolean map = type.isMap();
+    if (!map && !type.isArray()) {
       throw Families.illegal(call, 0);
     }
     DataType element = map ? ((MapType) type).key() : ((ArrayType) type).element();

@@ -3,17 +3,13 @@ package io.coppice.parts.expression;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.DateTime64Type;
 import io.coppice.language.type.DataType.DecimalType;
-import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.NullableType;
-import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BinaryOperator;
-import java.util.stream.IntStream;
 
 /**
  * The type in which the values of two types are compared. Neither side is wrapped, clamped or cut
@@ -45,47 +41,29 @@ public record CommonType(DataType left, DataType right, DataType type) {
    *     throws
    */
   static CommonType of(DataType left, DataType right, BinaryOperator<DataType> otherwise) {
-    DataType a = Types.bare(left);
-    DataType b = Types.bare(right);
-    CommonType inner = ofValues(Types.notNull(a), Types.notNull(b), otherwise);
+    DataType a = left.withoutLowCardinality();
+    DataType b = right.withoutLowCardinality();
+    CommonType inner = ofValues(a.withoutNullable(), b.withoutNullable(), otherwise);
     return new CommonType(
-        a instanceof NullableType ? Types.nullable(inner.left) : inner.left,
-        b instanceof NullableType ? Types.nullable(inner.right) : inner.right,
-        a instanceof NullableType || b instanceof NullableType
-            ? Types.nullable(inner.type)
-            : inner.type);
+        a.nullable() ? Types.nullable(inner.left) : inner.left,
+        b.nullable() ? Types.nullable(inner.right) : inner.right,
+        a.nullable() || b.nullable() ? Types.nullable(inner.type) : inner.type);
   }
 
   private static CommonType ofValues(DataType a, DataType b, BinaryOperator<DataType> otherwise) {
     if (a.equals(b) || a == PlainType.NOTHING || b == PlainType.NOTHING) {
       return new CommonType(a, b, a == PlainType.NOTHING ? b : a);
     }
-    if (a instanceof ArrayType x && b instanceof ArrayType y) {
-      CommonType element = of(x.element(), y.element(), otherwise);
+    if (a.isContainer() && a.kind() == b.kind() && a.children().size() == b.children().size()) {
+      List<DataType> others = b.children();
+      List<CommonType> all = new ArrayList<>();
+      a.children().forEach(child -> all.add(of(child, others.get(all.size()), otherwise)));
       return new CommonType(
-          new ArrayType(element.left), new ArrayType(element.right), new ArrayType(element.type));
+          Types.withUnnamedChildren(a, all.stream().map(CommonType::left).toList()),
+          Types.withUnnamedChildren(a, all.stream().map(CommonType::right).toList()),
+          Types.withUnnamedChildren(a, all.stream().map(CommonType::type).toList()));
     }
-    if (a instanceof MapType x && b instanceof MapType y) {
-      CommonType key = of(x.key(), y.key(), otherwise);
-      CommonType value = of(x.value(), y.value(), otherwise);
-      return new CommonType(
-          new MapType(key.left, value.left),
-          new MapType(key.right, value.right),
-          new MapType(key.type, value.type));
-    }
-    if (a instanceof TupleType x
-        && b instanceof TupleType y
-        && x.elements().size() == y.elements().size()) {
-      List<CommonType> all =
-          IntStream.range(0, x.elements().size())
-              .mapToObj(i -> of(x.elements().get(i).type(), y.elements().get(i).type(), otherwise))
-              .toList();
-      return new CommonType(
-          Types.tupleOf(all.stream().map(CommonType::left).toList()),
-          Types.tupleOf(all.stream().map(CommonType::right).toList()),
-          Types.tupleOf(all.stream().map(CommonType::type).toList()));
-    }
-    if (Types.dateLike(a) && Types.dateLike(b)) {
+    if (a.isDateOrInstant() && b.isDateOrInstant()) {
       return ofTimes(a, b);
     }
     // As a Bool, 2 would equal true.
@@ -98,14 +76,14 @@ public record CommonType(DataType left, DataType right, DataType type) {
 
   private static CommonType ofTimes(DataType a, DataType b) {
     DataType common = TimeComparison.common(a, b);
-    if (Types.scale(common) < SHORT_RANGE_SCALE || Types.scale(a) == Types.scale(b)) {
+    if (common.scale() < SHORT_RANGE_SCALE || a.scale() == b.scale()) {
       return new CommonType(a, b, common);
     }
-    DataType midnight = new DateTime64Type(0, Types.zone(common));
+    DataType midnight = new DateTime64Type(0, common.zone());
     return new CommonType(
-        a instanceof DateTime64Type ? a : midnight,
-        b instanceof DateTime64Type ? b : midnight,
-        new DecimalType(38, Types.scale(common)));
+        a.isDateTime64() ? a : midnight,
+        b.isDateTime64() ? b : midnight,
+        new DecimalType(38, common.scale()));
   }
 
   /** Values of the left side, which have the type {@code from}, in the common type. */

@@ -10,11 +10,11 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.DataType.EnumType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
+import io.coppice.language.type.TypeKind;
 import io.coppice.parts.expression.Function.Argument;
 import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.Kernel;
@@ -153,7 +153,7 @@ final class ComparisonFunctions {
     }
     DataType a = call.type(0);
     DataType b = call.type(1);
-    if (Types.integer(a) && Types.integer(b) && !Types.big(a) && !Types.big(b)) {
+    if (a.isIntegerOrBool() && b.isIntegerOrBool() && !Types.big(a) && !Types.big(b)) {
       return new Resolved(PlainType.UINT8, integers(sign, a, b), test(call, sign));
     }
     java.util.function.BiFunction<Values, Values, Order> order = order(call);
@@ -201,7 +201,7 @@ final class ComparisonFunctions {
     if (constant.isNull(0)) {
       return Optional.empty();
     }
-    if (Types.integer(type) && Types.integer(constantType)) {
+    if (type.isIntegerOrBool() && constantType.isIntegerOrBool()) {
       if (!(constant instanceof Values.Longs longs) || Types.big(type)) {
         return Optional.empty();
       }
@@ -215,7 +215,7 @@ final class ComparisonFunctions {
       double value;
       if (constant instanceof Values.Doubles doubles) {
         value = doubles.values[0];
-      } else if (Types.integer(constantType) && constant instanceof Values.Longs longs) {
+      } else if (constantType.isIntegerOrBool() && constant instanceof Values.Longs longs) {
         value = longs.values[0];
         if (Math.abs(value) >= 1L << 53 || value < 0 && constantType == PlainType.UINT64) {
           return Optional.empty();
@@ -239,9 +239,9 @@ final class ComparisonFunctions {
           : Optional.empty();
     }
     boolean scaled =
-        (type instanceof DecimalType && !Types.big(type) && Types.number(constantType))
-            || (Types.dateLike(type)
-                && !Types.day(type)
+        (type.isDecimal() && !Types.big(type) && constantType.isNumber())
+            || (type.isDateOrInstant()
+                && !type.isDateOrDate32()
                 && TimeComparison.needsFractions(type, constantType));
     if (scaled) {
       java.util.function.BiFunction<Values, Values, Order> order = order(call);
@@ -254,14 +254,9 @@ final class ComparisonFunctions {
                   ? order.apply(Values.Longs.constant(stored), constant).of(0)
                   : -order.apply(constant, Values.Longs.constant(stored)).of(0));
     }
-    boolean dates =
-        type instanceof DataType.DateTime64Type
-            || type == PlainType.DATE
-            || type == PlainType.DATE32
-            || type instanceof DataType.DateTimeType
-            || type instanceof EnumType;
-    if (type instanceof DataType.DateTimeType time && constantType == PlainType.DATE) {
-      DataType seconds = TimeComparison.common(time, constantType);
+    boolean dates = type.isDateOrInstant() || type.isEnum();
+    if (type.isDateTime() && constantType == PlainType.DATE) {
+      DataType seconds = TimeComparison.common(type, constantType);
       Values start = Conversions.convert(constant, constantType, seconds, call, 1);
       return Optional.of(
           ArgumentTest.longs(variable, sign, ((Values.Longs) start).values[0], type));
@@ -306,10 +301,10 @@ final class ComparisonFunctions {
   private static java.util.function.BiFunction<Values, Values, Order> order(Call call) {
     DataType a = call.type(0);
     DataType b = call.type(1);
-    if (Types.number(a) && Types.number(b)) {
+    if (a.isNumber() && b.isNumber()) {
       return (x, y) -> numbers(x, a, y, b, call);
     }
-    if (Types.string(a) && Types.string(b)) {
+    if (a.isStringOrFixedString() && b.isStringOrFixedString()) {
       boolean padded = a != PlainType.STRING || b != PlainType.STRING;
       return (x, y) -> {
         Values.Strings left = (Values.Strings) x;
@@ -323,9 +318,7 @@ final class ComparisonFunctions {
       return (x, y) -> TimeComparison.order(x, a, y, b, call);
     }
     CommonType common =
-        LeafTypes.isContainer(a)
-            ? common(call, a, b)
-            : new CommonType(a, b, comparedAs(call, a, b));
+        a.isContainer() ? common(call, a, b) : new CommonType(a, b, comparedAs(call, a, b));
     return (x, y) -> {
       Values left = common.ofLeft(x, a, call);
       Values right = common.ofRight(y, b, call);
@@ -343,7 +336,7 @@ final class ComparisonFunctions {
         a,
         b,
         (x, y) ->
-            (x instanceof EnumType && Types.string(y)) || (y instanceof EnumType && Types.string(x))
+            (x.isEnum() && y.isStringOrFixedString()) || (y.isEnum() && x.isStringOrFixedString())
                 ? PlainType.STRING
                 : comparable(call, x, y));
   }
@@ -361,11 +354,12 @@ final class ComparisonFunctions {
         // No element of that name: the names are compared.
         return PlainType.STRING;
       }
-      boolean column = Types.string(i == 0 ? a : b) && call.arguments().get(i).constant().isEmpty();
-      if (column && other instanceof EnumType) {
+      boolean column =
+          (i == 0 ? a : b).isStringOrFixedString() && call.arguments().get(i).constant().isEmpty();
+      if (column && other.isEnum()) {
         return PlainType.STRING;
       }
-      if (column && (readable(other) || Types.number(other))) {
+      if (column && (readable(other) || other.isNumber())) {
         throw io.coppice.base.error.EngineException.of(
             io.coppice.base.error.ErrorCode.NO_COMMON_TYPE,
             "%s: no common type for %s and %s; convert one of them",
@@ -379,91 +373,125 @@ final class ComparisonFunctions {
 
   /** The type in which values of two types are compared. */
   private static DataType comparable(Call call, DataType a, DataType b) {
-    DataType x = Types.notNull(Types.bare(a));
-    DataType y = Types.notNull(Types.bare(b));
-    if (x instanceof DataType.AggregateType || y instanceof DataType.AggregateType) {
+    DataType x = a.bare();
+    DataType y = b.bare();
+    if (!ordered(x) || !ordered(y)) {
       throw Families.illegalPair(call);
     }
-    if (x.equals(y)) {
+    if (x.equals(y) || y == PlainType.NOTHING || y == PlainType.STRING && readable(x)) {
       return x;
     }
-    if (Types.isNothing(x) || Types.isNothing(y)) {
-      return Types.isNothing(x) ? y : x;
-    }
-    if (x instanceof TupleType s && y instanceof TupleType t) {
-      if (s.elements().size() != t.elements().size()) {
-        throw Families.illegalPair(call);
-      }
-      List<DataType.Element> elements = new ArrayList<>();
-      for (int i = 0; i < s.elements().size(); i++) {
-        DataType left = s.elements().get(i).type();
-        DataType right = t.elements().get(i).type();
-        DataType element = comparable(call, left, right);
-        boolean nullable = left instanceof NullableType || right instanceof NullableType;
-        elements.add(
-            new DataType.Element(Optional.empty(), nullable ? Types.nullable(element) : element));
-      }
-      return new TupleType(elements);
-    }
-    boolean time = Types.dateLike(x) && Types.dateLike(y);
-    if (time) {
-      return TimeComparison.common(x, y);
-    }
-    if (Types.timeOfDay(x) && Types.timeOfDay(y)) {
-      return Types.common(List.of(x, y), call.name());
-    }
-    boolean parsed =
-        (x == PlainType.STRING && readable(y)) || (y == PlainType.STRING && readable(x));
-    if (parsed) {
-      return x == PlainType.STRING ? y : x;
-    }
-
-    if (x instanceof EnumType || y instanceof EnumType) {
+    DataType common =
+        switch (x.kind()) {
+          case NOTHING -> y;
+          case UINT8,
+              UINT16,
+              UINT32,
+              UINT64,
+              UINT128,
+              UINT256,
+              INT8,
+              INT16,
+              INT32,
+              INT64,
+              INT128,
+              INT256,
+              FLOAT32,
+              FLOAT64,
+              BFLOAT16,
+              BOOL,
+              DECIMAL ->
+              y.isNumber() ? Types.common(List.of(x, y), call.name()) : null;
+          case STRING -> readable(y) ? y : y.isFixedString() ? x : null;
+          case FIXED_STRING -> y.isStringOrFixedString() ? PlainType.STRING : null;
+          case DATE, DATE32, DATE_TIME, DATE_TIME64 ->
+              y.isDateOrInstant() ? TimeComparison.common(x, y) : null;
+          case TIME, TIME64 -> y.isTimeOrTime64() ? Types.common(List.of(x, y), call.name()) : null;
+          case IPV4, IPV6 -> y == PlainType.IPV4 || y == PlainType.IPV6 ? PlainType.IPV6 : null;
+          case ARRAY, MAP -> y.kind() == x.kind() ? Types.common(List.of(x, y), call.name()) : null;
+          case TUPLE -> y.isTuple() ? comparableTuple(call, x.children(), y.children()) : null;
+          case UUID, ENUM, INTERVAL, AGGREGATE, NULLABLE, LOW_CARDINALITY, ALIAS, OPAQUE -> null;
+        };
+    if (common == null) {
       throw Families.illegalPair(call);
     }
-    if (Types.string(x) && Types.string(y)) {
-      return PlainType.STRING;
+    return common;
+  }
+
+  /** Whether {@link Comparisons} can order two values of a type. */
+  private static boolean ordered(DataType type) {
+    return switch (type.structure()) {
+      case SCALAR, NULLABLE, LOW_CARDINALITY, ARRAY, TUPLE, MAP, ALIAS, OPAQUE -> true;
+      case AGGREGATE -> false;
+    };
+  }
+
+  private static DataType comparableTuple(Call call, List<DataType> left, List<DataType> right) {
+    if (left.size() != right.size()) {
+      throw Families.illegalPair(call);
     }
-    if ((Types.number(x) && Types.number(y))
-        || (x instanceof ArrayType && y instanceof ArrayType)
-        || (x instanceof DataType.MapType && y instanceof DataType.MapType)) {
-      return Types.common(List.of(x, y), call.name());
+    List<DataType> elements = new ArrayList<>();
+    for (int i = 0; i < left.size(); i++) {
+      DataType element = comparable(call, left.get(i), right.get(i));
+      boolean nullable =
+          left.get(i).kind() == TypeKind.NULLABLE || right.get(i).kind() == TypeKind.NULLABLE;
+      elements.add(nullable ? Types.nullable(element) : element);
     }
-    if ((x == PlainType.IPV4 && y == PlainType.IPV6)
-        || (x == PlainType.IPV6 && y == PlainType.IPV4)) {
-      return PlainType.IPV6;
-    }
-    throw Families.illegalPair(call);
+    return Types.tupleOf(elements);
   }
 
   /** Whether a string beside it is read as this type. */
   private static boolean readable(DataType type) {
-    return Types.dateLike(type)
-        || type instanceof EnumType
-        || type == PlainType.UUID
-        || type == PlainType.IPV4
-        || type == PlainType.IPV6
-        || type == PlainType.TIME
-        || type instanceof DataType.Time64Type;
+    return switch (type.kind()) {
+      case DATE, DATE32, DATE_TIME, DATE_TIME64, TIME, TIME64, ENUM, UUID, IPV4, IPV6 -> true;
+      case UINT8,
+          UINT16,
+          UINT32,
+          UINT64,
+          UINT128,
+          UINT256,
+          INT8,
+          INT16,
+          INT32,
+          INT64,
+          INT128,
+          INT256,
+          FLOAT32,
+          FLOAT64,
+          BFLOAT16,
+          BOOL,
+          STRING,
+          NOTHING,
+          DECIMAL,
+          FIXED_STRING,
+          INTERVAL,
+          AGGREGATE,
+          NULLABLE,
+          LOW_CARDINALITY,
+          ARRAY,
+          TUPLE,
+          MAP,
+          ALIAS,
+          OPAQUE ->
+          false;
+    };
   }
 
   private static Order numbers(Values x, DataType a, Values y, DataType b, Call call) {
-    boolean decimalAndFloat =
-        (a instanceof DecimalType && Types.floating(b))
-            || (b instanceof DecimalType && Types.floating(a));
-    if (decimalAndFloat || (Types.floating(a) && Types.floating(b))) {
+    boolean decimalAndFloat = (a.isDecimal() && b.isFloat()) || (b.isDecimal() && a.isFloat());
+    if (decimalAndFloat || (a.isFloat() && b.isFloat())) {
       Values.Doubles left = Numbers.doubles(x, a);
       Values.Doubles right = Numbers.doubles(y, b);
       return row -> order(left.values[left.at(row)], right.values[right.at(row)]);
     }
-    if (Types.floating(a)) {
+    if (a.isFloat()) {
       Order swapped = numbers(y, b, x, a, call);
       return row -> {
         int order = swapped.of(row);
         return order == Order.UNORDERED ? order : -order;
       };
     }
-    if (Types.floating(b)) {
+    if (b.isFloat()) {
       double exact = 1L << 53;
       return row -> {
         double right = ((Values.Doubles) y).values[y.at(row)];
@@ -482,7 +510,7 @@ final class ComparisonFunctions {
         return new BigDecimal(Types.bigAt(x, a, row)).compareTo(new BigDecimal(right));
       };
     }
-    if (a instanceof DecimalType || b instanceof DecimalType) {
+    if (a.isDecimal() || b.isDecimal()) {
       return DecimalArithmetic.order(x, a, y, b, call);
     }
     return row -> Types.bigAt(x, a, row).compareTo(Types.bigAt(y, b, row));
@@ -496,7 +524,7 @@ final class ComparisonFunctions {
     Families.count(call, 2, 2);
     List<Argument> inner = new ArrayList<>();
     for (Argument argument : call.arguments()) {
-      inner.add(new Argument(Types.notNull(argument.type()), argument.constant()));
+      inner.add(new Argument(argument.type().withoutNullable(), argument.constant()));
     }
     boolean nothing = Types.isNothing(call.type(0)) || Types.isNothing(call.type(1));
     Call pair = call.withArguments(inner);
@@ -539,15 +567,14 @@ final class ComparisonFunctions {
           "IN takes a list of constants here, not %s",
           call.type(1).text());
     }
-    DataType type = Types.notNull(call.type(0));
+    DataType type = call.type(0).withoutNullable();
     if (type == PlainType.NOTHING) {
       return new Resolved(call.type(0), (args, rows) -> Values.Nothings.of(1, true));
     }
-    boolean nullable = call.type(0) instanceof NullableType;
+    boolean nullable = call.type(0).nullable();
     Set<Object> members = members(call, set.get(), call.type(1), type);
     boolean plain =
-        (Types.integer(type) || type instanceof EnumType || Types.dateLike(type))
-            && !Types.big(type);
+        (type.isIntegerOrBool() || type.isEnum() || type.isDateOrInstant()) && !Types.big(type);
     boolean strings = type == PlainType.STRING;
     KeyLookup lookup = new KeyLookup();
     if (plain || strings) {
@@ -585,14 +612,14 @@ final class ComparisonFunctions {
    */
   static Set<Object> members(Call call, Values set, DataType setType, DataType type) {
     Set<Object> members = new HashSet<>();
-    DataType bare = Types.bare(setType);
+    DataType bare = setType.withoutLowCardinality();
     SetMembers equal = SetMembers.ofList(call);
     if (bare instanceof TupleType tuple && !(type instanceof TupleType of && matches(tuple, of))) {
       Values.Tuples values = (Values.Tuples) set;
       for (int i = 0; i < tuple.elements().size(); i++) {
         members.addAll(equal.keys(values.elements.get(i), 0, tuple.elements().get(i).type(), type));
       }
-    } else if (bare instanceof ArrayType array && !(type instanceof ArrayType)) {
+    } else if (bare instanceof ArrayType array && !type.isArray()) {
       Values.Lists values = (Values.Lists) set;
       for (int i = values.offsets[0]; i < values.offsets[1]; i++) {
         members.addAll(equal.keys(values.elements, i, array.element(), type));
@@ -606,8 +633,8 @@ final class ComparisonFunctions {
   /** Whether a constant tuple is one member rather than the list of them. */
   private static boolean matches(TupleType set, TupleType type) {
     return set.elements().size() == type.elements().size()
-        && set.elements().stream().noneMatch(e -> e.type() instanceof TupleType)
-        && type.elements().stream().noneMatch(e -> e.type() instanceof TupleType);
+        && set.children().stream().noneMatch(DataType::isTuple)
+        && type.children().stream().noneMatch(DataType::isTuple);
   }
 
   /** A value that can be looked up. */
@@ -631,20 +658,15 @@ final class ComparisonFunctions {
     }
     if (values instanceof Values.Tuples tuples) {
       List<Object> parts = new ArrayList<>();
-      TupleType tuple = (TupleType) Types.notNull(type);
+      TupleType tuple = (TupleType) type.withoutNullable();
       for (int i = 0; i < tuples.elements.size(); i++) {
         parts.add(
-            key(
-                tuples.elements.get(i),
-                tuples.at(row),
-                Types.notNull(Types.bare(tuple.elements().get(i).type()))));
+            key(tuples.elements.get(i), tuples.at(row), tuple.elements().get(i).type().bare()));
       }
       return parts;
     }
     if (values instanceof Values.Lists lists) {
-      DataType list = Types.notNull(Types.bare(type));
-      DataType element =
-          list instanceof DataType.MapType map ? Families.pair(map) : ((ArrayType) list).element();
+      DataType element = LeafTypes.element(type.bare());
       List<Object> parts = new ArrayList<>();
       for (int i = lists.offsets[lists.at(row)]; i < lists.offsets[lists.at(row) + 1]; i++) {
         parts.add(key(lists.elements, i, element));

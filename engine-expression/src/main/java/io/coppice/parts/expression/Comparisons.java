@@ -1,8 +1,6 @@
 package io.coppice.parts.expression;
 
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import java.util.Arrays;
@@ -27,7 +25,7 @@ final class Comparisons {
     if (na || nb) {
       return na == nb ? 0 : na ? missing : -missing;
     }
-    DataType inner = Types.notNull(Types.bare(type));
+    DataType inner = type.bare();
     if (a instanceof Values.Longs x && b instanceof Values.Longs y) {
       long left = x.values[x.at(i)];
       long right = y.values[y.at(j)];
@@ -69,8 +67,7 @@ final class Comparisons {
       return 0;
     }
     if (a instanceof Values.Lists x && b instanceof Values.Lists y) {
-      DataType element =
-          inner instanceof MapType map ? Families.pair(map) : ((ArrayType) inner).element();
+      DataType element = LeafTypes.element(inner);
       int ia = x.offsets[x.at(i)];
       int ib = y.offsets[y.at(j)];
       int ea = x.offsets[x.at(i) + 1];

@@ -233,7 +233,7 @@ final class ConditionalFunctions {
       if (!condition) {
         results.add(call.type(i));
       } else {
-        DataType type = Types.notNull(call.type(i));
+        DataType type = call.type(i).withoutNullable();
         boolean known =
             type == PlainType.NOTHING || type == PlainType.UINT8 || type == PlainType.BOOL;
         if (!known) {
@@ -242,7 +242,8 @@ final class ConditionalFunctions {
       }
     }
     DataType result = Types.common(results, call.name());
-    boolean strings = results.stream().map(Types::notNull).allMatch(Types::string);
+    boolean strings =
+        results.stream().map(DataType::withoutNullable).allMatch(DataType::isStringOrFixedString);
     Kernel kernel =
         (args, rows) -> {
           int n = Families.rows(args, rows);
@@ -261,11 +262,9 @@ final class ConditionalFunctions {
           for (int b = 0; b < branches; b++) {
             int at = b < branches - 1 ? 2 * b + 1 : count - 1;
             boolean bareNull =
-                branches == 2
-                    && args[at] instanceof Values.Nothings
-                    && result instanceof NullableType;
+                branches == 2 && args[at] instanceof Values.Nothings && result.nullable();
             // In if(), a FixedString beside a String keeps its zero bytes.
-            boolean text = branches == 2 && strings && Types.notNull(result) == PlainType.STRING;
+            boolean text = branches == 2 && strings && result.withoutNullable() == PlainType.STRING;
             columns[b] =
                 bareNull || text
                     ? args[at]
@@ -292,8 +291,8 @@ final class ConditionalFunctions {
 
   private static Resolved isZeroOrNull(Call call) {
     Families.count(call, 1, 1);
-    DataType type = Types.notNull(call.type(0));
-    if (!Types.number(type) && type != PlainType.NOTHING) {
+    DataType type = call.type(0).withoutNullable();
+    if (!type.isNumber() && type != PlainType.NOTHING) {
       throw Families.illegal(call, 0);
     }
     return new Resolved(
@@ -318,15 +317,15 @@ final class ConditionalFunctions {
     // Nothing behind an argument that is never NULL counts.
     int used = count;
     for (int i = 0; i < count; i++) {
-      if (!(call.type(i) instanceof NullableType)) {
+      if (!call.type(i).nullable()) {
         used = i + 1;
         break;
       }
     }
     List<DataType> types = new ArrayList<>();
-    boolean sure = used > 0 && !(call.type(used - 1) instanceof NullableType);
+    boolean sure = used > 0 && !call.type(used - 1).nullable();
     for (int i = 0; i < used; i++) {
-      types.add(sure ? Types.notNull(call.type(i)) : call.type(i));
+      types.add(sure ? call.type(i).withoutNullable() : call.type(i));
     }
     if (types.isEmpty()) {
       return new Resolved(
@@ -349,8 +348,9 @@ final class ConditionalFunctions {
           Values[] columns = new Values[branches];
           for (int b = 0; b < branches; b++) {
             boolean asIs =
-                Types.string(Types.notNull(call.type(b))) && args[b] instanceof Values.Strings;
-            boolean text = Types.notNull(result) == PlainType.STRING;
+                call.type(b).withoutNullable().isStringOrFixedString()
+                    && args[b] instanceof Values.Strings;
+            boolean text = result.withoutNullable() == PlainType.STRING;
             // FixedString keeps its zero bytes here.
             columns[b] =
                 asIs && text
@@ -359,7 +359,7 @@ final class ConditionalFunctions {
                         args[b], call.type(b), Types.nullable(result), call, rows);
           }
           Values chosen = choose(columns, which, n);
-          if (!(result instanceof NullableType) && chosen.nulls() != null) {
+          if (!result.nullable() && chosen.nulls() != null) {
             chosen = chosen.withNulls(null);
           }
           return Families.allConstant(args) ? chosen.asConstant() : chosen;
@@ -393,7 +393,7 @@ final class ConditionalFunctions {
 
   private static Resolved assumeNotNull(Call call) {
     Families.count(call, 1, 1);
-    DataType result = Types.notNull(call.type(0));
+    DataType result = call.type(0).withoutNullable();
     return new Resolved(
         result,
         (args, rows) -> {

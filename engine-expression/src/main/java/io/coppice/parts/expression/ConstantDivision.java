@@ -14,7 +14,7 @@ final class ConstantDivision {
   static boolean applies(
       Operation operation, Values.Longs left, Values.Longs right, DataType a, DataType b) {
     boolean unchanged =
-        Types.signed(a) == Types.signed(b) || (Types.signed(a) && Types.width(b) < Types.width(a));
+        Types.signed(a) == Types.signed(b) || (Types.signed(a) && b.widthBytes() < a.widthBytes());
     return (operation.intDiv() || operation.modulo())
         && unchanged
         && !left.constant()

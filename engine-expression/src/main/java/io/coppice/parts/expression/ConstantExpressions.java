@@ -5,12 +5,9 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.DateTime64Type;
-import io.coppice.language.type.DataType.DateTimeType;
 import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.PlainType;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
@@ -18,7 +15,7 @@ import java.util.stream.IntStream;
  * restart, and on another server. Internal; stateless.
  */
 public final class ConstantExpressions {
-  private static final Optional<String> UTC = Optional.of("UTC");
+
   private static final long FIRST_SECOND = Calendar.days(1, 1, 1) * 86_400;
   private static final long END_SECOND = Calendar.days(10_000, 1, 1) * 86_400;
 
@@ -29,13 +26,13 @@ public final class ConstantExpressions {
     return cast(
         values.isNull(row)
             ? new Literal.NullLiteral()
-            : source(values.constantAt(row), plain(type)),
+            : source(values.constantAt(row), type.bare()),
         type);
   }
 
   /** A row of a column, not NULL. Strings and integers of up to 64 bits are plain literals. */
   public static Expression comparable(Values values, int row, DataType type) {
-    DataType plain = plain(type);
+    DataType plain = type.bare();
     Expression source = source(values.constantAt(row), plain);
     return plain == PlainType.STRING || smallInteger(plain) ? source : cast(source, plain);
   }
@@ -54,12 +51,8 @@ public final class ConstantExpressions {
     return elements(lists, 0).mapToObj(i -> comparable(lists.elements, i, type.element())).toList();
   }
 
-  private static DataType plain(DataType type) {
-    return Types.notNull(Types.bare(type));
-  }
-
   private static boolean smallInteger(DataType type) {
-    return type instanceof PlainType plain && plain.integer() && !Types.big(type);
+    return type.isInteger() && !type.isWideInteger();
   }
 
   /** What CAST turns into the one value. */
@@ -68,23 +61,17 @@ public final class ConstantExpressions {
       return new Literal.IntegerLiteral(Types.bigAt(one, type, 0));
     }
     if (one instanceof Values.Strings bytes
-        && (Types.string(type) || type instanceof DataType.AggregateType)) {
+        && (type.isStringOrFixedString() || type.isAggregate())) {
       return new Literal.StringLiteral(ByteText.of(bytes.get(0)));
     }
     if (!hasText(one, 0, type)) {
       return computed(one, type);
     }
     // In another zone than UTC, one text may stand for two instants.
-    DataType inUtc = LeafTypes.map(type, ConstantExpressions::inUtc);
+    DataType inUtc = LeafTypes.map(type, leaf -> ConversionFunctions.inZone(leaf, "UTC"));
     Expression text =
         new Literal.StringLiteral(ByteText.of(Conversions.toText(one, inUtc, "UTC").get(0)));
     return inUtc.equals(LeafTypes.map(type, leaf -> leaf)) ? text : cast(text, inUtc);
-  }
-
-  private static DataType inUtc(DataType type) {
-    return type instanceof DateTimeType
-        ? new DateTimeType(UTC)
-        : type instanceof DateTime64Type time ? new DateTime64Type(time.scale(), UTC) : type;
   }
 
   /**
@@ -92,17 +79,17 @@ public final class ConstantExpressions {
    * does not.
    */
   private static boolean hasText(Values values, int row, DataType declared) {
-    DataType type = plain(declared);
+    DataType type = declared.bare();
     if (values.isNull(row)) {
       return type != PlainType.NOTHING;
     }
     if (values instanceof Values.Tuples tuples) {
-      List<DataType> inner = LeafTypes.inner(type);
+      List<DataType> inner = type.children();
       return IntStream.range(0, inner.size())
           .allMatch(i -> hasText(tuples.elements.get(i), tuples.at(row), inner.get(i)));
     }
     if (values instanceof Values.Lists lists) {
-      DataType element = LeafTypes.inner(type).get(0);
+      DataType element = LeafTypes.element(type);
       return !LeafTypes.any(element, leaf -> leaf == PlainType.NOTHING)
           && elements(lists, row).allMatch(i -> hasText(lists.elements, i, element));
     }
@@ -111,11 +98,11 @@ public final class ConstantExpressions {
           < 0;
     }
     if (!(values instanceof Values.Longs longs)) {
-      return !(type instanceof DataType.AggregateType);
+      return !type.isAggregate();
     }
     long value = longs.values[longs.at(row)];
-    long perSecond = Numbers.power10(Types.scale(type)).longValueExact();
-    if (type instanceof DateTime64Type) {
+    long perSecond = Numbers.power10(type.scale()).longValueExact();
+    if (type.isDateTime64()) {
       long second = Math.floorDiv(value, perSecond);
       return second >= FIRST_SECOND && second < END_SECOND;
     }
@@ -131,7 +118,7 @@ public final class ConstantExpressions {
   /** A container made of its elements, or a scalar made of the number that it is stored as. */
   private static Expression computed(Values one, DataType type) {
     if (one instanceof Values.Tuples tuples) {
-      List<DataType> inner = LeafTypes.inner(type);
+      List<DataType> inner = type.children();
       return call(
           "tuple",
           IntStream.range(0, inner.size())
@@ -139,7 +126,7 @@ public final class ConstantExpressions {
               .toList());
     }
     if (one instanceof Values.Lists lists) {
-      DataType element = LeafTypes.inner(type).get(0);
+      DataType element = LeafTypes.element(type);
       return call(
           "array", elements(lists, 0).mapToObj(i -> typed(lists.elements, i, element)).toList());
     }
@@ -151,7 +138,7 @@ public final class ConstantExpressions {
     }
     return cast(
         new Literal.StringLiteral(Numbers.decimal(one, type, 0).toPlainString()),
-        new DecimalType(76, Types.scale(type)));
+        new DecimalType(76, type.scale()));
   }
 
   private static Expression call(String function, List<Expression> arguments) {

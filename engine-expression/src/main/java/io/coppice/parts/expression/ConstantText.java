@@ -4,16 +4,10 @@ import io.coppice.language.text.ByteText;
 import io.coppice.language.text.FloatText;
 import io.coppice.language.text.Identifiers;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.DateTime64Type;
-import io.coppice.language.type.DataType.DateTimeType;
-import io.coppice.language.type.DataType.EnumType;
-import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import java.math.BigDecimal;
 import java.math.BigInteger;
-import java.util.List;
 import java.util.Optional;
 
 /**
@@ -52,15 +46,9 @@ public final class ConstantText {
 
   /** The number that is stored, of a whole number of up to 64 bits, a date, a time or an enum. */
   public Optional<BigInteger> whole() {
-    DataType inner = Types.notNull(Types.bare(type));
+    DataType inner = type.bare();
     boolean whole =
-        inner instanceof PlainType plain
-                && (plain.integer()
-                    || plain == PlainType.BOOL
-                    || plain == PlainType.DATE
-                    || plain == PlainType.DATE32)
-            || inner instanceof DateTimeType
-            || inner instanceof EnumType;
+        inner.isIntegerOrBool() || inner.isDateOrDate32() || inner.isDateTime() || inner.isEnum();
     if (isNull() || !whole || !(value instanceof Values.Longs longs)) {
       return Optional.empty();
     }
@@ -93,13 +81,11 @@ public final class ConstantText {
   }
 
   private void append(Values of, int row, DataType given, boolean stored, StringBuilder out) {
-    DataType inner = Types.notNull(Types.bare(given));
+    DataType inner = given.bare();
     if (of.isNull(row)) {
       out.append("NULL");
-    } else if (inner instanceof ArrayType array) {
-      list((Values.Lists) of, row, array.element(), stored, out);
-    } else if (inner instanceof MapType map) {
-      list((Values.Lists) of, row, pair(map), stored, out);
+    } else if (of instanceof Values.Lists lists) {
+      list(lists, row, LeafTypes.element(inner), stored, out);
     } else if (inner instanceof TupleType tuple) {
       Values.Tuples tuples = (Values.Tuples) of;
       out.append('(');
@@ -115,13 +101,13 @@ public final class ConstantText {
           inner == PlainType.FLOAT64 ? FloatText.of(number) : FloatText.of((float) number);
       boolean digits = text.chars().allMatch(c -> c == '-' || Character.isDigit(c));
       out.append(text).append(digits ? "." : "");
-    } else if (of instanceof Values.Strings strings && Types.string(inner)) {
+    } else if (of instanceof Values.Strings strings && inner.isStringOrFixedString()) {
       out.append(Identifiers.quoteString(ByteText.of(strings.get(row))));
     } else if (of instanceof Values.Longs longs && plainNumber(inner, stored)) {
       long number = longs.values[longs.at(row)];
       out.append(inner == PlainType.UINT64 ? Long.toUnsignedString(number) : Long.toString(number));
-    } else if (stored && inner instanceof DateTime64Type time && of instanceof Values.Longs longs) {
-      BigDecimal seconds = BigDecimal.valueOf(longs.values[longs.at(row)], time.scale());
+    } else if (stored && inner.isDateTime64() && of instanceof Values.Longs longs) {
+      BigDecimal seconds = BigDecimal.valueOf(longs.values[longs.at(row)], inner.scale());
       BigDecimal plain = seconds.signum() == 0 ? BigDecimal.ZERO : seconds.stripTrailingZeros();
       out.append('\'').append(plain.toPlainString()).append('\'');
     } else {
@@ -142,19 +128,8 @@ public final class ConstantText {
     out.append(']');
   }
 
-  private static TupleType pair(MapType map) {
-    return new TupleType(
-        List.of(
-            new DataType.Element(Optional.empty(), map.key()),
-            new DataType.Element(Optional.empty(), map.value())));
-  }
-
   private static boolean plainNumber(DataType type, boolean stored) {
-    boolean time =
-        type == PlainType.DATE || type == PlainType.DATE32 || type instanceof DateTimeType;
-    return stored && time
-        || type instanceof PlainType plain && (plain.integer() || plain == PlainType.BOOL)
-        || type instanceof EnumType
-        || type instanceof DataType.IntervalType;
+    boolean time = type.isDateOrDate32() || type.isDateTime();
+    return stored && time || type.isIntegerOrBool() || type.isEnum() || type.isInterval();
   }
 }

@@ -18,6 +18,7 @@ import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.DataType.IntervalType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.PlainType;
+import io.coppice.language.type.TypeKind;
 import io.coppice.parts.expression.Function.Argument;
 import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.MonotonicityRule;
@@ -226,13 +227,9 @@ final class ConversionFunctions {
   }
 
   private static Resolved to(Call call, DataType target) {
-    boolean day = target == PlainType.DATE || target == PlainType.DATE32;
-    DataType from = call.count() == 0 ? PlainType.NOTHING : Types.notNull(call.type(0));
-    boolean clock =
-        target == PlainType.STRING
-            && (from instanceof DateTimeType
-                || from instanceof DateTime64Type
-                || from == PlainType.NOTHING);
+    boolean day = target.isDateOrDate32();
+    DataType from = call.count() == 0 ? PlainType.NOTHING : call.type(0).withoutNullable();
+    boolean clock = target == PlainType.STRING && (from.isInstant() || from == PlainType.NOTHING);
     Families.count(call, 1, day || clock ? 2 : 1);
     if (clock && call.count() == 2 && call.arguments().get(1).constant().isEmpty()) {
       return textInZones(call);
@@ -251,11 +248,9 @@ final class ConversionFunctions {
     if (call.type(1) != PlainType.STRING) {
       throw Families.illegal(call, 1);
     }
-    DataType from = Types.notNull(call.type(0));
+    DataType from = call.type(0).withoutNullable();
     return new Resolved(
-        call.type(0) instanceof NullableType
-            ? new NullableType(PlainType.STRING)
-            : PlainType.STRING,
+        call.type(0).nullable() ? new NullableType(PlainType.STRING) : PlainType.STRING,
         (args, rows) -> {
           Values times = args[0].full(rows);
           Map<String, DataType> zoned = new HashMap<>();
@@ -271,20 +266,17 @@ final class ConversionFunctions {
 
   /** A moment of the same ticks whose clock stands in another zone; all else as it is. */
   static DataType inZone(DataType type, String zone) {
-    if (type instanceof NullableType nullable) {
-      return new NullableType(inZone(nullable.inner(), zone));
+    if (type.nullable()) {
+      return type.mapChildren(inner -> inZone(inner, zone));
     }
-    if (type instanceof DateTimeType) {
-      return new DateTimeType(Optional.of(zone));
-    }
-    return type instanceof DateTime64Type time
-        ? new DateTime64Type(time.scale(), Optional.of(zone))
-        : type;
+    return type.isDateTime()
+        ? new DateTimeType(Optional.of(zone))
+        : type.isDateTime64() ? new DateTime64Type(type.scale(), Optional.of(zone)) : type;
   }
 
   private static Call ofText(Call call) {
     if (call.count() > 0
-        && !Types.string(Types.notNull(call.type(0)))
+        && !call.type(0).withoutNullable().isStringOrFixedString()
         && !Types.isNothing(call.type(0))) {
       throw Families.illegal(call, 0);
     }
@@ -296,7 +288,7 @@ final class ConversionFunctions {
     Optional<String> zone =
         call.count() == 2
             ? Optional.of(zone(Families.constantText(call, 1)))
-            : Types.zone(Types.notNull(call.type(0)));
+            : call.type(0).withoutNullable().zone();
     return converting(call, new DateTimeType(zone));
   }
 
@@ -310,7 +302,7 @@ final class ConversionFunctions {
     Optional<String> zone =
         call.count() == 3
             ? Optional.of(zone(Families.constantText(call, 2)))
-            : Types.zone(Types.notNull(call.type(0)));
+            : call.type(0).withoutNullable().zone();
     return converting(call, new DateTime64Type((int) scale, zone));
   }
 
@@ -319,11 +311,11 @@ final class ConversionFunctions {
     if (target == PlainType.TIME) {
       Families.count(call, 1, 1);
     }
-    DataType from = Types.notNull(call.type(0));
-    if (from instanceof DateTimeType && target == PlainType.TIME) {
-      Calendar calendar = Calendar.of(Types.zone(from).orElse(call.defaultZone()));
+    DataType from = call.type(0).withoutNullable();
+    if (from.isDateTime() && target == PlainType.TIME) {
+      Calendar calendar = Calendar.of(from.zone().orElse(call.defaultZone()));
       return new Resolved(
-          call.type(0) instanceof NullableType ? new NullableType(target) : target,
+          call.type(0).nullable() ? new NullableType(target) : target,
           (args, rows) -> {
             long[] out = ((Values.Longs) args[0]).values.clone();
             for (int i = 0; i < out.length; i++) {
@@ -332,7 +324,7 @@ final class ConversionFunctions {
             return new Values.Longs(out, args[0].constant(), args[0].nulls());
           });
     }
-    if (Types.dateLike(from)) {
+    if (from.isDateOrInstant()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED, "%s of %s is not supported yet", call.name(), from.text());
     }
@@ -373,7 +365,7 @@ final class ConversionFunctions {
   private static Resolved cast(Call call) {
     Families.count(call, 2, 2);
     DataType named = Parser.type(Families.constantText(call, 1));
-    DataType target = Types.bare(named);
+    DataType target = named.withoutLowCardinality();
     if (!call.type(0).equals(target) && heldOtherwise(target)) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
@@ -394,17 +386,10 @@ final class ConversionFunctions {
 
   /** Variant, Dynamic and JSON, or types with them inside, which expressions cannot make. */
   private static boolean heldOtherwise(DataType type) {
-    if (type instanceof DataType.ArrayType array) {
-      return heldOtherwise(array.element());
-    }
-    if (type instanceof DataType.MapType map) {
-      return heldOtherwise(map.key()) || heldOtherwise(map.value());
-    }
-    if (type instanceof DataType.TupleType tuple) {
-      return tuple.elements().stream().anyMatch(e -> heldOtherwise(e.type()));
-    }
-    String text = type.text();
-    return text.startsWith("Variant(") || text.startsWith("Dynamic") || text.startsWith("JSON");
+    return type.contains(
+        inner ->
+            inner.kind() == TypeKind.OPAQUE
+                && inner.text().matches("(?s)(Variant\\(|Dynamic|JSON).*"));
   }
 
   /** Whether a NULL, or a tuple's element that is always one, would become something else. */
@@ -413,22 +398,24 @@ final class ConversionFunctions {
       boolean emptied = false;
       for (int i = 0; i < Math.min(a.elements().size(), b.elements().size()); i++) {
         emptied |=
-            emptied(Types.bare(a.elements().get(i).type()), Types.bare(b.elements().get(i).type()));
+            emptied(
+                a.elements().get(i).type().withoutLowCardinality(),
+                b.elements().get(i).type().withoutLowCardinality());
       }
       return emptied;
     }
-    return from instanceof NullableType nothing
-        && Types.isNothing(nothing)
-        && !(target instanceof NullableType)
+    return from.nullable()
+        && Types.isNothing(from)
+        && !target.nullable()
         && !Types.isNothing(target);
   }
 
   /** The target takes Nullable from the argument. */
   private static Resolved converting(Call call, DataType target) {
-    if (call.type(0) instanceof NullableType nothing && Types.isNothing(nothing)) {
-      return new Resolved(nothing, (args, rows) -> args[0]);
+    if (call.type(0).nullable() && Types.isNothing(call.type(0))) {
+      return new Resolved(call.type(0), (args, rows) -> args[0]);
     }
-    boolean nullable = call.type(0) instanceof NullableType;
+    boolean nullable = call.type(0).nullable();
     return conversion(call, nullable ? new NullableType(target) : target);
   }
 
@@ -437,7 +424,7 @@ final class ConversionFunctions {
     boolean known = from.equals(target) || possible(call, from, target);
     if (!known) {
       throw EngineException.of(
-          impossible(Types.notNull(from), Types.notNull(target)),
+          impossible(from.withoutNullable(), target.withoutNullable()),
           "%s: cannot convert %s to %s",
           call.name(),
           from.text(),
@@ -446,20 +433,17 @@ final class ConversionFunctions {
     return new Resolved(
         target,
         (args, rows) -> Conversions.convert(args[0], from, target, call, rows),
-        rule(Types.notNull(from), Types.notNull(target), call));
+        rule(from.withoutNullable(), target.withoutNullable(), call));
   }
 
   /** The code of 26.7 for a conversion that is none. */
   private static ErrorCode impossible(DataType from, DataType target) {
     boolean named =
-        from == PlainType.UUID
-            || from == PlainType.IPV4
-            || from == PlainType.IPV6
-            || from instanceof DataType.EnumType;
+        from == PlainType.UUID || from == PlainType.IPV4 || from == PlainType.IPV6 || from.isEnum();
     if (!named) {
       return ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT;
     }
-    if (target instanceof DecimalType) {
+    if (target.isDecimal()) {
       return ErrorCode.ILLEGAL_COLUMN;
     }
     return from == PlainType.IPV6 && target == PlainType.IPV4
@@ -481,12 +465,12 @@ final class ConversionFunctions {
   }
 
   private static MonotonicityRule rule(DataType from, DataType to, Call call) {
-    if (from == PlainType.DATE && to instanceof DateTimeType) {
+    if (from == PlainType.DATE && to.isDateTime()) {
       // The first day of 1970 begins before the first DateTime east of Greenwich.
       return TimeOrder.where(
           from, (low, high) -> high < 49_710 && (low > 0 || keepsOrder(from, to, call, 0, 1)));
     }
-    if (from instanceof DateTimeType && to == PlainType.DATE) {
+    if (from.isDateTime() && to == PlainType.DATE) {
       // West of Greenwich the first hours of DateTime are of 1969, which wraps round to 2149.
       return TimeOrder.where(
           from, (low, high) -> low >= 86_400 || keepsOrder(from, to, call, low, 86_400));
@@ -494,36 +478,36 @@ final class ConversionFunctions {
     if (from.equals(to) || Conversions.widening(from, to)) {
       return MonotonicityRule.INCREASING;
     }
-    if (Types.integer(from) && Types.integer(to)) {
+    if (from.isIntegerOrBool() && to.isIntegerOrBool()) {
       return (low, high) -> narrowing(from, to, low, high);
     }
-    if (to == PlainType.STRING && Types.integer(from) && from != PlainType.BOOL) {
+    if (to == PlainType.STRING && from.isIntegerOrBool() && from != PlainType.BOOL) {
       return (low, high) -> digits(from, low, high);
     }
     if (to == PlainType.STRING && from == PlainType.DATE) {
       return MonotonicityRule.INCREASING;
     }
-    boolean fromWide = from instanceof DateTime64Type || from == PlainType.DATE32;
-    if (fromWide && (to == PlainType.DATE || to instanceof DateTimeType)) {
+    boolean fromWide = from.isDateTime64() || from == PlainType.DATE32;
+    if (fromWide && (to == PlainType.DATE || to.isDateTime())) {
       return (low, high) -> wrapping(from, to, low, high);
     }
-    boolean fromTime = from instanceof DateTimeType || from instanceof DateTime64Type;
-    boolean toDay = to == PlainType.DATE || to == PlainType.DATE32;
+    boolean fromTime = from.isInstant();
+    boolean toDay = to.isDateOrDate32();
     if (fromTime && toDay) {
       return MonotonicityRule.INCREASING;
     }
-    if (Types.dateLike(from) && Types.dateLike(to)) {
+    if (from.isDateOrInstant() && to.isDateOrInstant()) {
       return MonotonicityRule.INCREASING;
     }
     boolean wholeSeconds =
-        (from == PlainType.DATE && Types.width(to) >= 2)
-            || (from instanceof DateTimeType && Types.width(to) >= 4);
-    if (wholeSeconds && Types.integer(to)) {
+        (from == PlainType.DATE && to.widthBytes() >= 2)
+            || (from.isDateTime() && to.widthBytes() >= 4);
+    if (wholeSeconds && to.isIntegerOrBool()) {
       boolean fits = from == PlainType.DATE ? to != PlainType.INT16 : to != PlainType.INT32;
       return fits ? MonotonicityRule.INCREASING : MonotonicityRule.NONE;
     }
-    if (from instanceof DataType.EnumType && Types.integer(to) && Types.signed(to)) {
-      return Types.width(to) >= from.widthBytes()
+    if (from.isEnum() && to.isIntegerOrBool() && Types.signed(to)) {
+      return to.widthBytes() >= from.widthBytes()
           ? MonotonicityRule.INCREASING
           : MonotonicityRule.NONE;
     }
@@ -547,7 +531,7 @@ final class ConversionFunctions {
       return Monotonicity.NONE;
     }
     long perDay =
-        from == PlainType.DATE32 ? 1 : Numbers.power10(Types.scale(from)).longValueExact() * 86400;
+        from == PlainType.DATE32 ? 1 : Numbers.power10(from.scale()).longValueExact() * 86400;
     long end = (to == PlainType.DATE ? 65535L : 49709L) * perDay;
     long a = ((Values.Longs) low.get()).values[0];
     long b = ((Values.Longs) high.get()).values[0];
@@ -560,7 +544,7 @@ final class ConversionFunctions {
     if (low.isEmpty() || high.isEmpty() || low.get().isNull(0) || high.get().isNull(0)) {
       return Monotonicity.NONE;
     }
-    int bits = 8 * Types.width(to);
+    int bits = 8 * to.widthBytes();
     BigInteger start = Numbers.min(to);
     BigInteger a = Types.bigAt(low.get(), from, 0).subtract(start).shiftRight(bits);
     BigInteger b = Types.bigAt(high.get(), from, 0).subtract(start).shiftRight(bits);
@@ -604,10 +588,10 @@ final class ConversionFunctions {
   private static Resolved ofDefault(DataType type) {
     // The default of a Date32 column is the day 0, that of the type its first day.
     Values value =
-        Types.bare(type) == PlainType.DATE32
+        type.withoutLowCardinality() == PlainType.DATE32
             ? Values.Longs.constant(FIRST_DATE32)
             : Defaults.of(type);
-    return new Resolved(Types.bare(type), (args, rows) -> value);
+    return new Resolved(type.withoutLowCardinality(), (args, rows) -> value);
   }
 
   private static Resolved identity(Call call) {
@@ -677,7 +661,7 @@ final class ConversionFunctions {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED, "%s: no interval of %s", call.name(), from.text());
     }
-    if (from instanceof IntervalType) {
+    if (from.isInterval()) {
       return new Resolved(
           target, (args, rows) -> Conversions.convert(args[0], from, target, call, rows));
     }

@@ -5,13 +5,12 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.text.FloatText;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.AggregateType;
 import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.DateTime64Type;
-import io.coppice.language.type.DataType.DateTimeType;
 import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.DataType.EnumType;
+import io.coppice.language.type.DataType.IntervalType;
 import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
@@ -42,49 +41,46 @@ final class Conversions {
    * @param call for the zone and for messages
    */
   static Values convert(Values values, DataType from, DataType to, Call call, int rows) {
-    DataType source = Types.bare(from);
-    DataType target = Types.bare(to);
+    DataType source = from.withoutLowCardinality();
+    DataType target = to.withoutLowCardinality();
     if (source.equals(target)) {
       return values;
     }
-    DataType inner = Types.notNull(target);
+    DataType inner = target.withoutNullable();
     if (values instanceof Values.Nothings) {
       boolean[] nulls = new boolean[values.size()];
       java.util.Arrays.fill(nulls, true);
       Values filler = Defaults.of(inner).pick(new int[values.size()], values.size());
       // An element of an empty array is the default of any type.
       Values result =
-          source == PlainType.NOTHING && !(target instanceof NullableType)
-              ? filler
-              : filler.withNulls(nulls);
+          source == PlainType.NOTHING && !target.nullable() ? filler : filler.withNulls(nulls);
       return values.constant() ? result.asConstant() : result;
     }
-    if (hasNull(values.nulls()) && !(target instanceof NullableType)) {
+    if (hasNull(values.nulls()) && !target.nullable()) {
       throw EngineException.of(
           ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
           "cannot convert NULL of %s to %s",
           from.text(),
           to.text());
     }
-    DataType plain = Types.notNull(source);
+    DataType plain = source.withoutNullable();
     if (plain.equals(inner)) {
       return values;
     }
     boolean lenient =
-        Types.string(plain)
-            && target instanceof NullableType
-            && !Types.string(inner)
-            && (source instanceof NullableType
-                || (inner instanceof PlainType number && number.integer()))
-            && !(Types.dateLike(inner) && call.stores());
+        plain.isStringOrFixedString()
+            && target.nullable()
+            && !inner.isStringOrFixedString()
+            && (source.nullable() || inner.isInteger())
+            && !(inner.isDateOrInstant() && call.stores());
     if (lenient) {
       return orNull((Values.Strings) values, plain, inner, call);
     }
     Values converted =
-        call.stores() && !LeafTypes.isContainer(inner)
+        call.stores() && !inner.isContainer()
             ? StoredValues.convert(values, plain, inner, call)
             : inner(values, plain, inner, call);
-    if (!(target instanceof NullableType)) {
+    if (!target.nullable()) {
       return converted;
     }
     return converted.nulls() == values.nulls() ? converted : converted.withNulls(values.nulls());
@@ -101,7 +97,7 @@ final class Conversions {
 
   /** As fromText, with NULL for what cannot be read. */
   static Values orNull(Values.Strings values, DataType from, DataType to, Call call) {
-    if (to instanceof PlainType plain && plain.integer()) {
+    if (to.isInteger()) {
       return integersOrNull(values, from, to);
     }
     try {
@@ -129,7 +125,7 @@ final class Conversions {
 
   /** NULL also for a number that the type does not hold. */
   static Values integersOrNull(Values.Strings texts, DataType from, DataType to) {
-    boolean fixed = from instanceof DataType.FixedStringType;
+    boolean fixed = from.isFixedString();
     long[] small = Types.big(to) ? null : new long[texts.size()];
     BigInteger[] big = small == null ? ValueSizes.bigs(texts.size()) : null;
     long most = Numbers.max(to).min(BigInteger.valueOf(Long.MAX_VALUE)).longValue();
@@ -162,91 +158,163 @@ final class Conversions {
 
   /** Converts between two different types, neither of them Nullable. */
   static Values inner(Values values, DataType from, DataType to, Call call) {
-    if (to == PlainType.STRING) {
-      return toText(values, from, call.defaultZone());
-    }
-    if (Types.string(from)) {
+    if (from.isStringOrFixedString() && to != PlainType.STRING) {
       return fromText((Values.Strings) values, from, to, call);
     }
-    if (from instanceof EnumType && to instanceof DataType.FixedStringType) {
-      return fromText(toText(values, from, call.defaultZone()), PlainType.STRING, to, call);
+    return switch (to.kind()) {
+      case STRING -> toText(values, from, call.defaultZone());
+      case FIXED_STRING -> {
+        require(from.isEnum(), from, to, call);
+        yield fromText(toText(values, from, call.defaultZone()), PlainType.STRING, to, call);
+      }
+      case UINT8,
+          UINT16,
+          UINT32,
+          UINT64,
+          UINT128,
+          UINT256,
+          INT8,
+          INT16,
+          INT32,
+          INT64,
+          INT128,
+          INT256,
+          FLOAT32,
+          FLOAT64,
+          BFLOAT16,
+          BOOL,
+          DECIMAL,
+          IPV4,
+          ENUM,
+          TIME,
+          TIME64,
+          INTERVAL ->
+          from.isDateOrInstant()
+              ? TimeConversions.convert(values, from, to, call)
+              : toNumeric(values, from, to, call);
+      case DATE, DATE32, DATE_TIME, DATE_TIME64 -> TimeConversions.convert(values, from, to, call);
+      case IPV6 -> {
+        require(from == PlainType.IPV4, from, to, call);
+        Values.StringsBuilder out = new Values.StringsBuilder(values.size());
+        for (long value : ((Values.Longs) values).values) {
+          out.add(IpText.mapped(value));
+        }
+        yield constantLike(out.build(values.nulls()), values);
+      }
+      case TUPLE -> {
+        require(from.isTuple(), from, to, call);
+        yield tuples((Values.Tuples) values, (TupleType) from, (TupleType) to, call);
+      }
+      case ARRAY -> toArray(values, from, (ArrayType) to, call);
+      case MAP -> toMap(values, from, (MapType) to, call);
+      case UUID, NOTHING, AGGREGATE, NULLABLE, LOW_CARDINALITY, ALIAS, OPAQUE ->
+          throw impossible(from, to, call);
+    };
+  }
+
+  private static void require(boolean possible, DataType from, DataType to, Call call) {
+    if (!possible) {
+      throw impossible(from, to, call);
     }
-    if (from instanceof TupleType a && to instanceof TupleType b) {
-      return tuples((Values.Tuples) values, a, b, call);
-    }
-    if (from instanceof ArrayType a && to instanceof ArrayType b) {
-      Values.Lists lists = (Values.Lists) values;
-      Values elements =
-          convert(lists.elements, a.element(), b.element(), call, lists.elements.size());
-      return new Values.Lists(lists.offsets, elements, values.constant(), values.nulls());
-    }
-    if (from instanceof MapType a && to instanceof MapType b) {
+  }
+
+  static EngineException impossible(DataType from, DataType to, Call call) {
+    return EngineException.of(
+        ErrorCode.CANNOT_CONVERT_TYPE,
+        "%s: cannot convert %s to %s",
+        call.name(),
+        from.text(),
+        to.text());
+  }
+
+  private static Values toArray(Values values, DataType from, ArrayType to, Call call) {
+    require(from.isArray() || from.isMap() && isPair(to.element()), from, to, call);
+    // A map's entries are converted by position, whatever the target's elements are called.
+    DataType element = from.isMap() ? Types.tupleOf(from.children()) : from.children().get(0);
+    Values.Lists lists = (Values.Lists) values;
+    Values elements = convert(lists.elements, element, to.element(), call, lists.elements.size());
+    return new Values.Lists(lists.offsets, elements, values.constant(), values.nulls());
+  }
+
+  private static Values toMap(Values values, DataType from, MapType to, Call call) {
+    if (from instanceof MapType map) {
       Values.Lists lists = (Values.Lists) values;
       Values pairs =
-          tuples((Values.Tuples) lists.elements, Families.pair(a), Families.pair(b), call);
+          tuples((Values.Tuples) lists.elements, Families.pair(map), Families.pair(to), call);
       return new Values.Lists(lists.offsets, pairs, values.constant(), values.nulls());
     }
-    if (from instanceof MapType map && to instanceof ArrayType array && isPair(array.element())) {
-      return inner(values, new ArrayType(unnamed(map)), to, call);
-    }
-    if (from instanceof ArrayType array && to instanceof MapType map && isPair(array.element())) {
-      return inner(values, from, new ArrayType(unnamed(map)), call);
-    }
-    if (to instanceof MapType && isPair(from)) {
+    if (isPair(from)) {
       List<Function.Argument> arrays =
-          ((TupleType) from)
-              .elements().stream()
-                  .map(e -> new Function.Argument(e.type(), Optional.empty()))
-                  .toList();
+          from.children().stream()
+              .map(type -> new Function.Argument(type, Optional.empty()))
+              .toList();
       Function.Resolved map =
           FunctionRegistry.instance().resolve("mapFromArrays", arrays, call.defaultZone());
       Values[] both = ((Values.Tuples) values).elements.toArray(Values[]::new);
       return convert(map.kernel().run(both, values.size()), map.type(), to, call, values.size());
     }
-    if (from instanceof ArrayType array
-        && to instanceof MapType
-        && Types.isNothing(array.element())) {
+    require(from.isArray(), from, to, call);
+    DataType element = from.children().get(0);
+    if (Types.isNothing(element)) {
       return constantLike(Defaults.of(to).full(values.size()), values);
     }
-    if (from == PlainType.IPV4 && to == PlainType.IPV6) {
-      Values.StringsBuilder out = new Values.StringsBuilder(values.size());
-      for (long value : ((Values.Longs) values).values) {
-        out.add(IpText.mapped(value));
-      }
-      return constantLike(out.build(values.nulls()), values);
-    }
-    if (Types.dateLike(to) || Types.dateLike(from)) {
-      return TimeConversions.convert(values, from, to, call);
-    }
-    boolean named =
-        (from == PlainType.IPV4 && (!unsignedOf32(to) || to instanceof EnumType))
-            || (to == PlainType.IPV4 && from instanceof EnumType)
-            || (from instanceof EnumType && to instanceof DecimalType);
-    boolean numeric =
-        !named
-            && (Types.number(to)
-                || to instanceof EnumType
-                || to == PlainType.IPV4
-                || Types.timeOfDay(to)
-                || to instanceof DataType.IntervalType)
-            && (Types.number(from)
-                || from instanceof EnumType
-                || from == PlainType.IPV4
-                || Types.timeOfDay(from)
-                || from instanceof DataType.IntervalType);
-    if (!numeric) {
-      throw EngineException.of(
-          ErrorCode.CANNOT_CONVERT_TYPE,
-          "%s: cannot convert %s to %s",
-          call.name(),
-          from.text(),
-          to.text());
-    }
-    if (Types.timeOfDay(to)) {
+    require(isPair(element), from, to, call);
+    return toArray(values, from, new ArrayType(Types.tupleOf(to.children())), call);
+  }
+
+  /** Converts to a number, or to a type other than a date or instant that is stored as one. */
+  private static Values toNumeric(Values values, DataType from, DataType to, Call call) {
+    boolean possible =
+        switch (from.kind()) {
+          case UINT8,
+              UINT16,
+              UINT32,
+              UINT64,
+              UINT128,
+              UINT256,
+              INT8,
+              INT16,
+              INT32,
+              INT64,
+              INT128,
+              INT256,
+              FLOAT32,
+              FLOAT64,
+              BFLOAT16,
+              BOOL,
+              DECIMAL,
+              TIME,
+              TIME64,
+              INTERVAL ->
+              true;
+          case ENUM -> to != PlainType.IPV4 && !to.isDecimal();
+          case IPV4 -> unsignedOf32(to);
+          case STRING,
+              DATE,
+              DATE32,
+              UUID,
+              IPV6,
+              NOTHING,
+              FIXED_STRING,
+              DATE_TIME,
+              DATE_TIME64,
+              AGGREGATE,
+              NULLABLE,
+              LOW_CARDINALITY,
+              ARRAY,
+              TUPLE,
+              MAP,
+              ALIAS,
+              OPAQUE ->
+              false;
+        };
+    require(possible, from, to, call);
+    if (to.isTimeOrTime64()) {
       return TimeConversions.toTimeOfDay(values, from, to);
     }
-    if (from instanceof DataType.IntervalType a && to instanceof DataType.IntervalType b) {
-      return TimeConversions.intervals((Values.Longs) values, a, b);
+    if (from.isInterval() && to.isInterval()) {
+      return TimeConversions.intervals(
+          (Values.Longs) values, (IntervalType) from, (IntervalType) to);
     }
     return to instanceof EnumType names ? elements(values, from, names) : numbers(values, from, to);
   }
@@ -274,20 +342,12 @@ final class Conversions {
   }
 
   private static boolean isPair(DataType type) {
-    return type instanceof TupleType tuple && tuple.elements().size() == 2;
-  }
-
-  /** A map's entry as a tuple that is converted by position. */
-  private static TupleType unnamed(MapType map) {
-    return new TupleType(
-        List.of(
-            new DataType.Element(Optional.empty(), map.key()),
-            new DataType.Element(Optional.empty(), map.value())));
+    return type.isTuple() && type.children().size() == 2;
   }
 
   /** Unsigned integers that hold an address of 32 bits. */
   private static boolean unsignedOf32(DataType type) {
-    return Types.integer(type) && !Types.signed(type) && Types.width(type) >= 4;
+    return type.isIntegerOrBool() && !Types.signed(type) && type.widthBytes() >= 4;
   }
 
   static Values constantLike(Values values, Values pattern) {
@@ -345,7 +405,7 @@ final class Conversions {
       return new Values.Longs(out, values.constant(), values.nulls());
     }
 
-    if (Types.floating(to)) {
+    if (to.isFloat()) {
       double[] out = Numbers.doubles(values, from).values.clone();
       Numbers.round(out, to);
       return new Values.Doubles(out, values.constant(), values.nulls());
@@ -353,7 +413,7 @@ final class Conversions {
     if (to instanceof DecimalType decimal) {
       return decimals(values, from, decimal);
     }
-    if (values instanceof Values.Longs longs && Types.scale(from) == 0 && !Types.big(to)) {
+    if (values instanceof Values.Longs longs && from.scale() == 0 && !Types.big(to)) {
       long[] out = longs.values.clone();
       Types.wrap(out, to);
       return new Values.Longs(out, values.constant(), values.nulls());
@@ -380,8 +440,8 @@ final class Conversions {
                 : BigInteger.valueOf(truncated(value, to));
       } else {
         BigInteger whole = Types.bigAt(values, from, i);
-        out[i] = Types.scale(from) == 0 ? whole : whole.divide(Numbers.power10(Types.scale(from)));
-        boolean checked = from instanceof DecimalType && !Numbers.fits(out[i], to);
+        out[i] = from.scale() == 0 ? whole : whole.divide(Numbers.power10(from.scale()));
+        boolean checked = from.isDecimal() && !Numbers.fits(out[i], to);
         if (checked && !values.isNull(i)) {
           throw EngineException.of(
               ErrorCode.DECIMAL_OVERFLOW, "%s is too large for %s", out[i], to.text());
@@ -397,7 +457,7 @@ final class Conversions {
    * converts in (64 bits for UInt32 and wider, 32 bits else) has its top bit alone.
    */
   private static long truncated(double value, DataType to) {
-    boolean wide = Types.width(to) == 8 || Types.width(to) == 4 && !Types.signed(to);
+    boolean wide = to.widthBytes() == 8 || to.widthBytes() == 4 && !Types.signed(to);
     if (to == PlainType.UINT64 && value >= 0x1p63) {
       return value < 0x1p64 ? (long) (value - 0x1p63) + Long.MIN_VALUE : Long.MIN_VALUE;
     }
@@ -432,7 +492,7 @@ final class Conversions {
                 .unscaledValue();
       }
       boolean over =
-          (values instanceof Values.Doubles || !(from instanceof DecimalType))
+          (values instanceof Values.Doubles || !from.isDecimal())
               ? !Numbers.fits(out[i], to)
               : out[i].abs().compareTo(limit) >= 0 && !Numbers.fits(out[i], to);
       if (over) {
@@ -446,12 +506,12 @@ final class Conversions {
   // Text
 
   static Values.Strings toText(Values values, DataType from, String zone) {
-    if (from instanceof DataType.AggregateType) {
+    if (from.isAggregate()) {
       return (Values.Strings) values;
     }
     int size = values.size();
     Values.StringsBuilder out = new Values.StringsBuilder(size);
-    if (from instanceof DataType.FixedStringType && values instanceof Values.Strings strings) {
+    if (from.isFixedString() && values instanceof Values.Strings strings) {
       for (int i = 0; i < size; i++) {
         int to = strings.offsets[i + 1];
         while (to > strings.offsets[i] && strings.bytes[to - 1] == 0) {
@@ -496,71 +556,76 @@ final class Conversions {
   }
 
   private static Values fromText(Values.Strings values, DataType from, DataType to, Call call) {
-    int size = values.size();
-    boolean fixed = from instanceof DataType.FixedStringType;
-    if (to instanceof DataType.AggregateType states) {
-      StateLayout layout = StateLayout.require(states);
-      for (int i = 0; i < size; i++) {
-        if (!values.isNull(i)) {
-          layout.check(values.bytes, values.offsets[i], values.offsets[i + 1]);
-        }
+    boolean fixed = from.isFixedString();
+    return switch (to.kind()) {
+      case UINT8, UINT16, UINT32, UINT64, INT8, INT16, INT32, INT64, BOOL, ENUM, IPV4, INTERVAL ->
+          readLongs(values, fixed, to);
+      case UINT128, UINT256, INT128, INT256 ->
+          readBigs(values, fixed, text -> Types.wrap(ScalarReaders.whole(text, to), to));
+      case DECIMAL ->
+          Types.big(to)
+              ? readBigs(values, fixed, text -> ScalarReaders.decimal(text, (DecimalType) to))
+              : readLongs(values, fixed, to);
+      case FLOAT32, FLOAT64, BFLOAT16 -> readDoubles(values, fixed, to);
+      case STRING, FIXED_STRING, UUID, IPV6 -> readBytes(values, fixed, to);
+      case DATE, DATE32, DATE_TIME, DATE_TIME64, TIME, TIME64 ->
+          TimeConversions.fromText(values, fixed, to, call);
+      case ARRAY, TUPLE, MAP -> NestedText.read(values, to, call);
+      case AGGREGATE -> checkedStates(values, StateLayout.require((AggregateType) to));
+      case NOTHING, NULLABLE, LOW_CARDINALITY, ALIAS, OPAQUE ->
+          throw EngineException.of(
+              ErrorCode.NOT_IMPLEMENTED,
+              "%s: reading %s from text is not supported here",
+              call.name(),
+              to.text());
+    };
+  }
+
+  private static Values checkedStates(Values.Strings values, StateLayout layout) {
+    for (int i = 0; i < values.size(); i++) {
+      if (!values.isNull(i)) {
+        layout.check(values.bytes, values.offsets[i], values.offsets[i + 1]);
       }
-      return values;
     }
-    if (Types.bytes(to)) {
-      Values.StringsBuilder out = new Values.StringsBuilder(size);
-      for (int i = 0; i < size; i++) {
-        out.add(
-            values.isNull(i)
-                ? new byte[to.widthBytes()]
-                : ScalarReaders.bytes(text(values, i, fixed && to == PlainType.UUID), to));
+    return values;
+  }
+
+  private static Values readBytes(Values.Strings values, boolean fixed, DataType to) {
+    Values.StringsBuilder out = new Values.StringsBuilder(values.size());
+    for (int i = 0; i < values.size(); i++) {
+      out.add(
+          values.isNull(i)
+              ? new byte[to.widthBytes()]
+              : ScalarReaders.bytes(text(values, i, fixed && to == PlainType.UUID), to));
+    }
+    return constantLike(out.build(values.nulls()), values);
+  }
+
+  private static Values readDoubles(Values.Strings values, boolean fixed, DataType to) {
+    double[] out = new double[values.size()];
+    for (int i = 0; i < out.length; i++) {
+      if (!values.isNull(i)) {
+        out[i] = ScalarReaders.floating(string(values, i, fixed), to);
       }
-      return constantLike(out.build(values.nulls()), values);
     }
-    if (Types.floating(to)) {
-      double[] out = new double[size];
-      for (int i = 0; i < size; i++) {
-        if (!values.isNull(i)) {
-          out[i] = ScalarReaders.floating(string(values, i, fixed), to);
-        }
-      }
-      Numbers.round(out, to);
-      return new Values.Doubles(out, values.constant(), values.nulls());
+    Numbers.round(out, to);
+    return new Values.Doubles(out, values.constant(), values.nulls());
+  }
+
+  private static Values readBigs(
+      Values.Strings values, boolean fixed, ScalarReaders.Reader<BigInteger> reader) {
+    BigInteger[] out = ValueSizes.bigs(values.size());
+    for (int i = 0; i < out.length; i++) {
+      out[i] = values.isNull(i) ? BigInteger.ZERO : reader.read(string(values, i, fixed));
     }
-    if (Types.big(to)) {
-      BigInteger[] out = ValueSizes.bigs(size);
-      for (int i = 0; i < size; i++) {
-        out[i] =
-            values.isNull(i)
-                ? BigInteger.ZERO
-                : to instanceof DecimalType decimal
-                    ? ScalarReaders.decimal(string(values, i, fixed), decimal)
-                    : Types.wrap(ScalarReaders.whole(string(values, i, fixed), to), to);
-      }
-      return new Values.Bigs(out, values.constant(), values.nulls());
-    }
-    if (to instanceof ArrayType || to instanceof TupleType || to instanceof MapType) {
-      return NestedText.read(values, to, call);
-    }
-    if (Types.dateLike(to) || Types.timeOfDay(to)) {
-      return TimeConversions.fromText(values, fixed, to, call);
-    }
-    boolean scalar =
-        Types.number(to)
-            || to instanceof EnumType
-            || to == PlainType.IPV4
-            || to instanceof DataType.IntervalType;
-    if (!scalar) {
-      throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED,
-          "%s: reading %s from text is not supported here",
-          call.name(),
-          to.text());
-    }
-    long[] out = new long[size];
+    return new Values.Bigs(out, values.constant(), values.nulls());
+  }
+
+  private static Values readLongs(Values.Strings values, boolean fixed, DataType to) {
+    long[] out = new long[values.size()];
     ScalarReaders.Reader<Long> reader = ScalarReaders.longs(to);
-    boolean integer = Types.integer(to) && to != PlainType.BOOL;
-    for (int i = 0; i < size; i++) {
+    boolean integer = to.isInteger();
+    for (int i = 0; i < out.length; i++) {
       if (values.isNull(i)) {
         continue;
       }
@@ -602,16 +667,12 @@ final class Conversions {
 
   /** Whether converting is monotonic everywhere; the rules of ranges are the caller's. */
   static boolean widening(DataType from, DataType to) {
-    if (Types.integer(from) && Types.integer(to)) {
+    if (from.isIntegerOrBool() && to.isIntegerOrBool()) {
       return Numbers.fits(Numbers.min(from), to) && Numbers.fits(Numbers.max(from), to);
     }
-    if ((Types.integer(from) && Types.floating(to))
-        || (Types.floating(from) && Types.floating(to))) {
+    if ((from.isIntegerOrBool() && to.isFloat()) || (from.isFloat() && to.isFloat())) {
       return true;
     }
-    boolean sameTime =
-        (from instanceof DateTimeType && to instanceof DateTimeType)
-            || (from instanceof DateTime64Type && to instanceof DateTimeType);
-    return sameTime && from instanceof DateTimeType;
+    return from.isDateTime() && to.isDateTime();
   }
 }

@@ -22,14 +22,11 @@ final class DecimalArithmetic {
 
   /** Whether one is a decimal and the other an integer. */
   static boolean oneIsInteger(DataType a, DataType b) {
-    return (a instanceof DecimalType && Types.integer(b))
-        || (b instanceof DecimalType && Types.integer(a));
+    return (a.isDecimal() && b.isIntegerOrBool()) || (b.isDecimal() && a.isIntegerOrBool());
   }
 
   private static int width(DataType a, DataType b) {
-    return Math.max(
-        a instanceof DecimalType ? Types.width(a) : 0,
-        b instanceof DecimalType ? Types.width(b) : 0);
+    return Math.max(a.isDecimal() ? a.widthBytes() : 0, b.isDecimal() ? b.widthBytes() : 0);
   }
 
   /** The arguments of an operation, cut to one integer type. */
@@ -47,16 +44,16 @@ final class DecimalArithmetic {
     }
 
     int scaleLeft() {
-      return Types.scale(a);
+      return a.scale();
     }
 
     int scaleRight() {
-      return Types.scale(b);
+      return b.scale();
     }
 
     /** The scale of a quotient, which is the dividend's. */
     int scaleOfQuotient() {
-      if (a instanceof DecimalType && b instanceof DecimalType && scaleLeft() < scaleRight()) {
+      if (a.isDecimal() && b.isDecimal() && scaleLeft() < scaleRight()) {
         throw EngineException.of(
             ErrorCode.ARGUMENT_OUT_OF_BOUND,
             "%s of %s and %s: the scale of the divisor is more than that of the result; convert"
@@ -65,7 +62,7 @@ final class DecimalArithmetic {
             a.text(),
             b.text());
       }
-      return a instanceof DecimalType ? scaleLeft() : scaleRight();
+      return a.isDecimal() ? scaleLeft() : scaleRight();
     }
 
     BigInteger scaled(BigInteger value, int digits) {
@@ -124,7 +121,7 @@ final class DecimalArithmetic {
     // Beside an integer a decimal keeps its precision.
     DecimalType result =
         oneIsInteger(a, b)
-            ? new DecimalType(((DecimalType) (Types.integer(a) ? b : a)).precision(), scale)
+            ? new DecimalType(((DecimalType) (a.isIntegerOrBool() ? b : a)).precision(), scale)
             : widest;
     Kernel any =
         (args, rows) -> {
@@ -151,7 +148,7 @@ final class DecimalArithmetic {
     long ofLeft = product ? 1 : Numbers.power10(scale - operands.scaleLeft()).longValueExact();
     long ofRight = product ? 1 : Numbers.power10(scale - operands.scaleRight()).longValueExact();
     long sign = operation == Operation.MINUS ? -1 : 1;
-    boolean ints = Types.width(operands.integer) == Integer.BYTES;
+    boolean ints = operands.integer.widthBytes() == Integer.BYTES;
     return (args, rows) -> {
       if (!(args[0] instanceof Values.Longs left) || !(args[1] instanceof Values.Longs right)) {
         return any.run(args, rows);
@@ -229,7 +226,7 @@ final class DecimalArithmetic {
 
   /** {@code intDiv}: the quotient without its fraction, which must fit the result. */
   static Resolved whole(Operation operation, DataType a, DataType b, DataType result, Call call) {
-    if (Types.floating(a) || Types.floating(b)) {
+    if (a.isFloat() || b.isFloat()) {
       return new Resolved(result, ofFloats(operation, a, b, result));
     }
     Operands operands = Operands.of(a, b, call);
@@ -272,8 +269,8 @@ final class DecimalArithmetic {
    * Integers as the decimal beside them, as {@code least} and {@code greatest} bring them to it.
    */
   static Values aligned(Values values, DataType type, DataType decimal, Call call) {
-    DataType integer = Types.integerOf(true, Types.width(decimal));
-    BigInteger factor = Numbers.power10(Types.scale(decimal));
+    DataType integer = Types.integerOf(true, decimal.widthBytes());
+    BigInteger factor = Numbers.power10(decimal.scale());
     BigInteger[] out = ValueSizes.bigs(values.size());
     for (int i = 0; i < out.length; i++) {
       BigInteger value = Types.wrap(Numbers.big(values, type, i), integer);
@@ -284,17 +281,16 @@ final class DecimalArithmetic {
 
   /** How an integer and a decimal, or two decimals, compare: 26.7's integer for it, and errors. */
   static ComparisonFunctions.Order order(Values x, DataType a, Values y, DataType b, Call call) {
-    int width =
-        !(b instanceof DecimalType) ? Types.width(a) : Math.max(Types.width(a), Types.width(b));
+    int width = !b.isDecimal() ? a.widthBytes() : Math.max(a.widthBytes(), b.widthBytes());
     DataType integer = Types.integerOf(true, Math.max(4, width));
-    int scale = Math.max(Types.scale(a), Types.scale(b));
-    BigInteger left = Numbers.power10(scale - Types.scale(a));
-    BigInteger right = Numbers.power10(scale - Types.scale(b));
+    int scale = Math.max(a.scale(), b.scale());
+    BigInteger left = Numbers.power10(scale - a.scale());
+    BigInteger right = Numbers.power10(scale - b.scale());
     if (x instanceof Values.Longs first
         && y instanceof Values.Longs second
         && a != PlainType.UINT64
         && b != PlainType.UINT64) {
-      int room = Math.min(Long.SIZE, Byte.SIZE * Types.width(integer)) - 1;
+      int room = Math.min(Long.SIZE, Byte.SIZE * integer.widthBytes()) - 1;
       if (PlainLoops.bits(first) + digitBits(left.longValueExact()) < room
           && PlainLoops.bits(second) + digitBits(right.longValueExact()) < room) {
         Values.Longs l = times(first, left.longValueExact());
@@ -311,6 +307,6 @@ final class DecimalArithmetic {
   private static BigInteger comparable(
       BigInteger value, BigInteger factor, DataType integer, Call call) {
     BigInteger scaled = fitting(value, integer, call).multiply(factor);
-    return Types.width(integer) == 32 ? scaled : fitting(scaled, integer, call);
+    return integer.widthBytes() == 32 ? scaled : fitting(scaled, integer, call);
   }
 }

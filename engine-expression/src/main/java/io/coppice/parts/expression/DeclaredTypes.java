@@ -4,12 +4,8 @@ import static io.coppice.parts.function.FunctionDeclaration.Trait.DROPS_LOW_CARD
 
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.DateTimeType;
-import io.coppice.language.type.DataType.FixedStringType;
 import io.coppice.language.type.DataType.LowCardinalityType;
-import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.TupleType;
-import io.coppice.language.type.PlainType;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
@@ -52,7 +48,7 @@ final class DeclaredTypes {
                   a ->
                       new DataType.Element(
                           Optional.empty(),
-                          low(a) ? a.declaredType() : Types.bare(a.declaredType())))
+                          low(a) ? a.declaredType() : a.declaredType().withoutLowCardinality()))
               .toList());
     }
     if (function.equals("array") && type instanceof ArrayType array) {
@@ -72,26 +68,64 @@ final class DeclaredTypes {
 
   /** The type without LowCardinality, also in the elements of arrays and maps. */
   private static DataType stripped(DataType type) {
-    if (type instanceof ArrayType array) {
-      return new ArrayType(stripped(array.element()));
-    }
-    if (type instanceof MapType map) {
-      return new MapType(stripped(map.key()), stripped(map.value()));
-    }
-    return type instanceof LowCardinalityType low ? low.inner() : type;
+    return switch (type.structure()) {
+      case ARRAY, MAP -> type.mapChildren(DeclaredTypes::stripped);
+      case LOW_CARDINALITY -> type.children().get(0);
+      case SCALAR, AGGREGATE, NULLABLE, TUPLE, ALIAS, OPAQUE -> type;
+    };
   }
 
   private static boolean low(TypedExpression argument) {
-    return argument.declaredType() instanceof LowCardinalityType;
+    return argument.declaredType().isLowCardinality();
   }
 
   /** The type in LowCardinality, if that can hold it. */
   private static DataType wrapped(DataType type) {
-    DataType value = Types.notNull(type);
+    DataType value = type.withoutNullable();
     boolean fits =
-        (value instanceof PlainType && value != PlainType.NOTHING && value != PlainType.TIME)
-            || value instanceof FixedStringType
-            || value instanceof DateTimeType;
+        switch (value.kind()) {
+          case UINT8,
+              UINT16,
+              UINT32,
+              UINT64,
+              UINT128,
+              UINT256,
+              INT8,
+              INT16,
+              INT32,
+              INT64,
+              INT128,
+              INT256,
+              FLOAT32,
+              FLOAT64,
+              BFLOAT16,
+              BOOL,
+              STRING,
+              FIXED_STRING,
+              DATE,
+              DATE32,
+              DATE_TIME,
+              UUID,
+              IPV4,
+              IPV6 ->
+              true;
+          case TIME,
+              NOTHING,
+              DECIMAL,
+              DATE_TIME64,
+              TIME64,
+              ENUM,
+              INTERVAL,
+              AGGREGATE,
+              NULLABLE,
+              LOW_CARDINALITY,
+              ARRAY,
+              TUPLE,
+              MAP,
+              ALIAS,
+              OPAQUE ->
+              false;
+        };
     return fits ? new LowCardinalityType(type) : type;
   }
 }

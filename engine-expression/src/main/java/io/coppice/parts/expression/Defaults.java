@@ -1,11 +1,8 @@
 package io.coppice.parts.expression;
 
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
+import io.coppice.language.type.DataType.AggregateType;
 import io.coppice.language.type.DataType.EnumType;
-import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.NullableType;
-import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.state.StateLayout;
 import java.math.BigInteger;
@@ -16,42 +13,45 @@ final class Defaults {
 
   /** A constant of the default value of {@code type}. */
   static Values of(DataType type) {
-    DataType bare = Types.bare(type);
-    if (bare instanceof NullableType nullable) {
-      if (nullable.inner() == PlainType.NOTHING) {
-        return Values.Nothings.of(1, true);
-      }
-      return of(nullable.inner()).withNulls(new boolean[] {true});
-    }
-    if (bare instanceof EnumType enumeration) {
-      return Values.Longs.constant(enumeration.entries().get(0).value());
-    }
-    if (Types.floating(bare)) {
-      return new Values.Doubles(new double[1], true, null);
-    }
-    if (Types.big(bare)) {
-      return new Values.Bigs(new BigInteger[] {BigInteger.ZERO}, true, null);
-    }
-    if (bare == PlainType.STRING) {
-      return Values.Strings.constant(new byte[0]);
-    }
-    if (bare instanceof DataType.AggregateType states) {
-      return Values.Strings.constant(StateLayout.require(states).empty());
-    }
-    if (Types.bytes(bare)) {
-      return Values.Strings.constant(new byte[bare.widthBytes()]);
-    }
-    if (bare instanceof ArrayType array) {
-      return new Values.Lists(new int[2], empty(array.element()), true, null);
-    }
-    if (bare instanceof MapType map) {
-      return new Values.Lists(new int[2], empty(Families.pair(map)), true, null);
-    }
-    if (bare instanceof TupleType tuple) {
-      return new Values.Tuples(
-          1, tuple.elements().stream().map(e -> of(e.type())).toList(), true, null);
-    }
-    return bare == PlainType.NOTHING ? Values.Nothings.of(1, true) : Values.Longs.constant(0);
+    return switch (type.kind()) {
+      case UINT8,
+          UINT16,
+          UINT32,
+          UINT64,
+          INT8,
+          INT16,
+          INT32,
+          INT64,
+          BOOL,
+          DATE,
+          DATE32,
+          DATE_TIME,
+          DATE_TIME64,
+          TIME,
+          TIME64,
+          IPV4,
+          INTERVAL,
+          OPAQUE ->
+          Values.Longs.constant(0);
+      case UINT128, UINT256, INT128, INT256, DECIMAL ->
+          Types.big(type)
+              ? new Values.Bigs(new BigInteger[] {BigInteger.ZERO}, true, null)
+              : Values.Longs.constant(0);
+      case FLOAT32, FLOAT64, BFLOAT16 -> new Values.Doubles(new double[1], true, null);
+      case ENUM -> Values.Longs.constant(((EnumType) type).entries().get(0).value());
+      case STRING -> Values.Strings.constant(new byte[0]);
+      case FIXED_STRING, UUID, IPV6 -> Values.Strings.constant(new byte[type.widthBytes()]);
+      case AGGREGATE -> Values.Strings.constant(StateLayout.require((AggregateType) type).empty());
+      case NOTHING -> Values.Nothings.of(1, true);
+      case NULLABLE ->
+          Types.isNothing(type.bare())
+              ? of(PlainType.NOTHING)
+              : of(type.bare()).withNulls(new boolean[] {true});
+      case ARRAY, MAP -> new Values.Lists(new int[2], empty(LeafTypes.element(type)), true, null);
+      case TUPLE ->
+          new Values.Tuples(1, type.children().stream().map(Defaults::of).toList(), true, null);
+      case LOW_CARDINALITY, ALIAS -> of(type.withoutLowCardinality());
+    };
   }
 
   /** A column without rows. */

@@ -54,7 +54,7 @@ final class EffectFunctions {
 
   private static Resolved throwIf(Call call) {
     Families.count(call, 1, 2);
-    if (!Types.integer(call.type(0)) && !Types.floating(call.type(0))) {
+    if (!call.type(0).isIntegerOrBool() && !call.type(0).isFloat()) {
       throw Families.illegal(call, 0);
     }
     String message =
@@ -75,8 +75,8 @@ final class EffectFunctions {
   /** {@code sleep}, once a batch, and {@code sleepEachRow}. Cancelling ends both. */
   private static Resolved sleep(Call call) {
     Families.count(call, 1, 1);
-    if (!Types.number(call.type(0))
-        || (Types.integer(call.type(0)) && Types.signed(call.type(0)))) {
+    if (!call.type(0).isNumber()
+        || (call.type(0).isIntegerOrBool() && Types.signed(call.type(0)))) {
       throw Families.illegal(call, 0);
     }
     Values argument =

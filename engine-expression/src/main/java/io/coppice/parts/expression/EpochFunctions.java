@@ -65,7 +65,7 @@ final class EpochFunctions {
   private static Resolved fromNumber(Call call, int scale) {
     Families.count(call, 1, 2);
     DataType type = call.type(0);
-    if (!Types.integer(type) || Types.big(type)) {
+    if (!type.isIntegerOrBool() || Types.big(type)) {
       throw Families.illegal(call, 0);
     }
     Optional<String> zone =

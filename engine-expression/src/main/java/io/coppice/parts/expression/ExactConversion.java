@@ -6,12 +6,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.DataType.EnumType;
-import io.coppice.language.type.DataType.FixedStringType;
-import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
@@ -64,7 +59,7 @@ public final class ExactConversion {
     FieldVector made = ArrowMapping.field(name, to).createVector(allocator);
     try {
       boolean leaf = made.getField().getChildren().isEmpty();
-      if (leaf ? sameBytes(plain(from), plain(to)) : from.equals(to)) {
+      if (leaf ? sameBytes(from.bare(), to.bare()) : from.equals(to)) {
         if (!made.getField().isNullable() && vector.getNullCount() > 0) {
           throw RefusedValue.ofNull(
               IntStream.range(0, rows).filter(vector::isNull).findFirst().orElseThrow());
@@ -84,18 +79,14 @@ public final class ExactConversion {
     }
   }
 
-  private static DataType plain(DataType type) {
-    return Types.notNull(Types.bare(type));
-  }
-
   /** Whether the bytes of a value of one type mean the value of the other. */
   private static boolean sameBytes(DataType from, DataType to) {
-    if (from instanceof FixedStringType fixed && to instanceof PlainType plain) {
-      return passedAsBytes(plain) && plain.widthBytes() == fixed.sizeBytes();
+    if (from.isFixedString() && to instanceof PlainType plain) {
+      return passedAsBytes(plain) && plain.widthBytes() == from.widthBytes();
     }
-    if (from instanceof PlainType plain && plain.integer() && !(to instanceof PlainType)) {
+    if (from.isInteger() && !(to instanceof PlainType)) {
       return ArrowMapping.field("", from).getType().equals(ArrowMapping.field("", to).getType())
-          && plain.widthBytes() <= 8;
+          && from.widthBytes() <= 8;
     }
     return from.equals(to);
   }
@@ -108,14 +99,13 @@ public final class ExactConversion {
    * @throws RefusedValue for the first such value
    */
   public static void requireStorable(FieldVector vector, DataType declared) {
-    DataType type = plain(declared);
+    DataType type = declared.bare();
     int rows = vector.getValueCount();
     if (rows == 0) {
       return;
     }
     if (vector instanceof ListVector list) {
-      DataType element =
-          type instanceof MapType map ? Families.pair(map) : ((ArrayType) type).element();
+      DataType element = LeafTypes.element(type);
       try {
         requireStorable(list.getDataVector(), element);
       } catch (RefusedValue e) {
@@ -133,7 +123,7 @@ public final class ExactConversion {
           throw new ExactNumbers(type, type).outside(row, BigInteger.valueOf(day));
         }
       }
-    } else if (type instanceof DecimalType && type.widthBytes() <= 8) {
+    } else if (type.isDecimal() && type.widthBytes() <= 8) {
       long data = Vectors.data(vector);
       boolean narrow = type.widthBytes() == 4;
       for (int row = 0; row < rows; row++) {
@@ -162,10 +152,10 @@ public final class ExactConversion {
   }
 
   private Values convert(Values values, DataType source, DataType target) {
-    DataType from = plain(source);
-    DataType to = plain(target);
+    DataType from = source.bare();
+    DataType to = target.bare();
     int size = values.size();
-    if (!(Types.bare(target) instanceof NullableType) && to != PlainType.NOTHING) {
+    if (!target.withoutLowCardinality().nullable() && to != PlainType.NOTHING) {
       for (int i = 0; i < size; i++) {
         if (values.isNull(i)) {
           throw RefusedValue.ofNull(i);
@@ -175,15 +165,14 @@ public final class ExactConversion {
     if (values instanceof Values.Nothings && to != PlainType.NOTHING) {
       return Defaults.of(to).pick(new int[size], size).withNulls(values.nulls());
     }
-    if (from.equals(to) || (from instanceof FixedStringType && to == PlainType.STRING)) {
+    if (from.equals(to) || (from.isFixedString() && to == PlainType.STRING)) {
       return values;
     }
-    if (values instanceof Values.Lists lists
-        && (to instanceof ArrayType || to instanceof MapType)) {
+    if (values instanceof Values.Lists lists && (to.isArray() || to.isMap())) {
       try {
         return new Values.Lists(
             lists.offsets,
-            convert(lists.elements, LeafTypes.inner(from).get(0), LeafTypes.inner(to).get(0)),
+            convert(lists.elements, LeafTypes.element(from), LeafTypes.element(to)),
             false,
             values.nulls());
       } catch (RefusedValue e) {
@@ -198,13 +187,13 @@ public final class ExactConversion {
         return ArrowValues.read(vector, to).withNulls(values.nulls());
       }
     }
-    if (from instanceof EnumType && to instanceof EnumType) {
+    if (from.isEnum() && to.isEnum()) {
       return cast(cast(values, from, PlainType.STRING), PlainType.STRING, to);
     }
     if (ExactNumbers.converts(from, to)) {
       return new ExactNumbers(from, to).convert(values);
     }
-    if (!Types.string(from)) {
+    if (!from.isStringOrFixedString()) {
       return cast(values, from, to);
     }
     ExactTexts.requireWholeTimes((Values.Strings) values, to);

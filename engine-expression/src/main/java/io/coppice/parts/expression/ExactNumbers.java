@@ -2,12 +2,8 @@ package io.coppice.parts.expression;
 
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.DateTime64Type;
-import io.coppice.language.type.DataType.DateTimeType;
 import io.coppice.language.type.DataType.DecimalType;
-import io.coppice.language.type.DataType.EnumType;
 import io.coppice.language.type.DataType.IntervalType;
-import io.coppice.language.type.DataType.Time64Type;
 import io.coppice.language.type.PlainType;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -48,38 +44,25 @@ final class ExactNumbers {
 
   /** Whether this class converts from one type to the other. */
   static boolean converts(DataType from, DataType to) {
-    if (Types.string(from)) {
-      return (Types.integer(to) && to != PlainType.BOOL) || to instanceof DecimalType;
+    if (from.isStringOrFixedString()) {
+      return (to.isIntegerOrBool() && to != PlainType.BOOL) || to.isDecimal();
     }
-    if (from instanceof IntervalType a && to instanceof IntervalType b && a.unit() == b.unit()) {
+    if (from.isInterval() && from.equals(to)) {
       return true;
     }
-    return (number(from)
-            && (number(to) || Types.dateLike(to) || span(to) || to instanceof IntervalType))
-        || (number(to) && (Types.dateLike(from) || span(from) || from instanceof IntervalType))
-        || (Types.dateLike(from) && Types.dateLike(to))
+    return (number(from) && (number(to) || to.isDateOrInstant() || span(to) || to.isInterval()))
+        || (number(to) && (from.isDateOrInstant() || span(from) || from.isInterval()))
+        || (from.isDateOrInstant() && to.isDateOrInstant())
         || (span(from) && span(to));
   }
 
   private static boolean number(DataType type) {
-    return Types.number(type)
-        || type == PlainType.BOOL
-        || type == PlainType.IPV4
-        || type instanceof EnumType;
-  }
-
-  private static boolean day(DataType type) {
-    return type == PlainType.DATE || type == PlainType.DATE32;
-  }
-
-  private static boolean instant(DataType type) {
-    return type instanceof DateTimeType || type instanceof DateTime64Type;
+    return type.isNumber() || type == PlainType.IPV4 || type.isEnum();
   }
 
   /** Whether the type counts seconds, or their parts, from no fixed point. */
   private static boolean span(DataType type) {
-    return type == PlainType.TIME
-        || type instanceof Time64Type
+    return type.isTimeOrTime64()
         || (type instanceof IntervalType t && t.unit().compareTo(IntervalType.Unit.SECOND) <= 0);
   }
 
@@ -94,7 +77,7 @@ final class ExactNumbers {
             default -> 0;
           };
     }
-    return type instanceof Time64Type t ? t.scale() : Types.scale(type);
+    return type.scale();
   }
 
   /** The least or greatest stored integer of a type. */
@@ -109,15 +92,17 @@ final class ExactNumbers {
     if (type == PlainType.DATE32) {
       return BigInteger.valueOf(upper ? LAST_DAY : FIRST_DAY);
     }
-    if (type instanceof DateTime64Type || type instanceof Time64Type || type == PlainType.TIME) {
-      long first = instant(type) ? FIRST_DAY * DAY_SECONDS : -MAX_TIME_SECONDS;
-      long end = instant(type) ? (LAST_DAY + 1) * DAY_SECONDS : MAX_TIME_SECONDS + 1;
+    if (type.isDateTime64() || type.isTimeOrTime64()) {
+      long first = type.isInstant() ? FIRST_DAY * DAY_SECONDS : -MAX_TIME_SECONDS;
+      long end = type.isInstant() ? (LAST_DAY + 1) * DAY_SECONDS : MAX_TIME_SECONDS + 1;
       BigInteger ticks =
           BigInteger.valueOf(upper ? end : first).multiply(Numbers.power10(scale(type, false)));
       return BigInteger.valueOf(clamped(upper ? ticks.subtract(BigInteger.ONE) : ticks));
     }
     DataType integer =
-        Types.integer(type) ? type : Types.integerOf(ArrowValues.signed(type), type.widthBytes());
+        type.isIntegerOrBool()
+            ? type
+            : Types.integerOf(ArrowValues.signed(type), type.widthBytes());
     return upper ? Numbers.max(integer) : Numbers.min(integer);
   }
 
@@ -134,7 +119,7 @@ final class ExactNumbers {
    */
   Values convert(Values values) {
     int size = values.size();
-    if (Types.floating(to)) {
+    if (to.isFloat()) {
       return floats(values);
     }
     if (Types.big(to)) {
@@ -145,7 +130,8 @@ final class ExactNumbers {
       return new Values.Bigs(out, false, values.nulls());
     }
     long[] out = new long[size];
-    boolean calendar = (day(from) && instant(to)) || (instant(from) && day(to));
+    boolean calendar =
+        (from.isDateOrDate32() && to.isInstant()) || (from.isInstant() && to.isDateOrDate32());
     int shift = toScale - fromScale;
     long[] longs =
         values instanceof Values.Longs l && !calendar && Math.abs(shift) <= 18 ? l.values : null;
@@ -190,7 +176,7 @@ final class ExactNumbers {
       if (Double.isInfinite(out[i]) || (out[i] == 0 && wide[i] != 0)) {
         throw refused(i, wide[i] + " is outside the range of " + to.text());
       }
-      boolean whole = !Types.floating(from) && fromScale == 0;
+      boolean whole = !from.isFloat() && fromScale == 0;
       if (whole
           && !(small(values, i) && out[i] == wide[i])
           && new BigDecimal(out[i]).compareTo(number(values, i)) != 0) {
@@ -246,11 +232,11 @@ final class ExactNumbers {
   private BigInteger stored(Values values, int row) {
     BigDecimal given = number(values, row);
     BigDecimal value = given;
-    if (day(from) && instant(to)) {
+    if (from.isDateOrDate32() && to.isInstant()) {
       value =
           BigDecimal.valueOf(
               LocalDate.ofEpochDay(given.longValue()).atStartOfDay(zone(to)).toEpochSecond());
-    } else if (instant(from) && day(to)) {
+    } else if (from.isInstant() && to.isDateOrDate32()) {
       if (given.abs().compareTo(BigDecimal.valueOf((LAST_DAY + 2) * DAY_SECONDS)) > 0) {
         throw outside(row, shown(given, from));
       }
@@ -279,7 +265,7 @@ final class ExactNumbers {
   }
 
   private static ZoneId zone(DataType type) {
-    return ZoneId.of(Types.zone(type).orElse("UTC"));
+    return ZoneId.of(type.zone().orElse("UTC"));
   }
 
   private static Instant instantOf(BigDecimal seconds) {
@@ -289,10 +275,10 @@ final class ExactNumbers {
   }
 
   private static String shown(BigDecimal value, DataType type) {
-    if (day(type)) {
+    if (type.isDateOrDate32()) {
       return LocalDate.ofEpochDay(value.longValue()).toString();
     }
-    return instant(type) && Math.abs(value.doubleValue()) < 1e15
+    return type.isInstant() && Math.abs(value.doubleValue()) < 1e15
         ? instantOf(value).toString()
         : value.toPlainString();
   }
@@ -304,9 +290,7 @@ final class ExactNumbers {
 
   private RefusedValue outside(int row, String value) {
     return new RefusedValue(
-        to instanceof DecimalType
-            ? ErrorCode.DECIMAL_OVERFLOW
-            : ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
+        to.isDecimal() ? ErrorCode.DECIMAL_OVERFLOW : ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
         row,
         value
             + " is outside the range of "

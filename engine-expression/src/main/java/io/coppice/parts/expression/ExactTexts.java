@@ -3,7 +3,6 @@ package io.coppice.parts.expression;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DecimalType;
-import io.coppice.language.type.DataType.Time64Type;
 import io.coppice.language.type.PlainType;
 
 /** Keeps CAST from wrapping or cutting the value of a text column of an input. Stateless. */
@@ -21,10 +20,10 @@ final class ExactTexts {
     if (type instanceof DecimalType t && t.precision() <= 38) {
       return WIDE_DECIMAL;
     }
-    if (Types.integer(type) && type != PlainType.BOOL && type != PlainType.UINT256) {
+    if (type.isIntegerOrBool() && type != PlainType.BOOL && type != PlainType.UINT256) {
       return PlainType.INT256;
     }
-    return Types.floating(type) ? PlainType.FLOAT64 : type;
+    return type.isFloat() ? PlainType.FLOAT64 : type;
   }
 
   /**
@@ -33,11 +32,11 @@ final class ExactTexts {
    * @throws RefusedValue for the first such text
    */
   static void requireWholeTimes(Values.Strings texts, DataType to) {
-    if (!Types.dateLike(to) && to != PlainType.TIME && !(to instanceof Time64Type)) {
+    if (!to.isDateOrInstant() && !to.isTimeOrTime64()) {
       return;
     }
-    boolean day = to == PlainType.DATE || to == PlainType.DATE32;
-    int scale = to instanceof Time64Type t ? t.scale() : Types.scale(to);
+    boolean day = to.isDateOrDate32();
+    int scale = to.scale();
     for (int row = 0; row < texts.size(); row++) {
       if (!texts.isNull(row)
           && losesDigits(texts.bytes, texts.from(row), texts.to(row), day, scale)) {

@@ -151,26 +151,26 @@ public final class ExpressionCompiler {
 
   /** What is stored apart of values of nested types, computed from the values. */
   private Expression subcolumn(Expression of, String part, Identifier whole) {
-    DataType type = Types.bare(compile(of).type());
-    if (part.equals("null") && type instanceof DataType.NullableType) {
+    DataType type = compile(of).type().withoutLowCardinality();
+    if (part.equals("null") && type.nullable()) {
       return FunctionCall.of("isNull", of);
     }
-    boolean list = type instanceof DataType.ArrayType || type instanceof DataType.MapType;
+    boolean list = type.isArray() || type.isMap();
     if ((list && part.equals("size0"))
         || (part.equals("size") && compile(of).declaredType() == PlainType.STRING)) {
       return FunctionCall.of("length", of);
     }
-    if (type instanceof DataType.MapType && part.equals("keys")) {
+    if (type.isMap() && part.equals("keys")) {
       return FunctionCall.of("mapKeys", of);
     }
-    if (type instanceof DataType.MapType && part.equals("values")) {
+    if (type.isMap() && part.equals("values")) {
       return FunctionCall.of("mapValues", of);
     }
     DataType element = type;
     while (element instanceof DataType.ArrayType array) {
-      element = Types.bare(array.element());
+      element = array.element().withoutLowCardinality();
     }
-    if (!(element instanceof DataType.TupleType)) {
+    if (!element.isTuple()) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_IDENTIFIER,
           "unknown column %s: %s has no subcolumn %s",
@@ -336,7 +336,8 @@ public final class ExpressionCompiler {
     for (Expression array : arrays) {
       TypedExpression compiled = compile(array);
       arguments.add(compiled);
-      types.add(new Function.Argument(Types.bare(compiled.type()), compiled.constantValue()));
+      types.add(
+          new Function.Argument(compiled.type().withoutLowCardinality(), compiled.constantValue()));
     }
     List<String> parameters = lambda.parameters();
     if (parameters.size() != arrays.size() || arrays.isEmpty()) {

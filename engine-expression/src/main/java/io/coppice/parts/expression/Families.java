@@ -3,7 +3,6 @@ package io.coppice.parts.expression;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType.Element;
-import io.coppice.language.type.DataType.FixedStringType;
 import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.parts.expression.Function.Call;
@@ -55,7 +54,7 @@ final class Families {
 
   /** Refuses a FixedString as an argument that is searched, with 26.7's code. */
   static void searched(Call call, int index) {
-    if (call.type(index) instanceof FixedStringType) {
+    if (call.type(index).isFixedString()) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_COLUMN,
           "function %s does not search %s; convert it to String",

@@ -138,12 +138,12 @@ final class FunctionRegistry {
   }
 
   private static Argument bare(Argument argument) {
-    return new Argument(Types.bare(argument.type()), argument.constant());
+    return new Argument(argument.type().withoutLowCardinality(), argument.constant());
   }
 
   /** Strips Nullable from the arguments and puts it around the result. */
   private static Resolved propagating(Function function, Call call, boolean defaults) {
-    boolean nullable = call.arguments().stream().anyMatch(a -> a.type() instanceof NullableType);
+    boolean nullable = call.arguments().stream().anyMatch(a -> a.type().nullable());
     if (!nullable) {
       // The element of an empty array: there is no value to compute with.
       return call.arguments().stream().anyMatch(a -> a.type() == PlainType.NOTHING)
@@ -156,12 +156,12 @@ final class FunctionRegistry {
     }
     List<Argument> inner = new ArrayList<>();
     for (Argument argument : call.arguments()) {
-      inner.add(new Argument(Types.notNull(argument.type()), argument.constant()));
+      inner.add(new Argument(argument.type().withoutNullable(), argument.constant()));
     }
     Resolved resolved = function.resolve(call.withArguments(inner));
     DataType result = resolved.type();
     // An array cannot be NULL: it is computed of the default value.
-    boolean holdsNull = Types.nullable(result) instanceof NullableType;
+    boolean holdsNull = Types.nullable(result).nullable();
     Function.Kernel kernel =
         (args, rows) -> {
           boolean[] nulls = eitherNull(args, rows);
@@ -229,7 +229,7 @@ final class FunctionRegistry {
     if (nulls == null) {
       return values;
     }
-    if (type instanceof DataType.EnumType) {
+    if (type.isEnum()) {
       return Defaults.inPlaceOfNulls(values, type);
     }
     if (values instanceof Values.Longs longs) {

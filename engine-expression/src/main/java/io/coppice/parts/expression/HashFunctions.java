@@ -14,12 +14,7 @@ import io.coppice.base.hash.MurmurHash;
 import io.coppice.base.hash.SipHash;
 import io.coppice.base.hash.XxHash;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.DateTimeType;
-import io.coppice.language.type.DataType.DecimalType;
-import io.coppice.language.type.DataType.EnumType;
 import io.coppice.language.type.DataType.FixedStringType;
-import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.Resolved;
@@ -174,10 +169,12 @@ final class HashFunctions {
           int count = Families.rows(args, rows);
           long[] out = new long[count];
           Accumulator accumulator = new Accumulator(hash, combine, intHash, result);
+          Adder[] adders =
+              call.arguments().stream().map(a -> accumulator.adder(a.type())).toArray(Adder[]::new);
           for (int i = 0; i < count; i++) {
             accumulator.start();
             for (int k = 0; k < args.length; k++) {
-              accumulator.add(args[k], args[k].at(i), call.type(k));
+              adders[k].add(args[k], args[k].at(i));
             }
             out[i] = accumulator.value;
           }
@@ -188,14 +185,12 @@ final class HashFunctions {
 
   /** Arrays, maps and tuples that hold a Nullable. */
   private static boolean unproven(DataType type) {
-    DataType inner = Types.notNull(Types.bare(type));
-    List<DataType> held =
-        inner instanceof TupleType tuple
-            ? tuple.elements().stream().map(DataType.Element::type).toList()
-            : inner instanceof ArrayType array
-                ? List.of(array.element())
-                : inner instanceof DataType.MapType map ? List.of(map.value()) : List.of();
-    return held.stream().anyMatch(one -> Types.bare(one).nullable() || unproven(one));
+    return type.bare().contains(DataType::nullable);
+  }
+
+  /** Adds the hash of one value to an {@link Accumulator}. */
+  private interface Adder {
+    void add(Values values, int row);
   }
 
   /** Walks through tuples and arrays, hashing what they hold. */
@@ -219,20 +214,85 @@ final class HashFunctions {
       value = 0;
     }
 
-    void add(Values values, int row, DataType type) {
-      DataType inner = Types.notNull(Types.bare(type));
-      if (inner instanceof TupleType tuple) {
-        Values.Tuples tuples = (Values.Tuples) values;
-        for (int i = 0; i < tuple.elements().size(); i++) {
-          add(tuples.elements.get(i), tuples.at(row), tuple.elements().get(i).type());
+    Adder adder(DataType declared) {
+      DataType type = declared.bare();
+      return switch (type.kind()) {
+        case UINT8,
+            UINT16,
+            UINT32,
+            UINT64,
+            INT8,
+            INT16,
+            INT32,
+            INT64,
+            FLOAT32,
+            FLOAT64,
+            BFLOAT16,
+            BOOL,
+            DATE,
+            DATE32,
+            DATE_TIME,
+            ENUM,
+            IPV4,
+            INTERVAL ->
+            intHash ? ofNumber(type) : ofMemory(type);
+        case STRING, FIXED_STRING, UUID, IPV6, AGGREGATE ->
+            (values, row) -> {
+              Values.Strings strings = (Values.Strings) values;
+              one(hash.of(strings.bytes, strings.from(row), strings.length(row)));
+            };
+        case TUPLE -> ofTuple(type.children().stream().map(this::adder).toList());
+        case ARRAY, MAP -> ofList(adder(LeafTypes.element(type)));
+        case NULLABLE, LOW_CARDINALITY, ALIAS -> throw new AssertionError(type);
+        case UINT128,
+            UINT256,
+            INT128,
+            INT256,
+            TIME,
+            NOTHING,
+            DECIMAL,
+            DATE_TIME64,
+            TIME64,
+            OPAQUE ->
+            ofMemory(type);
+      };
+    }
+
+    private Adder ofNumber(DataType type) {
+      if (!type.isFloat()) {
+        return (values, row) ->
+            one(
+                IntHash.intHash64(
+                    unsignedBits(((Values.Longs) values).values[values.at(row)], type)));
+      }
+      return (values, row) -> {
+        byte[] bytes = memory(values, row, type);
+        long bits = 0;
+        for (int i = bytes.length - 1; i >= 0; i--) {
+          bits = bits << 8 | (bytes[i] & 0xff);
         }
-        return;
-      }
-      if (inner instanceof DataType.MapType map) {
-        add(values, row, new ArrayType(Families.pair(map)));
-        return;
-      }
-      if (inner instanceof ArrayType array) {
+        one(IntHash.intHash64(bits));
+      };
+    }
+
+    private Adder ofMemory(DataType type) {
+      return (values, row) -> {
+        byte[] bytes = memory(values, row, type);
+        one(hash.of(bytes, 0, bytes.length));
+      };
+    }
+
+    private Adder ofTuple(List<Adder> elements) {
+      return (values, row) -> {
+        Values.Tuples tuples = (Values.Tuples) values;
+        for (int i = 0; i < elements.size(); i++) {
+          elements.get(i).add(tuples.elements.get(i), tuples.at(row));
+        }
+      };
+    }
+
+    private Adder ofList(Adder element) {
+      return (values, row) -> {
         Values.Lists lists = (Values.Lists) values;
         int from = lists.offsets[lists.at(row)];
         int to = lists.offsets[lists.at(row) + 1];
@@ -241,35 +301,10 @@ final class HashFunctions {
           // An element that is an array or a tuple is hashed by itself first.
           long before = value;
           start();
-          add(lists.elements, i, array.element());
+          element.add(lists.elements, i);
           value = combine.of(before, value);
         }
-        return;
-      }
-      if (values instanceof Values.Strings strings) {
-        one(hash.of(strings.bytes, strings.from(row), strings.length(row)));
-        return;
-      }
-      boolean number =
-          intHash
-              && !(inner instanceof DecimalType)
-              && !(inner instanceof DataType.DateTime64Type)
-              && !(inner instanceof DataType.Time64Type)
-              && inner != PlainType.TIME;
-      if (number && values instanceof Values.Longs longs) {
-        one(IntHash.intHash64(unsignedBits(longs.values[longs.at(row)], inner)));
-        return;
-      }
-      byte[] bytes = memory(values, row, inner);
-      if (number && bytes.length <= 8) {
-        long bits = 0;
-        for (int i = bytes.length - 1; i >= 0; i--) {
-          bits = bits << 8 | (bytes[i] & 0xff);
-        }
-        one(IntHash.intHash64(bits));
-      } else {
-        one(hash.of(bytes, 0, bytes.length));
-      }
+      };
     }
 
     private void one(long next) {
@@ -296,7 +331,7 @@ final class HashFunctions {
           "a value of %s has no bytes of its own; convert it to String",
           type.text());
     }
-    int width = Types.notNull(type).widthBytes();
+    int width = type.withoutNullable().widthBytes();
     byte[] out = new byte[width];
     if (values instanceof Values.Bigs bigs) {
       BigInteger value = bigs.values[bigs.at(row)];
@@ -329,10 +364,10 @@ final class HashFunctions {
     Families.count(call, 1, 1);
     DataType type = call.type(0);
     boolean plain =
-        Types.number(type)
+        type.isNumber()
             || Types.bytes(type)
-            || Types.dateLike(type)
-            || type instanceof EnumType
+            || type.isDateOrInstant()
+            || type.isEnum()
             || type == PlainType.IPV4;
     if (!plain) {
       throw Families.illegal(call, 0);
@@ -360,11 +395,11 @@ final class HashFunctions {
     Families.count(call, 1, 1);
     DataType type = call.type(0);
     boolean takes =
-        (Types.integer(type)
+        (type.isIntegerOrBool()
                 || type == PlainType.DATE
-                || type instanceof DateTimeType
-                || type instanceof EnumType
-                || type instanceof DecimalType)
+                || type.isDateTime()
+                || type.isEnum()
+                || type.isDecimal())
             && !Types.big(type);
     if (!takes) {
       throw Families.illegal(call, 0);
@@ -386,7 +421,7 @@ final class HashFunctions {
   private static Resolved javaHash(Call call) {
     Families.count(call, 1, 1);
     DataType type = call.type(0);
-    if (Types.string(type)) {
+    if (type.isStringOrFixedString()) {
       return new Resolved(
           PlainType.INT32,
           (args, rows) -> {
@@ -398,7 +433,7 @@ final class HashFunctions {
             return new Values.Longs(out, args[0].constant(), null);
           });
     }
-    if (!Types.integer(type) || !Types.signed(type) || Types.big(type)) {
+    if (!type.isIntegerOrBool() || !Types.signed(type) || Types.big(type)) {
       throw Families.illegal(call, 0);
     }
     return new Resolved(

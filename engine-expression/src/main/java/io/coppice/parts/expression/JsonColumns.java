@@ -8,7 +8,6 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.Element;
 import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
@@ -30,12 +29,12 @@ final class JsonColumns {
   private JsonColumns() {}
 
   static Values of(List<JsonNode> nodes, DataType declared, Call call) {
-    DataType type = Types.bare(declared);
-    return withDefaults(orNull(nodes, Types.notNull(type), call), type);
+    DataType type = declared.withoutLowCardinality();
+    return withDefaults(orNull(nodes, type.withoutNullable(), call), type);
   }
 
   private static Values withDefaults(Values values, DataType type) {
-    return type instanceof NullableType || values.nulls() == null
+    return type.nullable() || values.nulls() == null
         ? values
         : Defaults.inPlaceOfNulls(values, type);
   }
@@ -44,7 +43,7 @@ final class JsonColumns {
   private static Values arrays(List<JsonNode> nodes, DataType element, Call call) {
     List<JsonNode> elements = new ArrayList<>();
     int[] offsets = children(nodes, Kind.ARRAY, elements);
-    Values values = orNull(elements, Types.notNull(element), call);
+    Values values = orNull(elements, element.withoutNullable(), call);
     boolean[] nulls = new boolean[nodes.size()];
     for (int i = 0; i < nulls.length; i++) {
       nulls[i] = nodes.get(i).kind() != Kind.ARRAY || offsets[i] < offsets[i + 1];
@@ -62,30 +61,39 @@ final class JsonColumns {
 
   /** The values of a type that is not Nullable, with NULL for those that it does not hold. */
   static Values orNull(List<JsonNode> nodes, DataType type, Call call) {
-    if (type instanceof ArrayType array) {
-      return arrays(nodes, Types.bare(array.element()), call);
+    return switch (type.structure()) {
+      case ARRAY -> arrays(nodes, ((ArrayType) type).element().withoutLowCardinality(), call);
+      case MAP -> maps(nodes, (MapType) type, call);
+      case TUPLE -> tuples(nodes, (TupleType) type, call);
+      case SCALAR, AGGREGATE, NULLABLE, LOW_CARDINALITY, ALIAS, OPAQUE ->
+          scalars(nodes, type, call);
+    };
+  }
+
+  private static Values maps(List<JsonNode> nodes, MapType map, Call call) {
+    if (map.key().withoutLowCardinality() != PlainType.STRING) {
+      throw EngineException.of(
+          ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
+          "function %s: the keys of %s must be of type String",
+          call.name(),
+          map.text());
     }
-    if (type instanceof MapType map) {
-      if (Types.bare(map.key()) != PlainType.STRING) {
-        throw EngineException.of(
-            ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-            "function %s: the keys of %s must be of type String",
-            call.name(),
-            type.text());
-      }
-      List<JsonNode> values = new ArrayList<>();
-      int[] offsets = children(nodes, Kind.OBJECT, values);
-      return pairs(offsets, keys(nodes), of(values, map.value(), call));
+    List<JsonNode> values = new ArrayList<>();
+    int[] offsets = children(nodes, Kind.OBJECT, values);
+    return pairs(offsets, keys(nodes), of(values, map.value(), call));
+  }
+
+  private static Values tuples(List<JsonNode> nodes, TupleType tuple, Call call) {
+    List<Values> columns = new ArrayList<>();
+    for (Element element : tuple.elements()) {
+      int index = columns.size();
+      List<JsonNode> parts = nodes.stream().map(node -> part(node, element, index)).toList();
+      columns.add(of(parts, element.type(), call));
     }
-    if (type instanceof TupleType tuple) {
-      List<Values> columns = new ArrayList<>();
-      for (Element element : tuple.elements()) {
-        int index = columns.size();
-        List<JsonNode> parts = nodes.stream().map(node -> part(node, element, index)).toList();
-        columns.add(of(parts, element.type(), call));
-      }
-      return new Values.Tuples(nodes.size(), columns, false, null);
-    }
+    return new Values.Tuples(nodes.size(), columns, false, null);
+  }
+
+  private static Values scalars(List<JsonNode> nodes, DataType type, Call call) {
     Values.StringsBuilder out = new Values.StringsBuilder(nodes.size());
     boolean[] nulls = new boolean[nodes.size()];
     for (int i = 0; i < nulls.length; i++) {
@@ -138,15 +146,15 @@ final class JsonColumns {
   /** What a scalar type is to read; null if it takes no such value. */
   private static String text(JsonNode node, DataType type) {
     Kind kind = node.kind();
-    if (Types.string(type)) {
+    if (type.isStringOrFixedString()) {
       return kind == Kind.STRING ? node.text() : node.json();
     }
     if (kind == Kind.ARRAY || kind == Kind.OBJECT) {
       return null;
     }
-    if (!Types.number(type)) {
-      boolean counts = kind != Kind.DOUBLE || type instanceof DataType.DateTime64Type;
-      boolean numeric = Types.dateLike(type) || type instanceof DataType.EnumType;
+    if (!type.isNumber()) {
+      boolean counts = kind != Kind.DOUBLE || type.isDateTime64();
+      boolean numeric = type.isDateOrInstant() || type.isEnum();
       return kind == Kind.STRING || (kind != Kind.BOOL && counts && numeric) ? node.text() : null;
     }
     if (type instanceof DataType.DecimalType decimal) {
@@ -159,7 +167,7 @@ final class JsonColumns {
     if (kind == Kind.BOOL) {
       return node.text().equals("true") ? "1" : "0";
     }
-    return Types.integer(type) ? integer(node.text(), type) : node.text();
+    return type.isIntegerOrBool() ? integer(node.text(), type) : node.text();
   }
 
   private static boolean fits(String number, DataType.DecimalType type) {

@@ -178,7 +178,7 @@ final class JsonFunctions {
   /** The members of an object whose values a type holds. */
   private static Resolved typedPairs(Call call) {
     DataType declared = namedType(call);
-    DataType type = Types.bare(declared);
+    DataType type = declared.withoutLowCardinality();
     return along(
         call,
         1,
@@ -186,7 +186,7 @@ final class JsonFunctions {
         nodes -> {
           List<JsonNode> members = new ArrayList<>();
           int[] all = JsonColumns.children(nodes, Kind.OBJECT, members);
-          Values values = JsonColumns.orNull(members, Types.notNull(type), call);
+          Values values = JsonColumns.orNull(members, type.withoutNullable(), call);
           int[] kept =
               IntStream.range(0, members.size())
                   .filter(i -> JsonColumns.counts(values, i, members.get(i), type))
@@ -216,7 +216,7 @@ final class JsonFunctions {
     int end = call.count() - trailing;
     for (int i = 0; i < end; i++) {
       DataType step = call.type(i);
-      if (!Types.string(step) && (i == 0 || !Types.integer(step) || Types.big(step))) {
+      if (!step.isStringOrFixedString() && (i == 0 || !step.isIntegerOrBool() || Types.big(step))) {
         throw Families.illegal(call, i);
       }
     }

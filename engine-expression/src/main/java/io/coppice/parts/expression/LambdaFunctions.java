@@ -1,13 +1,11 @@
 package io.coppice.parts.expression;
 
-
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.DecimalType;
-import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.Resolved;
@@ -148,7 +146,7 @@ final class LambdaFunctions {
     if (!(call.type(index) instanceof ArrayType array)) {
       throw Families.illegal(call, index);
     }
-    return Types.bare(array.element());
+    return array.element().withoutLowCardinality();
   }
 
   /**
@@ -165,7 +163,7 @@ final class LambdaFunctions {
       TypedExpression body,
       List<String> parameters,
       List<String> captured) {
-    DataType result = Types.bare(body.type());
+    DataType result = body.type().withoutLowCardinality();
     Ended ended = function.shape().of(call, element(call, 0), result);
     int arrays = parameters.size();
     return new Resolved(
@@ -245,7 +243,7 @@ final class LambdaFunctions {
 
   /** Refuses a lambda that gives anything but UInt8. */
   private static void truth(Call call, DataType result) {
-    DataType plain = Types.notNull(result);
+    DataType plain = result.withoutNullable();
     if (plain != PlainType.UINT8 && plain != PlainType.BOOL && plain != PlainType.NOTHING) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
@@ -359,7 +357,7 @@ final class LambdaFunctions {
   }
 
   private static Ended sort(DataType element, DataType result, boolean descending) {
-    Comparators order = new Comparators(Types.notNull(result), descending);
+    Comparators order = new Comparators(result.withoutNullable(), descending);
     return new Ended(
         new ArrayType(element),
         (array, results) -> {
@@ -385,14 +383,14 @@ final class LambdaFunctions {
   }
 
   private static Ended sum(Call call, DataType element, DataType result) {
-    if (result instanceof NullableType || !Types.number(result)) {
+    if (result.nullable() || !result.isNumber()) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
           "function %s: cannot add up %s",
           call.name(),
           result.text());
     }
-    if (Types.floating(result)) {
+    if (result.isFloat()) {
       return new Ended(
           PlainType.FLOAT64,
           (array, results) -> {
@@ -408,7 +406,7 @@ final class LambdaFunctions {
     DataType type =
         result instanceof DecimalType decimal
             ? Types.decimalOfWidth(Math.max(16, decimal.widthBytes()), decimal.scale())
-            : Types.integerOf(Types.signed(result), Math.max(8, Types.width(result)));
+            : Types.integerOf(Types.signed(result), Math.max(8, result.widthBytes()));
     return new Ended(
         type,
         (array, results) -> {

@@ -110,13 +110,12 @@ final class LazyBranches {
     return switch (name) {
       case "intDiv", "modulo", "positiveModulo" -> arguments.get(1).constantValue().isEmpty();
       case "divide" -> arguments.stream().anyMatch(a -> bare(a).isDecimal());
-      case "toDate", "toDate32", "toDateTime", "toDateTime64" ->
-          !Types.number(bare(arguments.get(0)));
+      case "toDate", "toDate32", "toDateTime", "toDateTime64" -> !bare(arguments.get(0)).isNumber();
       default -> !Functions.has(name, EAGER);
     };
   }
 
   private static DataType bare(TypedExpression expression) {
-    return Types.notNull(Types.bare(expression.type()));
+    return expression.type().bare();
   }
 }

@@ -99,7 +99,7 @@ final class LenientConversions {
     }
     DataType target = target(call, base, call.count());
     DataType from = call.type(0);
-    if (!Types.string(from)) {
+    if (!from.isStringOrFixedString()) {
       throw Families.illegal(call, 0);
     }
     DataType result = otherwise == Otherwise.NULL ? new NullableType(target) : target;
@@ -135,10 +135,9 @@ final class LenientConversions {
     boolean given = call.count() > most;
     Families.count(call, 1, most + 1);
     DataType target = target(call, base, given ? call.count() - 1 : call.count());
-    DataType from = Types.notNull(call.type(0));
-    boolean wholeNumbers =
-        Types.integer(from) && target instanceof PlainType plain && plain.integer();
-    if (!Types.string(from) && !wholeNumbers && !Types.isNothing(from)) {
+    DataType from = call.type(0).withoutNullable();
+    boolean wholeNumbers = from.isIntegerOrBool() && target.isInteger();
+    if (!from.isStringOrFixedString() && !wholeNumbers && !Types.isNothing(from)) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
           "function %s of %s is not supported yet",
@@ -153,7 +152,7 @@ final class LenientConversions {
           Values read =
               values instanceof Values.Nothings
                   ? values
-                  : Types.string(from)
+                  : from.isStringOrFixedString()
                       ? Conversions.orNull((Values.Strings) values, from, target, call)
                       : fitting(values, from, target);
           if (!given) {

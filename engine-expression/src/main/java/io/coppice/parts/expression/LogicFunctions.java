@@ -96,7 +96,7 @@ final class LogicFunctions {
   private static Resolved not(Call call) {
     Families.count(call, 1, 1);
     DataType type = call.type(0);
-    if ((!Types.integer(type) && !Types.floating(type)) || Types.big(type)) {
+    if ((!type.isIntegerOrBool() && !type.isFloat()) || Types.big(type)) {
       throw Families.illegal(call, 0);
     }
     DataType result = type == PlainType.BOOL ? PlainType.BOOL : PlainType.UINT8;
@@ -124,12 +124,12 @@ final class LogicFunctions {
     boolean nothing = true;
     for (int i = 0; i < call.count(); i++) {
       DataType type = call.type(i);
-      DataType inner = Types.notNull(type);
-      nullable |= type instanceof NullableType;
+      DataType inner = type.withoutNullable();
+      nullable |= type.nullable();
       boolean known = inner != PlainType.NOTHING;
       nothing &= !known;
       bool |= inner == PlainType.BOOL;
-      if (known && ((!Types.integer(inner) && !Types.floating(inner)) || Types.big(inner))) {
+      if (known && ((!inner.isIntegerOrBool() && !inner.isFloat()) || Types.big(inner))) {
         throw Families.illegal(call, i);
       }
     }
@@ -170,7 +170,7 @@ final class LogicFunctions {
       return Values.Nothings.of(state.length, constant);
     }
     long[] out = new long[state.length];
-    boolean[] nulls = type instanceof NullableType ? new boolean[state.length] : null;
+    boolean[] nulls = type.nullable() ? new boolean[state.length] : null;
     for (int i = 0; i < out.length; i++) {
       out[i] = state[i] == TRUE ? 1 : 0;
       if (nulls != null) {

@@ -104,7 +104,7 @@ final class MathFunctions {
   }
 
   private static void number(Call call, int index) {
-    if (!Types.number(call.type(index))) {
+    if (!call.type(index).isNumber()) {
       throw Families.illegal(call, index);
     }
   }

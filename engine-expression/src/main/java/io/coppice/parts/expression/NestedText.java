@@ -6,7 +6,6 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.NullableType;
-import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
 import java.nio.charset.StandardCharsets;
@@ -50,17 +49,17 @@ final class NestedText {
   }
 
   private static Node node(DataType type) {
-    DataType bare = Types.bare(type);
-    if (bare instanceof ArrayType array) {
-      return new ArrayNode(node(array.element()), '[', ']');
-    }
-    if (bare instanceof DataType.MapType map) {
-      return new ArrayNode(new PairNode(List.of(node(map.key()), node(map.value()))), '{', '}');
-    }
-    if (bare instanceof TupleType tuple) {
-      return new TupleNode(tuple.elements().stream().map(e -> node(e.type())).toList());
-    }
-    return new Leaf(bare);
+    DataType bare = type.withoutLowCardinality();
+    return switch (bare.structure()) {
+      case ARRAY -> new ArrayNode(node(((ArrayType) bare).element()), '[', ']');
+      case MAP -> new ArrayNode(new PairNode(nodes(bare)), '{', '}');
+      case TUPLE -> new TupleNode(nodes(bare));
+      case SCALAR, AGGREGATE, NULLABLE, LOW_CARDINALITY, ALIAS, OPAQUE -> new Leaf(bare);
+    };
+  }
+
+  private static List<Node> nodes(DataType container) {
+    return container.children().stream().map(NestedText::node).toList();
   }
 
   private abstract static sealed class Node {
@@ -180,8 +179,8 @@ final class NestedText {
 
     Leaf(DataType type) {
       this.type = type;
-      DataType plain = Types.notNull(type);
-      this.bareText = Types.number(plain) || plain instanceof DataType.IntervalType;
+      DataType plain = type.withoutNullable();
+      this.bareText = plain.isNumber() || plain.isInterval();
     }
 
     @Override
@@ -222,7 +221,7 @@ final class NestedText {
         }
       }
       Values.Strings strings = out.build(nulls);
-      boolean nullable = type instanceof NullableType;
+      boolean nullable = type.nullable();
       if (nulls == null || nullable) {
         DataType from = nullable ? new NullableType(PlainType.STRING) : PlainType.STRING;
         return Conversions.convert(strings, from, type, call, texts.size());

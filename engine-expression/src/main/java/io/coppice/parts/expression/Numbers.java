@@ -4,7 +4,6 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.text.FloatText;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.PlainType;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -45,7 +44,7 @@ final class Numbers {
       }
       return new BigDecimal(value);
     }
-    return new BigDecimal(big(values, type, row), Types.scale(type));
+    return new BigDecimal(big(values, type, row), type.scale());
   }
 
   /**
@@ -98,7 +97,7 @@ final class Numbers {
       return doubles;
     }
     double[] out = new double[values.size()];
-    int scale = Types.scale(type);
+    int scale = type.scale();
     if (values instanceof Values.Longs longs) {
       double divisor = scale == 0 ? 1 : power10(scale).doubleValue();
       for (int i = 0; i < out.length; i++) {
@@ -132,7 +131,7 @@ final class Numbers {
   }
 
   static BigInteger min(DataType type) {
-    int bits = Types.width(type) * 8;
+    int bits = type.widthBytes() * 8;
     return Types.signed(type) || !(type instanceof PlainType)
         ? BigInteger.ONE.shiftLeft(bits - 1).negate()
         : BigInteger.ZERO;
@@ -142,9 +141,9 @@ final class Numbers {
     if (type == PlainType.BOOL) {
       return BigInteger.ONE;
     }
-    int bits = Types.width(type) * 8;
+    int bits = type.widthBytes() * 8;
     return BigInteger.ONE
-        .shiftLeft(Types.signed(type) || type instanceof DecimalType ? bits - 1 : bits)
+        .shiftLeft(Types.signed(type) || type.isDecimal() ? bits - 1 : bits)
         .subtract(BigInteger.ONE);
   }
 
@@ -153,9 +152,9 @@ final class Numbers {
       return value.signum() >= 0 && value.bitLength() <= 1;
     }
     boolean signed = Types.signed(type);
-    int bits = Types.width(type) * 8;
+    int bits = type.widthBytes() * 8;
     return value.signum() < 0
         ? (signed || !(type instanceof PlainType)) && value.bitLength() < bits
-        : value.bitLength() <= (signed || type instanceof DecimalType ? bits - 1 : bits);
+        : value.bitLength() <= (signed || type.isDecimal() ? bits - 1 : bits);
   }
 }

@@ -5,7 +5,6 @@ import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.MonotonicityRule;
@@ -49,7 +48,7 @@ final class RoundingFunctions {
   private static Resolved resolve(Call call, Mode mode) {
     Families.count(call, 1, 2);
     DataType type = call.type(0);
-    if (!Types.number(type)) {
+    if (!type.isNumber()) {
       throw Families.illegal(call, 0);
     }
     long digits = call.count() == 2 ? Families.constantLong(call, 1) : 0;
@@ -57,17 +56,17 @@ final class RoundingFunctions {
       throw EngineException.of(
           ErrorCode.ARGUMENT_OUT_OF_BOUND, "%s to %d digits", call.name(), digits);
     }
-    if (Types.floating(type)) {
+    if (type.isFloat()) {
       return new Resolved(type, floats(mode, (int) digits, type), MonotonicityRule.INCREASING);
     }
-    int scale = type instanceof DecimalType ? Types.scale(type) : 0;
+    int scale = type.isDecimal() ? type.scale() : 0;
     if (digits >= scale) {
       return new Resolved(type, (args, rows) -> args[0], MonotonicityRule.INCREASING);
     }
     BigInteger unit = Numbers.power10(Math.toIntExact(scale - digits));
-    boolean wraps = Types.integer(type) && Numbers.fits(unit, type) && mode != Mode.BANKERS;
+    boolean wraps = type.isIntegerOrBool() && Numbers.fits(unit, type) && mode != Mode.BANKERS;
     // For round(), 26.7 adds to a positive number of one or two bytes in a wider type.
-    boolean widened = mode == Mode.ROUND && Types.width(type) < Integer.BYTES;
+    boolean widened = mode == Mode.ROUND && type.widthBytes() < Integer.BYTES;
     return new Resolved(
         type,
         (args, rows) -> {
@@ -91,7 +90,7 @@ final class RoundingFunctions {
   private static MonotonicityRule awayFromEnds(DataType type, BigInteger unit) {
     return (low, high) -> {
       boolean above =
-          Types.integer(type) && !Types.signed(type)
+          type.isIntegerOrBool() && !Types.signed(type)
               || low.filter(v -> Numbers.fits(Types.bigAt(v, type, 0).subtract(unit), type))
                   .isPresent();
       boolean below =

@@ -43,7 +43,7 @@ final class RowWise {
   static void requireStrings(Call call, int count) {
     Families.count(call, count, count);
     for (int i = 0; i < count; i++) {
-      if (!Types.string(call.type(i))) {
+      if (!call.type(i).isStringOrFixedString()) {
         throw Families.illegal(call, i);
       }
     }

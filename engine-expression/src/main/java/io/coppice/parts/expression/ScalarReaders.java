@@ -48,7 +48,7 @@ final class ScalarReaders {
             default -> throw cannot(ErrorCode.CANNOT_PARSE_BOOL, text, type);
           };
     }
-    if (Types.integer(type)) {
+    if (type.isIntegerOrBool()) {
       return text -> Types.wrap(whole(text, type), type).longValue();
     }
     if (type instanceof EnumType enumeration) {

@@ -89,7 +89,8 @@ final class SearchFunctions {
     if (call.type(0) != PlainType.STRING) {
       throw Families.illegal(call, 0);
     }
-    DataType needle = call.type(1) instanceof ArrayType array ? Types.bare(array.element()) : null;
+    DataType needle =
+        call.type(1) instanceof ArrayType array ? array.element().withoutLowCardinality() : null;
     if (needle != PlainType.STRING) {
       throw Families.illegal(call, 1);
     }

@@ -2,7 +2,6 @@ package io.coppice.parts.expression;
 
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
-import io.coppice.language.type.DataType.LowCardinalityType;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
 import java.util.ArrayList;
@@ -142,7 +141,7 @@ public final class Selector {
   public boolean byValue() {
     return columns.size() == 1
         && repeatable()
-        && condition.columnTypes().stream().allMatch(t -> t instanceof LowCardinalityType);
+        && condition.columnTypes().stream().allMatch(t -> t.isLowCardinality());
   }
 
   /**

@@ -5,13 +5,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.DateTimeType;
-import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.DataType.EnumType;
-import io.coppice.language.type.DataType.FixedStringType;
-import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Argument;
 import io.coppice.parts.expression.Function.Call;
@@ -80,31 +74,29 @@ final class SetMembers {
    */
   private List<Object> keys(
       Values values, int row, DataType source, DataType target, boolean padding) {
-    DataType from = Types.notNull(Types.bare(source));
-    DataType to = Types.notNull(Types.bare(target));
+    DataType from = source.bare();
+    DataType to = target.bare();
     if (values.isNull(row) || from.equals(to)) {
       return List.of(ComparisonFunctions.key(values, row, from));
     }
     if (to == PlainType.NOTHING) {
       return List.of();
     }
-    if (values instanceof Values.Tuples tuples && to instanceof TupleType) {
+    if (values instanceof Values.Tuples tuples && to.isTuple()) {
       return ofTuple(tuples, row, from, to, padding);
     }
-    if (values instanceof Values.Lists lists
-        && (to instanceof ArrayType || to instanceof MapType)) {
-      return ofArray(lists, row, LeafTypes.inner(from).get(0), LeafTypes.inner(to).get(0));
+    if (values instanceof Values.Lists lists && (to.isArray() || to.isMap())) {
+      return ofArray(lists, row, LeafTypes.element(from), LeafTypes.element(to));
     }
     Values one = values.constantAt(row).withNulls(null);
-    if (Types.string(from) && LeafTypes.isContainer(to)) {
-      DataType wide =
-          LeafTypes.map(to, leaf -> Types.floating(leaf) ? leaf : ExactTexts.widened(leaf));
+    if (from.isStringOrFixedString() && to.isContainer()) {
+      DataType wide = LeafTypes.map(to, leaf -> leaf.isFloat() ? leaf : ExactTexts.widened(leaf));
       return keys(Conversions.convert(one, from, wide, call, 1), 0, wide, to, padding);
     }
     List<Object> keys = new ArrayList<>();
     equal(one, from, to).ifPresent(value -> keys.add(ComparisonFunctions.key(value, 0, to)));
     if (padding
-        && from instanceof FixedStringType
+        && from.isFixedString()
         && to == PlainType.STRING
         && !keys.contains(ComparisonFunctions.key(one, 0, to))) {
       keys.add(ComparisonFunctions.key(one, 0, to));
@@ -114,8 +106,8 @@ final class SetMembers {
 
   private List<Object> ofTuple(
       Values.Tuples tuples, int row, DataType from, DataType to, boolean padding) {
-    List<DataType> given = LeafTypes.inner(from);
-    List<DataType> wanted = LeafTypes.inner(to);
+    List<DataType> given = from.children();
+    List<DataType> wanted = to.children();
     if (given.size() != wanted.size()) {
       throw EngineException.of(
           ErrorCode.TYPE_MISMATCH, "cannot convert %s to %s", from.text(), to.text());
@@ -150,20 +142,20 @@ final class SetMembers {
 
   /** The value of a scalar type that equals one value of another, if there is one. */
   Optional<Values> equal(Values one, DataType from, DataType to) {
-    if (Types.number(from) && Types.number(to)) {
+    if (from.isNumber() && to.isNumber()) {
       return equalNumber(one, from, to);
     }
-    if (one instanceof Values.Strings text && Types.string(from)) {
+    if (one instanceof Values.Strings text && from.isStringOrFixedString()) {
       return equalToText(text, from, to);
     }
-    if (to instanceof EnumType && (Types.number(from) || from instanceof EnumType)) {
-      return equalNumber(one, from instanceof EnumType ? PlainType.INT16 : from, PlainType.INT16);
+    if (to.isEnum() && (from.isNumber() || from.isEnum())) {
+      return equalNumber(one, from.isEnum() ? PlainType.INT16 : from, PlainType.INT16);
     }
     Optional<Values> converted = inRange(one, from, to);
-    if (Types.string(to)
+    if (to.isStringOrFixedString()
         || (written
-            && from instanceof DateTimeType
-            && Types.day(to)
+            && from.isDateTime()
+            && to.isDateOrDate32()
             && (to == PlainType.DATE32 || !isBefore1970(one, from)))) {
       return converted;
     }
@@ -180,7 +172,7 @@ final class SetMembers {
             .noneMatch(e -> Arrays.equals(ByteText.bytes(e.name()), text.get(0)))) {
       return Optional.empty();
     }
-    if (to instanceof FixedStringType || (from != PlainType.STRING && to == PlainType.STRING)) {
+    if (to.isFixedString() || (from != PlainType.STRING && to == PlainType.STRING)) {
       byte[] bytes = text.get(0);
       int end = bytes.length;
       while (end > 0 && bytes[end - 1] == 0) {
@@ -201,7 +193,7 @@ final class SetMembers {
       Argument read = TextConstants.read(text, to, call);
       return read.type().equals(to) ? read.constant() : Optional.empty();
     }
-    if (to instanceof PlainType plain && plain.integer()) {
+    if (to.isInteger()) {
       BigInteger number =
           ScalarReaders.whole(Conversions.string(text, 0, from != PlainType.STRING), to);
       return Numbers.fits(number, to)
@@ -213,20 +205,20 @@ final class SetMembers {
 
   private Optional<Values> equalNumber(Values one, DataType from, DataType to) {
     if (one instanceof Values.Doubles doubles && !Double.isFinite(doubles.values[0])) {
-      return Types.floating(to) ? Optional.of(one) : Optional.empty();
+      return to.isFloat() ? Optional.of(one) : Optional.empty();
     }
-    if (Types.floating(to)) {
+    if (to.isFloat()) {
       return inRange(one, from, to).filter(value -> same(value, to, one, from));
     }
     BigDecimal exact = Numbers.decimal(one, from, 0);
-    BigDecimal nearest = exact.setScale(Types.scale(to), RoundingMode.HALF_EVEN);
+    BigDecimal nearest = exact.setScale(to.scale(), RoundingMode.HALF_EVEN);
     if (!Numbers.fits(nearest.unscaledValue(), to)) {
       return Optional.empty();
     }
     Values value = Numbers.ofBigs(new BigInteger[] {nearest.unscaledValue()}, to, true);
     // No float is 19.99, but the nearest one equals that decimal.
     boolean equal =
-        Types.floating(from) && to instanceof DecimalType
+        from.isFloat() && to.isDecimal()
             ? same(value, to, one, from)
             : nearest.compareTo(exact) == 0;
     return equal ? Optional.of(value) : Optional.empty();

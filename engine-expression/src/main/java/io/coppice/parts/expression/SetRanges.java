@@ -29,9 +29,9 @@ final class SetRanges {
   private SetRanges() {}
 
   static boolean supports(DataType type) {
-    return (Types.integer(type) && !Types.big(type))
+    return (type.isIntegerOrBool() && !Types.big(type))
         || type == PlainType.DATE
-        || type instanceof DataType.DateTimeType
+        || type.isDateTime()
         || type == PlainType.STRING;
   }
 
@@ -150,7 +150,7 @@ final class SetRanges {
         type == PlainType.UINT64
             ? new Literal.IntegerLiteral(new BigInteger(Long.toUnsignedString(value)))
             : Literal.IntegerLiteral.of(value);
-    return Types.integer(type)
+    return type.isIntegerOrBool()
         ? number
         : FunctionCall.of("CAST", number, new Literal.StringLiteral(type.text()));
   }

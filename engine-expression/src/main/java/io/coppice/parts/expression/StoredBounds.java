@@ -22,7 +22,7 @@ final class StoredBounds {
    */
   static Optional<ArgumentTest> of(
       int argument, ComparisonFunctions.Sign sign, DataType type, LongToIntFunction order) {
-    boolean unsigned = type instanceof DataType.DateTimeType;
+    boolean unsigned = type.isDateTime();
     long least =
         unsigned ? 0 : type.widthBytes() == Integer.BYTES ? Integer.MIN_VALUE : Long.MIN_VALUE;
     long most = unsigned ? 0xffffffffL : ~least;

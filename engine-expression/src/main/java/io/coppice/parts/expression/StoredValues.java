@@ -43,30 +43,30 @@ final class StoredValues {
       return Conversions.inner(
           byName((Values.Longs) values, names, others), PlainType.INT16, to, call);
     }
-    if (Types.floating(from) && to instanceof DecimalType decimal) {
+    if (from.isFloat() && to instanceof DecimalType decimal) {
       return decimals((Values.Doubles) values, from, decimal);
     }
     Values converted = Conversions.inner(values, from, to, call);
     IntPredicate kept;
-    if (Types.dateLike(from) && Types.dateLike(to)) {
+    if (from.isDateOrInstant() && to.isDateOrInstant()) {
       return times((Values.Longs) values, from, (Values.Longs) converted, to, call);
-    } else if (Types.string(from) && to instanceof PlainType plain && plain.integer()) {
+    } else if (from.isStringOrFixedString() && to.isInteger()) {
       Values read = Conversions.integersOrNull((Values.Strings) values, from, to);
       kept = row -> !read.isNull(row);
-    } else if (Types.floating(to) && counts(from)) {
+    } else if (to.isFloat() && counts(from)) {
       double[] given = Numbers.doubles(values, from).values;
       double[] made = ((Values.Doubles) converted).values;
       kept = row -> Double.isFinite(made[row]) || !Double.isFinite(given[row]);
-    } else if (Types.day(to) && Types.number(from)) {
+    } else if (to.isDateOrDate32() && from.isNumber()) {
       kept = keptAsDay(values, from, (Values.Longs) converted, call);
     } else if (counts(from)
         && counts(to)
         && to != PlainType.BOOL
-        && !(to instanceof DecimalType)
-        && !(Types.integer(from) && Types.integer(to))) {
+        && !to.isDecimal()
+        && !(from.isIntegerOrBool() && to.isIntegerOrBool())) {
       // Digits behind the last one of the column may be lost. Numbers near an end of a range are
       // compared exactly.
-      BigDecimal unit = BigDecimal.ONE.movePointLeft(Types.scale(to));
+      BigDecimal unit = BigDecimal.ONE.movePointLeft(to.scale());
       double[] given = Numbers.doubles(values, from).values;
       double[] made = Numbers.doubles(converted, to).values;
       kept =
@@ -91,11 +91,11 @@ final class StoredValues {
   }
 
   private static boolean counts(DataType type) {
-    return Types.number(type)
-        || Types.dateLike(type)
-        || Types.timeOfDay(type)
+    return type.isNumber()
+        || type.isDateOrInstant()
+        || type.isTimeOrTime64()
         || type == PlainType.IPV4
-        || type instanceof EnumType;
+        || type.isEnum();
   }
 
   /** A number counts days, or seconds if it is too large for that. */
@@ -115,14 +115,14 @@ final class StoredValues {
       Values.Longs given, DataType from, Values.Longs made, DataType to, Call call) {
     Calendar source = TimeConversions.calendar(from, call);
     Calendar target = TimeConversions.calendar(to, call);
-    long ticksFrom = Numbers.power10(Types.scale(from)).longValueExact();
-    long ticksTo = Numbers.power10(Types.scale(to)).longValueExact();
+    long ticksFrom = Numbers.power10(from.scale()).longValueExact();
+    long ticksTo = Numbers.power10(to.scale()).longValueExact();
     for (int row = 0; row < given.size(); row++) {
       long whole = Math.floorDiv(given.values[row], ticksFrom);
       long wanted =
-          Types.day(from) == Types.day(to)
+          from.isDateOrDate32() == to.isDateOrDate32()
               ? whole
-              : Types.day(to)
+              : to.isDateOrDate32()
                   ? Math.floorDiv(source.local(whole), DAY_SECONDS)
                   : target.startOfDay(whole);
       if (!given.isNull(row) && Math.floorDiv(made.values[row], ticksTo) != wanted) {

@@ -9,8 +9,6 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.FixedStringType;
-import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.Kernel;
@@ -199,7 +197,7 @@ final class StringFunctions {
   }
 
   private static void string(Call call, int index) {
-    if (!Types.string(call.type(index))) {
+    if (!call.type(index).isStringOrFixedString()) {
       throw Families.illegal(call, index);
     }
   }
@@ -209,12 +207,11 @@ final class StringFunctions {
   private static Resolved measure(Call call, PlainType result, ToLong measure) {
     Families.count(call, 1, 1);
     DataType type = call.type(0);
-    boolean list =
-        (type instanceof ArrayType || type instanceof MapType) && !call.name().endsWith("UTF8");
+    boolean list = (type.isArray() || type.isMap()) && !call.name().endsWith("UTF8");
     boolean fixedSize =
         (type == PlainType.UUID || type == PlainType.IPV6 || type == PlainType.IPV4)
             && call.name().toLowerCase(Locale.ROOT).endsWith("empty");
-    if (!list && !fixedSize && !Types.string(type)) {
+    if (!list && !fixedSize && !type.isStringOrFixedString()) {
       throw Families.illegal(call, 0);
     }
     if (list || (type == PlainType.STRING && !call.name().endsWith("UTF8"))) {
@@ -222,8 +219,7 @@ final class StringFunctions {
     }
     boolean zeros =
         fixedSize
-            || (type instanceof FixedStringType
-                && call.name().toLowerCase(Locale.ROOT).endsWith("empty"));
+            || (type.isFixedString() && call.name().toLowerCase(Locale.ROOT).endsWith("empty"));
     return new Resolved(
         result,
         (args, rows) -> {
@@ -364,7 +360,7 @@ final class StringFunctions {
           Values.Strings[] parts = new Values.Strings[args.length];
           for (int k = 0; k < args.length; k++) {
             parts[k] =
-                Types.string(call.type(k))
+                call.type(k).isStringOrFixedString()
                     ? (Values.Strings) args[k]
                     : Conversions.toText(args[k], call.type(k), call.defaultZone());
           }
@@ -414,7 +410,7 @@ final class StringFunctions {
   }
 
   static void integer(Call call, int index) {
-    if (!Types.integer(call.type(index)) || Types.big(call.type(index))) {
+    if (!call.type(index).isIntegerOrBool() || Types.big(call.type(index))) {
       throw Families.illegal(call, index);
     }
   }
@@ -615,7 +611,7 @@ final class StringFunctions {
   private static Resolved hex(Call call) {
     Families.count(call, 1, 1);
     DataType type = call.type(0);
-    boolean whole = Types.integer(type) || Types.dateLike(type) || type == PlainType.IPV4;
+    boolean whole = type.isIntegerOrBool() || type.isDateOrInstant() || type == PlainType.IPV4;
     return new Resolved(
         PlainType.STRING,
         (args, rows) -> {
@@ -624,7 +620,7 @@ final class StringFunctions {
           for (int i = 0; i < size; i++) {
             byte[] bytes = HashFunctions.memory(args[0], i, type);
             StringBuilder text = new StringBuilder();
-            boolean number = whole && !(type instanceof DataType.DateTime64Type);
+            boolean number = whole && !type.isDateTime64();
             if (number) {
               boolean significant = false;
               for (int k = bytes.length - 1; k >= 0; k--) {
@@ -732,7 +728,7 @@ final class StringFunctions {
           Values.Strings[] texts = new Values.Strings[args.length];
           for (int k = 1; k < args.length; k++) {
             texts[k] =
-                Types.string(call.type(k))
+                call.type(k).isStringOrFixedString()
                     ? (Values.Strings) args[k]
                     : Conversions.toText(args[k], call.type(k), call.defaultZone());
           }

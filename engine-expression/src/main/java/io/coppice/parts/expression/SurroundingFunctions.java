@@ -56,7 +56,7 @@ final class SurroundingFunctions {
       TypedExpression moment = ExpressionCompiler.of(Map.of()).in(surroundings).compile(expression);
       long value = ((Values.Longs) moment.constantValue().orElseThrow()).values[0];
       String type = moment.type().text();
-      boolean fraction = moment.type() instanceof DateTime64Type;
+      boolean fraction = moment.type().isDateTime64();
       Expression number =
           fraction
               ? seconds(value, ((DateTime64Type) moment.type()).scale())

@@ -3,7 +3,6 @@ package io.coppice.parts.expression;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Argument;
 import io.coppice.parts.expression.Function.Call;
@@ -27,8 +26,9 @@ final class TextBesideNumber {
   /** Which argument is the constant string beside a number; empty if none is. */
   static Optional<Integer> place(Call call) {
     for (int i = 0; i < 2; i++) {
-      boolean text = Types.string(call.type(i)) && call.arguments().get(i).constant().isPresent();
-      if (text && Types.number(call.type(1 - i))) {
+      boolean text =
+          call.type(i).isStringOrFixedString() && call.arguments().get(i).constant().isPresent();
+      if (text && call.type(1 - i).isNumber()) {
         return Optional.of(i);
       }
     }
@@ -52,9 +52,7 @@ final class TextBesideNumber {
     }
     List<Argument> arguments = new ArrayList<>(call.arguments());
     Argument exact =
-        type instanceof DecimalType
-            ? TextConstants.read(strings, type, call)
-            : new Argument(type, number);
+        type.isDecimal() ? TextConstants.read(strings, type, call) : new Argument(type, number);
     arguments.set(place, exact);
     Resolved inner = ComparisonFunctions.compare(call.withArguments(arguments), sign);
     return new Resolved(
@@ -72,14 +70,14 @@ final class TextBesideNumber {
     if (type == PlainType.BOOL) {
       return Optional.of(converted(text, type, call));
     }
-    if (text.isEmpty() && !Types.floating(type)) {
+    if (text.isEmpty() && !type.isFloat()) {
       throw EngineException.of(
           ErrorCode.ATTEMPT_TO_READ_AFTER_EOF,
           "%s: an empty string is not a %s; write a number",
           call.name(),
           type.text());
     }
-    if (Types.floating(type) || type instanceof DecimalType) {
+    if (type.isFloat() || type.isDecimal()) {
       return Optional.of(fraction(text, type, call));
     }
     boolean whole = WHOLE.matcher(text).matches();
@@ -103,7 +101,7 @@ final class TextBesideNumber {
         throw e;
       }
       boolean begun = !text.isEmpty() && "+-.0123456789".indexOf(text.charAt(0)) >= 0;
-      if (Types.floating(type) && !begun) {
+      if (type.isFloat() && !begun) {
         throw EngineException.of(
             ErrorCode.CANNOT_PARSE_NUMBER,
             "%s: '%s' does not begin as a %s does",

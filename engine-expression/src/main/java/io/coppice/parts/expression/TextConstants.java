@@ -6,7 +6,6 @@ import io.coppice.language.text.ByteText;
 import io.coppice.language.text.Identifiers;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DateTime64Type;
-import io.coppice.language.type.DataType.DateTimeType;
 import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Argument;
@@ -34,7 +33,7 @@ final class TextConstants {
 
   /** Whether a text beside this type is read here. */
   static boolean readsBeside(DataType type) {
-    return Types.dateLike(type) || Types.timeOfDay(type) || type instanceof DecimalType;
+    return type.isDateOrInstant() || type.isTimeOrTime64() || type.isDecimal();
   }
 
   /**
@@ -44,7 +43,7 @@ final class TextConstants {
    *     beside a date
    */
   static Argument read(Values.Strings text, DataType beside, Call call) {
-    if (Types.day(beside)) {
+    if (beside.isDateOrDate32()) {
       return day(text, beside, call);
     }
     Argument wide =
@@ -52,15 +51,15 @@ final class TextConstants {
             ? decimal(text, decimal, call)
             : time(text, beside, call);
     BigDecimal exact = Numbers.decimal(wide.constant().orElseThrow(), wide.type(), 0);
-    BigDecimal stored = exact.movePointRight(Types.scale(beside));
+    BigDecimal stored = exact.movePointRight(beside.scale());
     BigInteger whole = stored.toBigInteger();
     boolean fits =
         stored.compareTo(new BigDecimal(whole)) == 0
             && Numbers.fits(
                 whole,
-                beside instanceof DateTimeType
+                beside.isDateTime()
                     ? PlainType.UINT32
-                    : beside instanceof DecimalType ? beside : PlainType.INT64);
+                    : beside.isDecimal() ? beside : PlainType.INT64);
     return fits
         ? new Argument(beside, Optional.of(Numbers.ofBigs(new BigInteger[] {whole}, beside, true)))
         : wide;
@@ -86,19 +85,19 @@ final class TextConstants {
   }
 
   private static Argument time(Values.Strings text, DataType beside, Call call) {
-    if (Types.timeOfDay(beside)) {
+    if (beside.isTimeOrTime64()) {
       return as(text, new DataType.Time64Type(NANO_SCALE), call);
     }
     try {
-      return as(text, new DateTime64Type(NANO_SCALE, Types.zone(beside)), call);
+      return as(text, new DateTime64Type(NANO_SCALE, beside.zone()), call);
     } catch (EngineException e) {
       if (e.code() != ErrorCode.DECIMAL_OVERFLOW) {
         throw e;
       }
-      return Types.scale(beside) == NANO_SCALE - 1
+      return beside.scale() == NANO_SCALE - 1
               && !Conversions.orNull(text, PlainType.STRING, beside, call).isNull(0)
           ? as(text, beside, call)
-          : as(text, new DateTime64Type(LONG_RANGE_SCALE, Types.zone(beside)), call);
+          : as(text, new DateTime64Type(LONG_RANGE_SCALE, beside.zone()), call);
     }
   }
 
@@ -120,7 +119,7 @@ final class TextConstants {
 
   /** A call whose argument at a place is read first; empty unless that is such a constant text. */
   static Optional<Resolved> resolve(Call call, int place, DataType beside, Function inner) {
-    if (!(Types.notNull(call.type(place)) == PlainType.STRING
+    if (!(call.type(place).withoutNullable() == PlainType.STRING
         && readsBeside(beside)
         && call.arguments().get(place).constant().orElse(null) instanceof Values.Strings text
         && !text.isNull(0))) {

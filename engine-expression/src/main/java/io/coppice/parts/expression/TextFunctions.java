@@ -74,7 +74,7 @@ final class TextFunctions {
   }
 
   private static void string(Call call, int index) {
-    if (!Types.string(call.type(index))) {
+    if (!call.type(index).isStringOrFixedString()) {
       throw Families.illegal(call, index);
     }
   }
@@ -122,7 +122,7 @@ final class TextFunctions {
       throw Families.illegal(call, 0);
     }
     byte[] separator = call.count() == 1 ? new byte[0] : Families.constantBytes(call, 1);
-    DataType element = Types.notNull(Types.bare(array.element()));
+    DataType element = array.element().bare();
     return new Resolved(
         PlainType.STRING,
         (args, rows) -> {
@@ -205,7 +205,7 @@ final class TextFunctions {
   private static Resolved padded(Call call, boolean left) {
     Families.count(call, 2, 3);
     string(call, 0);
-    if (!Types.integer(call.type(1)) || Types.big(call.type(1))) {
+    if (!call.type(1).isIntegerOrBool() || Types.big(call.type(1))) {
       throw Families.illegal(call, 1);
     }
     byte[] given = call.count() == 3 ? Families.constantBytes(call, 2) : new byte[] {' '};

@@ -2,11 +2,7 @@ package io.coppice.parts.expression;
 
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DateTime64Type;
-import io.coppice.language.type.DataType.DateTimeType;
 import io.coppice.language.type.DataType.DecimalType;
-import io.coppice.language.type.DataType.EnumType;
-import io.coppice.language.type.DataType.IntervalType;
-import io.coppice.language.type.DataType.Time64Type;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Argument;
 import io.coppice.parts.expression.Function.Call;
@@ -29,34 +25,33 @@ final class TimeComparison {
    * day in that type's zone.
    */
   static DataType common(DataType a, DataType b) {
-    DataType time = Types.day(a) ? b : a;
-    return Types.day(a) != Types.day(b) && time instanceof DateTimeType seconds
-        ? new DateTime64Type(0, seconds.zone())
+    DataType time = a.isDateOrDate32() ? b : a;
+    return a.isDateOrDate32() != b.isDateOrDate32() && time.isDateTime()
+        ? new DateTime64Type(0, time.zone())
         : Types.common(List.of(a, b), "a comparison");
   }
 
   /** Whether one side is a DateTime64 and the other a date, a time or an exact number. */
   static boolean needsFractions(DataType a, DataType b) {
-    return !a.equals(b)
-        && ((a instanceof DateTime64Type && exact(b)) || (b instanceof DateTime64Type && exact(a)));
+    return !a.equals(b) && ((a.isDateTime64() && exact(b)) || (b.isDateTime64() && exact(a)));
   }
 
   private static boolean exact(DataType type) {
-    return Types.dateLike(type) || Types.integer(type) || type instanceof DecimalType;
+    return type.isDateOrInstant() || type.isIntegerOrBool() || type.isDecimal();
   }
 
   /** The order of two columns for which {@link #needsFractions} holds. */
   static ComparisonFunctions.Order order(Values x, DataType a, Values y, DataType b, Call call) {
-    DataType whole = new DateTime64Type(0, Types.zone(a instanceof DateTime64Type ? a : b));
-    Values left = Types.day(a) ? Conversions.convert(x, a, whole, call, x.size()) : x;
-    Values right = Types.day(b) ? Conversions.convert(y, b, whole, call, y.size()) : y;
+    DataType whole = new DateTime64Type(0, (a.isDateTime64() ? a : b).zone());
+    Values left = a.isDateOrDate32() ? Conversions.convert(x, a, whole, call, x.size()) : x;
+    Values right = b.isDateOrDate32() ? Conversions.convert(y, b, whole, call, y.size()) : y;
     if (!fitsLong(a) || !fitsLong(b)) {
       return row -> seconds(left, a, row).compareTo(seconds(right, b, row));
     }
     long[] leftTicks = ((Values.Longs) left).values;
     long[] rightTicks = ((Values.Longs) right).values;
-    long perLeft = Numbers.power10(Types.scale(a)).longValueExact();
-    long perRight = Numbers.power10(Types.scale(b)).longValueExact();
+    long perLeft = Numbers.power10(a.scale()).longValueExact();
+    long perRight = Numbers.power10(b.scale()).longValueExact();
     return row -> {
       long l = leftTicks[left.at(row)];
       long r = rightTicks[right.at(row)];
@@ -70,11 +65,11 @@ final class TimeComparison {
   }
 
   private static boolean fitsLong(DataType type) {
-    return !Types.big(type) && type != PlainType.UINT64 && Types.scale(type) <= 9;
+    return !Types.big(type) && type != PlainType.UINT64 && type.scale() <= 9;
   }
 
   private static BigDecimal seconds(Values values, DataType type, int row) {
-    return new BigDecimal(Types.bigAt(values, type, row), Types.scale(type));
+    return new BigDecimal(Types.bigAt(values, type, row), type.scale());
   }
 
   /**
@@ -85,7 +80,7 @@ final class TimeComparison {
     for (int i = 0; i < 2; i++) {
       DataType other = call.type(1 - i);
       Optional<DataType> stored = storedAs(call.type(i), other);
-      if (stored.isPresent() && Types.number(other)) {
+      if (stored.isPresent() && other.isNumber()) {
         List<Argument> arguments = new ArrayList<>(call.arguments());
         arguments.set(i, new Argument(stored.get(), arguments.get(i).constant()));
         return Optional.of(call.withArguments(arguments));
@@ -95,18 +90,46 @@ final class TimeComparison {
   }
 
   private static Optional<DataType> storedAs(DataType type, DataType other) {
-    if (type instanceof Time64Type || (type instanceof DateTime64Type && Types.floating(other))) {
-      return Optional.of(new DecimalType(18, Types.scale(type)));
-    }
-    if (other instanceof DecimalType) {
-      return Optional.empty();
-    }
-    if (type instanceof DateTimeType || type == PlainType.IPV4) {
-      return Optional.of(PlainType.UINT32);
-    }
-    if (type instanceof EnumType || type == PlainType.TIME || type instanceof IntervalType) {
-      return Optional.of(Types.integerOf(true, type.widthBytes()));
-    }
-    return Optional.empty();
+    return Optional.ofNullable(
+        switch (type.kind()) {
+          case TIME64 -> new DecimalType(18, type.scale());
+          case DATE_TIME64 -> other.isFloat() ? new DecimalType(18, type.scale()) : null;
+          case DATE_TIME, IPV4 -> other.isDecimal() ? null : PlainType.UINT32;
+          case ENUM, TIME, INTERVAL ->
+              other.isDecimal() ? null : Types.integerOf(true, type.widthBytes());
+          case UINT8,
+              UINT16,
+              UINT32,
+              UINT64,
+              UINT128,
+              UINT256,
+              INT8,
+              INT16,
+              INT32,
+              INT64,
+              INT128,
+              INT256,
+              FLOAT32,
+              FLOAT64,
+              BFLOAT16,
+              BOOL,
+              STRING,
+              DATE,
+              DATE32,
+              UUID,
+              IPV6,
+              NOTHING,
+              DECIMAL,
+              FIXED_STRING,
+              AGGREGATE,
+              NULLABLE,
+              LOW_CARDINALITY,
+              ARRAY,
+              TUPLE,
+              MAP,
+              ALIAS,
+              OPAQUE ->
+              null;
+        });
   }
 }

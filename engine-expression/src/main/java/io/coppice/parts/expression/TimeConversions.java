@@ -4,7 +4,6 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DateTime64Type;
-import io.coppice.language.type.DataType.DateTimeType;
 import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.DataType.IntervalType;
 import io.coppice.language.type.PlainType;
@@ -29,21 +28,22 @@ final class TimeConversions {
   private TimeConversions() {}
 
   static Values convert(Values values, DataType from, DataType to, Call call) {
-    if (!Types.dateLike(to)) {
+    if (!to.isDateOrInstant()) {
       return toNumber(values, from, to, call);
     }
-    if (!Types.dateLike(from)) {
+    if (!from.isDateOrInstant()) {
       return fromNumber(values, from, to, call);
     }
     long[] in = ((Values.Longs) values).values;
     long[] out = new long[in.length];
     Calendar source = calendar(from, call);
     Calendar target = calendar(to, call);
-    long ticksFrom = Numbers.power10(Types.scale(from)).longValueExact();
-    long ticksTo = Numbers.power10(Types.scale(to)).longValueExact();
-    boolean fromDay = from == PlainType.DATE || from == PlainType.DATE32;
+    long ticksFrom = Numbers.power10(from.scale()).longValueExact();
+    long ticksTo = Numbers.power10(to.scale()).longValueExact();
+    boolean toSeconds = to.isDateTime();
+    boolean fromDay = from.isDateOrDate32();
     for (int i = 0; i < in.length; i++) {
-      if (fromDay && (to == PlainType.DATE || to == PlainType.DATE32)) {
+      if (fromDay && to.isDateOrDate32()) {
         out[i] = to == PlainType.DATE ? in[i] & DAY_BITS : in[i];
         continue;
       }
@@ -58,11 +58,11 @@ final class TimeConversions {
           seconds++; // only here ClickHouse cuts the fraction towards 1970
         }
       }
-      if (to == PlainType.DATE || to == PlainType.DATE32) {
+      if (to.isDateOrDate32()) {
         long day = Calendar.floorDay(source.local(seconds));
         // A zone may take a time at the end of its range to the day beyond.
         out[i] = to == PlainType.DATE ? day & DAY_BITS : day;
-      } else if (to instanceof DateTimeType) {
+      } else if (toSeconds) {
         if (fromDay && from == PlainType.DATE && seconds < 0) {
           seconds += 86400; // east of Greenwich there is no such day before the second
         }
@@ -103,7 +103,7 @@ final class TimeConversions {
    * second.
    */
   static Values toTimeOfDay(Values values, DataType from, DataType to) {
-    long perSecond = Numbers.power10(Types.scale(to)).longValueExact();
+    long perSecond = Numbers.power10(to.scale()).longValueExact();
     double[] seconds = Numbers.doubles(values, from).values;
     long[] out = new long[seconds.length];
     for (int i = 0; i < out.length; i++) {
@@ -113,7 +113,7 @@ final class TimeConversions {
       out[i] =
           Math.abs(seconds[i]) >= LAST_OF_DAY_TIME + 1
               ? (long) Math.signum(seconds[i]) * LAST_OF_DAY_TIME * perSecond
-              : Numbers.scaled(values, from, i, Types.scale(to)).longValue();
+              : Numbers.scaled(values, from, i, to.scale()).longValue();
     }
     return new Values.Longs(out, values.constant(), values.nulls());
   }
@@ -179,27 +179,22 @@ final class TimeConversions {
   }
 
   static Calendar calendar(DataType type, Call call) {
-    return Calendar.of(Types.zone(type).orElse(call.defaultZone()));
+    return Calendar.of(type.zone().orElse(call.defaultZone()));
   }
 
   private static Values toNumber(Values values, DataType from, DataType to, Call call) {
-    if (!Types.number(to)) {
-      throw EngineException.of(
-          ErrorCode.CANNOT_CONVERT_TYPE,
-          "%s: cannot convert %s to %s",
-          call.name(),
-          from.text(),
-          to.text());
+    if (!to.isNumber()) {
+      throw Conversions.impossible(from, to, call);
     }
-    boolean fractional = to instanceof DecimalType || Types.floating(to);
+    boolean fractional = to.isDecimal() || to.isFloat();
     DataType number =
-        from instanceof DateTime64Type time
-            ? new DecimalType(18, time.scale())
+        from.isDateTime64()
+            ? new DecimalType(18, from.scale())
             : from == PlainType.DATE
                 ? PlainType.UINT16
                 : from == PlainType.DATE32 ? PlainType.INT32 : PlainType.UINT32;
-    if (from instanceof DateTime64Type time && !fractional) {
-      long ticks = Numbers.power10(time.scale()).longValueExact();
+    if (from.isDateTime64() && !fractional) {
+      long ticks = Numbers.power10(from.scale()).longValueExact();
       long least = Numbers.min(to).max(BigInteger.valueOf(Long.MIN_VALUE)).longValue();
       long most = Numbers.max(to).min(BigInteger.valueOf(Long.MAX_VALUE)).longValue();
       long[] seconds = ((Values.Longs) values).values.clone();
@@ -242,11 +237,11 @@ final class TimeConversions {
   private static long ticks(Values values, int row, DataType from, DateTime64Type to) {
     BigInteger ticks = Numbers.scaled(values, from, row, to.scale());
     boolean fits = ticks.bitLength() < Long.SIZE;
-    if (from instanceof DecimalType || Types.big(from)) {
+    if (from.isDecimal() || Types.big(from)) {
       if (!fits) {
         throw overflow(to);
       }
-      if (from instanceof DecimalType) {
+      if (from.isDecimal()) {
         return ticks.longValue();
       }
     }
@@ -261,15 +256,10 @@ final class TimeConversions {
   }
 
   private static Values fromNumber(Values values, DataType from, DataType to, Call call) {
-    if (!Types.number(from)) {
-      throw EngineException.of(
-          ErrorCode.CANNOT_CONVERT_TYPE,
-          "%s: cannot convert %s to %s",
-          call.name(),
-          from.text(),
-          to.text());
+    if (!from.isNumber()) {
+      throw Conversions.impossible(from, to, call);
     }
-    if (from instanceof DecimalType && !(to instanceof DateTime64Type)) {
+    if (from.isDecimal() && !to.isDateTime64()) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_COLUMN, "%s does not take %s", call.name(), from.text());
     }
@@ -280,7 +270,7 @@ final class TimeConversions {
       }
       return new Values.Longs(out, values.constant(), values.nulls());
     }
-    boolean day = to == PlainType.DATE || to == PlainType.DATE32;
+    boolean day = to.isDateOrDate32();
     Calendar zone = Calendar.of(call.defaultZone());
     for (int i = 0; i < out.length; i++) {
       if (values.isNull(i)) {

@@ -287,12 +287,8 @@ final class TimeFunctions {
 
   // Reading moments
 
-  private static boolean day(DataType type) {
-    return type == PlainType.DATE || type == PlainType.DATE32;
-  }
-
   private static long ticks(DataType type) {
-    return Numbers.power10(Types.scale(type)).longValueExact();
+    return Numbers.power10(type.scale()).longValueExact();
   }
 
   /** The zone of a call: its last argument if that is a constant string, else the type's. */
@@ -300,16 +296,16 @@ final class TimeFunctions {
     String zone =
         call.count() > zoneAt
             ? ConversionFunctions.zone(Families.constantText(call, zoneAt))
-            : Types.zone(call.type(0)).orElse(call.defaultZone());
+            : call.type(0).zone().orElse(call.defaultZone());
     return Calendar.of(zone);
   }
 
   private static long local(long value, DataType type, long ticks, Calendar calendar) {
-    return day(type) ? value * 86400 : calendar.local(Math.floorDiv(value, ticks));
+    return type.isDateOrDate32() ? value * 86400 : calendar.local(Math.floorDiv(value, ticks));
   }
 
   private static void moment(Call call) {
-    if (!Types.dateLike(call.type(0))) {
+    if (!call.type(0).isDateOrInstant()) {
       throw Families.illegal(call, 0);
     }
   }
@@ -320,7 +316,7 @@ final class TimeFunctions {
       Families.count(call, 1, 2);
       moment(call);
       boolean ofDay = name.equals("toHour") || name.equals("toMinute") || name.equals("toSecond");
-      if (ofDay && day(call.type(0))) {
+      if (ofDay && call.type(0).isDateOrDate32()) {
         throw Families.illegal(call, 0);
       }
       Calendar calendar = calendar(call, 1);
@@ -388,7 +384,7 @@ final class TimeFunctions {
   /** The local seconds of values, in a new array. */
   private static long[] locals(long[] values, DataType type, long ticks, Calendar calendar) {
     long[] out = new long[values.length];
-    if (day(type)) {
+    if (type.isDateOrDate32()) {
       for (int i = 0; i < out.length; i++) {
         out[i] = values[i] * 86400;
       }
@@ -453,7 +449,7 @@ final class TimeFunctions {
   private static Resolved unixTimestamp(Call call) {
     Families.count(call, 1, 2);
     DataType type = call.type(0);
-    if (Types.string(type)) {
+    if (type.isStringOrFixedString()) {
       Call zoned =
           call.count() == 2
               ? new Call(
@@ -475,7 +471,8 @@ final class TimeFunctions {
           long[] in = ((Values.Longs) args[0]).values;
           long[] out = new long[in.length];
           for (int i = 0; i < in.length; i++) {
-            out[i] = day(type) ? calendar.startOfDay(in[i]) : Math.floorDiv(in[i], ticks);
+            out[i] =
+                type.isDateOrDate32() ? calendar.startOfDay(in[i]) : Math.floorDiv(in[i], ticks);
           }
           Types.wrap(out, PlainType.UINT32);
           return new Values.Longs(out, args[0].constant(), null);
@@ -485,17 +482,15 @@ final class TimeFunctions {
 
   private static Resolved toTimeZone(Call call) {
     Families.count(call, 2, 2);
-    Optional<String> zone = Optional.of(ConversionFunctions.zone(Families.constantText(call, 1)));
+    String zone = ConversionFunctions.zone(Families.constantText(call, 1));
     DataType type = call.type(0);
-    DataType result;
-    if (type instanceof DateTimeType) {
-      result = new DateTimeType(zone);
-    } else if (type instanceof DateTime64Type time) {
-      result = new DateTime64Type(time.scale(), zone);
-    } else {
+    if (!type.isInstant()) {
       throw Families.illegal(call, 0);
     }
-    return new Resolved(result, (args, rows) -> args[0], MonotonicityRule.INCREASING);
+    return new Resolved(
+        ConversionFunctions.inZone(type, zone),
+        (args, rows) -> args[0],
+        MonotonicityRule.INCREASING);
   }
 
   // Starts
@@ -523,11 +518,11 @@ final class TimeFunctions {
       Call call, Unit unit, long count, Calendar calendar, int zoneAt, boolean extended) {
     DataType type = call.type(0);
     Optional<String> zone =
-        call.count() > zoneAt ? Optional.of(Families.constantText(call, zoneAt)) : Types.zone(type);
+        call.count() > zoneAt ? Optional.of(Families.constantText(call, zoneAt)) : type.zone();
     if (unit.compareTo(Unit.SECOND) < 0) {
       return belowSecond(call, unit, count, zone);
     }
-    boolean wide = extended && (type == PlainType.DATE32 || type instanceof DateTime64Type);
+    boolean wide = extended && (type == PlainType.DATE32 || type.isDateTime64());
     if (longUnit(unit)) {
       return new Resolved(
           wide ? PlainType.DATE32 : PlainType.DATE,
@@ -541,7 +536,7 @@ final class TimeFunctions {
               calendar),
           MonotonicityRule.INCREASING);
     }
-    if (day(type) && unit != Unit.DAY) {
+    if (type.isDateOrDate32() && unit != Unit.DAY) {
       throw Families.illegal(call, 0);
     }
     DataType result = wide ? new DateTime64Type(0, zone) : new DateTimeType(zone);
@@ -797,17 +792,17 @@ final class TimeFunctions {
   static Resolved sum(Call call, boolean minus) {
     DataType a = call.type(0);
     DataType b = call.type(1);
-    if (Types.dateLike(a) && Types.dateLike(b)) {
+    if (a.isDateOrInstant() && b.isDateOrInstant()) {
       return difference(call, minus);
     }
-    boolean swapped = !Types.dateLike(a);
+    boolean swapped = !a.isDateOrInstant();
     if (swapped && minus) {
       throw Families.illegalPair(call);
     }
     DataType time = swapped ? b : a;
     DataType other = swapped ? a : b;
-    if (!Types.dateLike(time)) {
-      boolean sameInterval = a instanceof IntervalType && a.equals(b);
+    if (!time.isDateOrInstant()) {
+      boolean sameInterval = a.isInterval() && a.equals(b);
       if (!sameInterval) {
         throw Families.illegalPair(call);
       }
@@ -816,8 +811,8 @@ final class TimeFunctions {
     Unit unit;
     if (other instanceof IntervalType interval) {
       unit = interval.unit();
-    } else if ((Types.integer(other) && !Types.big(other)) || Types.floating(other)) {
-      unit = day(time) ? Unit.DAY : Unit.SECOND;
+    } else if ((other.isIntegerOrBool() && !Types.big(other)) || other.isFloat()) {
+      unit = time.isDateOrDate32() ? Unit.DAY : Unit.SECOND;
     } else {
       throw Families.illegalPair(call);
     }
@@ -827,11 +822,7 @@ final class TimeFunctions {
                 java.util.List.of(call.arguments().get(1), call.arguments().get(0)))
             : call;
     Resolved resolved =
-        shifting(
-            ordered,
-            unit,
-            minus,
-            other instanceof IntervalType ? Widening.INTERVAL : Widening.NONE);
+        shifting(ordered, unit, minus, other.isInterval() ? Widening.INTERVAL : Widening.NONE);
     Kernel kernel =
         swapped
             ? (args, rows) -> resolved.kernel().run(new Values[] {args[1], args[0]}, rows)
@@ -858,9 +849,9 @@ final class TimeFunctions {
   private static Resolved difference(Call call, boolean minus) {
     DataType a = call.type(0);
     DataType b = call.type(1);
-    boolean dates = day(a) && day(b);
-    boolean times = a instanceof DateTimeType && b instanceof DateTimeType;
-    if (minus && !times && !day(a) && !day(b)) {
+    boolean dates = a.isDateOrDate32() && b.isDateOrDate32();
+    boolean times = a.isDateTime() && b.isDateTime();
+    if (minus && !times && !a.isDateOrDate32() && !b.isDateOrDate32()) {
       return fineDifference(call);
     }
     if (!minus || !(dates || times)) {
@@ -883,7 +874,7 @@ final class TimeFunctions {
 
   /** The seconds between two times of which one is a DateTime64. */
   private static Resolved fineDifference(Call call) {
-    int scale = Math.max(Types.scale(call.type(0)), Types.scale(call.type(1)));
+    int scale = Math.max(call.type(0).scale(), call.type(1).scale());
     DataType common = new DateTime64Type(scale, Optional.empty());
     return new Resolved(
         new DataType.DecimalType(18, scale),
@@ -902,12 +893,12 @@ final class TimeFunctions {
 
   private static Resolved add(Call call, Unit unit, boolean minus) {
     Families.count(call, 2, 3);
-    if (Types.string(call.type(0))) {
+    if (call.type(0).isStringOrFixedString()) {
       throw Families.illegal(call, 0);
     }
     moment(call);
     DataType delta = call.type(1);
-    if (!Types.integer(delta) && !Types.floating(delta)) {
+    if (!delta.isIntegerOrBool() && !delta.isFloat()) {
       throw Families.illegal(call, 1);
     }
     return shifting(call, unit, minus, Widening.FUNCTION);
@@ -974,7 +965,7 @@ final class TimeFunctions {
       boolean sameWay = Long.signum(Long.compare(a, from)) == Long.signum(Long.compare(b, to));
       // Days are added on the wall clock. Months bring several days to the last one of a month, and
       // the times of those days then mix.
-      boolean onClock = !day(type) && unit.compareTo(Unit.DAY) >= 0;
+      boolean onClock = !type.isDateOrDate32() && unit.compareTo(Unit.DAY) >= 0;
       boolean mixes =
           onClock
               && (!TimeOrder.steady(from, to, type, calendar)
@@ -994,7 +985,7 @@ final class TimeFunctions {
   private static DataType shiftedType(DataType type, Unit unit, Widening widening) {
     boolean partOfDay = unit.compareTo(Unit.DAY) < 0;
     boolean partOfSecond = unit.compareTo(Unit.SECOND) < 0;
-    if (day(type)) {
+    if (type.isDateOrDate32()) {
       if (!partOfDay || widening == Widening.NONE) {
         return type;
       }
@@ -1006,8 +997,7 @@ final class TimeFunctions {
           : new DateTime64Type(widening == Widening.INTERVAL ? 3 : 0, Optional.empty());
     }
     if (partOfSecond) {
-      return new DateTime64Type(
-          Math.max(Types.scale(type), subSecondScale(unit)), Types.zone(type));
+      return new DateTime64Type(Math.max(type.scale(), subSecondScale(unit)), type.zone());
     }
     return type;
   }
@@ -1018,7 +1008,7 @@ final class TimeFunctions {
 
   private static long shift(
       long value, long by, Unit unit, DataType type, DataType result, Calendar calendar) {
-    boolean toDay = day(result);
+    boolean toDay = result.isDateOrDate32();
     if (toDay) {
       long day =
           switch (unit) {
@@ -1034,8 +1024,9 @@ final class TimeFunctions {
     }
     long ticksFrom = ticks(type);
     long ticksTo = ticks(result);
-    long second = day(type) ? calendar.startOfDay(value) : Math.floorDiv(value, ticksFrom);
-    long rest = day(type) ? 0 : Math.floorMod(value, ticksFrom) * (ticksTo / ticksFrom);
+    long second =
+        type.isDateOrDate32() ? calendar.startOfDay(value) : Math.floorDiv(value, ticksFrom);
+    long rest = type.isDateOrDate32() ? 0 : Math.floorMod(value, ticksFrom) * (ticksTo / ticksFrom);
     switch (unit) {
       case NANOSECOND, MICROSECOND, MILLISECOND -> {
         long step = ticksTo / Numbers.power10(subSecondScale(unit)).longValueExact();
@@ -1063,7 +1054,7 @@ final class TimeFunctions {
         second = calendar.utc(moved * 86400 + of);
       }
     }
-    if (result instanceof DateTimeType) {
+    if (result.isDateTime()) {
       boolean byMonths = unit.compareTo(Unit.WEEK) > 0;
       return (byMonths ? Math.max(0, second) : second) & 0xffffffffL;
     }
@@ -1086,15 +1077,15 @@ final class TimeFunctions {
     Unit unit = unit(Families.constantText(call, 0));
     DataType a = call.type(1);
     DataType b = call.type(2);
-    if (!Types.dateLike(a) || !Types.dateLike(b)) {
+    if (!a.isDateOrInstant() || !b.isDateOrInstant()) {
       throw Families.illegalPair(call);
     }
     Optional<String> zone =
         call.count() == 4
             ? Optional.of(ConversionFunctions.zone(Families.constantText(call, 3)))
             : Optional.empty();
-    Calendar ca = Calendar.of(zone.or(() -> Types.zone(a)).orElse(call.defaultZone()));
-    Calendar cb = Calendar.of(zone.or(() -> Types.zone(b)).orElse(call.defaultZone()));
+    Calendar ca = Calendar.of(zone.or(() -> a.zone()).orElse(call.defaultZone()));
+    Calendar cb = Calendar.of(zone.or(() -> b.zone()).orElse(call.defaultZone()));
     return new Resolved(
         PlainType.INT64,
         (args, rows) -> {
@@ -1115,8 +1106,9 @@ final class TimeFunctions {
     long ticks = ticks(type);
     if (unit.compareTo(Unit.SECOND) < 0) {
       long perSecond = Numbers.power10(subSecondScale(unit)).longValueExact();
-      long second = day(type) ? calendar.startOfDay(value) : Math.floorDiv(value, ticks);
-      long rest = day(type) ? 0 : Math.floorMod(value, ticks);
+      long second =
+          type.isDateOrDate32() ? calendar.startOfDay(value) : Math.floorDiv(value, ticks);
+      long rest = type.isDateOrDate32() ? 0 : Math.floorMod(value, ticks);
       return second * perSecond
           + (ticks >= perSecond ? rest / (ticks / perSecond) : rest * (perSecond / ticks));
     }
@@ -1130,13 +1122,14 @@ final class TimeFunctions {
       case WEEK -> Math.floorDiv(day + 3, 7L);
       case DAY -> day;
       case HOUR -> {
-        long second = day(type) ? calendar.utc(local) : Math.floorDiv(value, ticks);
+        long second = type.isDateOrDate32() ? calendar.utc(local) : Math.floorDiv(value, ticks);
         // Hours begin when the zone's clocks show a full one.
         yield Math.floorDiv(second + Math.floorMod(calendar.offset(second), 3600), 3600L);
       }
       case MINUTE ->
-          Math.floorDiv(day(type) ? calendar.utc(local) : Math.floorDiv(value, ticks), 60L);
-      default -> day(type) ? calendar.utc(local) : Math.floorDiv(value, ticks);
+          Math.floorDiv(
+              type.isDateOrDate32() ? calendar.utc(local) : Math.floorDiv(value, ticks), 60L);
+      default -> type.isDateOrDate32() ? calendar.utc(local) : Math.floorDiv(value, ticks);
     };
   }
 }

@@ -1,7 +1,6 @@
 package io.coppice.parts.expression;
 
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.DateTimeType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.MonotonicityRule;
 import java.util.Optional;
@@ -43,7 +42,7 @@ final class TimeOrder {
   }
 
   private static long least(DataType type) {
-    if (type == PlainType.DATE || type instanceof DateTimeType) {
+    if (type == PlainType.DATE || type.isDateTime()) {
       return 0;
     }
     return type == PlainType.DATE32
@@ -52,7 +51,7 @@ final class TimeOrder {
   }
 
   private static long greatest(DataType type) {
-    if (type == PlainType.DATE || type instanceof DateTimeType) {
+    if (type == PlainType.DATE || type.isDateTime()) {
       return type == PlainType.DATE ? 0xffff : LAST_DATE_TIME;
     }
     return type == PlainType.DATE32
@@ -61,20 +60,17 @@ final class TimeOrder {
   }
 
   private static long ticks(DataType type) {
-    return Numbers.power10(Types.scale(type)).longValueExact();
+    return Numbers.power10(type.scale()).longValueExact();
   }
 
   /** Seconds since 1970 of a value; a date stands for its midnight. */
   static long seconds(long value, DataType type, Calendar calendar) {
-    return type == PlainType.DATE || type == PlainType.DATE32
-        ? calendar.startOfDay(value)
-        : Math.floorDiv(value, ticks(type));
+    return type.isDateOrDate32() ? calendar.startOfDay(value) : Math.floorDiv(value, ticks(type));
   }
 
   /** Whether the wall clock is never set back between two values. */
   static boolean steady(long low, long high, DataType type, Calendar calendar) {
-    return type == PlainType.DATE
-        || type == PlainType.DATE32
+    return type.isDateOrDate32()
         || !calendar.setBack(seconds(low, type, calendar), seconds(high, type, calendar));
   }
 

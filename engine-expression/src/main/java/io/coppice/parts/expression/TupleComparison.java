@@ -22,17 +22,15 @@ final class TupleComparison {
 
   /** Whether it is a tuple of which an element, or an element of one, is Nullable. */
   static boolean holdsNulls(DataType type) {
-    return type instanceof TupleType tuple
-        && tuple.elements().stream()
-            .map(element -> Types.bare(element.type()))
-            .anyMatch(element -> element instanceof NullableType || holdsNulls(element));
+    return type.isTuple()
+        && type.children().stream()
+            .map(DataType::withoutLowCardinality)
+            .anyMatch(element -> element.nullable() || holdsNulls(element));
   }
 
   /** Whether both sides are tuples that have elements. */
   static boolean ofTuples(Call call) {
-    return call.type(0) instanceof TupleType a
-        && !a.elements().isEmpty()
-        && call.type(1) instanceof TupleType;
+    return call.type(0).isTuple() && !call.type(0).children().isEmpty() && call.type(1).isTuple();
   }
 
   static Resolved of(Call call, Sign sign) {
@@ -63,8 +61,8 @@ final class TupleComparison {
   private static boolean alwaysNull(DataType type) {
     return ((TupleType) type)
         .elements().stream()
-            .map(element -> Types.bare(element.type()))
-            .anyMatch(e -> e instanceof NullableType nullable && Types.isNothing(nullable));
+            .map(element -> element.type().withoutLowCardinality())
+            .anyMatch(e -> e.nullable() && Types.isNothing(e));
   }
 
   private interface Run {

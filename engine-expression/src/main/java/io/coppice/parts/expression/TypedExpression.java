@@ -394,9 +394,9 @@ public abstract sealed class TypedExpression {
           function.equals("length") || function.equals("empty") || function.equals("notEmpty");
       return measure
               && arguments.get(0) instanceof ColumnReference column
-              && (Types.bare(column.type()) == PlainType.STRING
-                  || column.type() instanceof DataType.ArrayType
-                  || column.type() instanceof DataType.MapType)
+              && (column.type().withoutLowCardinality() == PlainType.STRING
+                  || column.type().isArray()
+                  || column.type().isMap())
           ? Optional.of(column)
           : Optional.empty();
     }
@@ -477,7 +477,7 @@ public abstract sealed class TypedExpression {
 
   /** True for what may be used as a filter. */
   public final boolean filterable() {
-    DataType bare = Types.notNull(Types.bare(type));
-    return bare == PlainType.NOTHING || (Types.integer(bare) && !Types.big(bare));
+    DataType bare = type.bare();
+    return bare == PlainType.NOTHING || (bare.isIntegerOrBool() && !Types.big(bare));
   }
 }

@@ -3,16 +3,9 @@ package io.coppice.parts.expression;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.DateTime64Type;
-import io.coppice.language.type.DataType.DateTimeType;
 import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.DataType.Element;
-import io.coppice.language.type.DataType.EnumType;
-import io.coppice.language.type.DataType.FixedStringType;
-import io.coppice.language.type.DataType.IntervalType;
-import io.coppice.language.type.DataType.LowCardinalityType;
-import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.Time64Type;
 import io.coppice.language.type.DataType.TupleType;
@@ -21,6 +14,8 @@ import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /** What the functions need to know of types: kinds, widths, promotion. */
 final class Types {
@@ -43,73 +38,20 @@ final class Types {
 
   private Types() {}
 
-  /** The type without LowCardinality, SimpleAggregateFunction and geometry names around it. */
-  static DataType bare(DataType type) {
-    if (type instanceof LowCardinalityType low) {
-      return bare(low.inner());
-    }
-    if (type instanceof NullableType nullable) {
-      DataType inner = bare(nullable.inner());
-      return inner == nullable.inner() ? type : new NullableType(inner);
-    }
-    DataType storage = type.storage();
-    return storage.equals(type) ? type : bare(storage);
-  }
-
-  static DataType notNull(DataType type) {
-    return type instanceof NullableType nullable ? nullable.inner() : type;
-  }
-
+  /** The type with NULL, if it can hold NULL. */
   static DataType nullable(DataType type) {
-    return type instanceof NullableType
-            || type instanceof ArrayType
-            || type instanceof MapType
-            || type instanceof TupleType
-        ? type
-        : new NullableType(type);
+    return switch (type.structure()) {
+      case NULLABLE, ARRAY, TUPLE, MAP -> type;
+      case SCALAR, AGGREGATE, LOW_CARDINALITY, ALIAS, OPAQUE -> new NullableType(type);
+    };
   }
 
   static boolean isNothing(DataType type) {
-    return notNull(type) == PlainType.NOTHING;
-  }
-
-  /** Integers and Bool. */
-  static boolean integer(DataType type) {
-    return type instanceof PlainType plain && (plain.integer() || plain == PlainType.BOOL);
-  }
-
-  static boolean floating(DataType type) {
-    return type instanceof PlainType plain && plain.floating();
-  }
-
-  static boolean number(DataType type) {
-    return integer(type) || floating(type) || type instanceof DecimalType;
+    return type.withoutNullable() == PlainType.NOTHING;
   }
 
   static boolean signed(DataType type) {
-    return floating(type)
-        || type instanceof DecimalType
-        || (type instanceof PlainType plain && plain.signed());
-  }
-
-  static boolean string(DataType type) {
-    return type == PlainType.STRING || type instanceof FixedStringType;
-  }
-
-  static boolean dateLike(DataType type) {
-    return type == PlainType.DATE
-        || type == PlainType.DATE32
-        || type instanceof DateTimeType
-        || type instanceof DateTime64Type;
-  }
-
-  static boolean day(DataType type) {
-    return type == PlainType.DATE || type == PlainType.DATE32;
-  }
-
-  /** Time and Time64. */
-  static boolean timeOfDay(DataType type) {
-    return type == PlainType.TIME || type instanceof Time64Type;
+    return type.isFloat() || type.isSignedInteger() || type.isDecimal();
   }
 
   /** A tuple without names. */
@@ -118,24 +60,14 @@ final class Types {
         elements.stream().map(type -> new Element(Optional.empty(), type)).toList());
   }
 
-  static boolean interval(DataType type) {
-    return type instanceof IntervalType;
-  }
-
   /** Whether values are held in {@link Values.Bigs}. */
   static boolean big(DataType type) {
-    return type instanceof DecimalType decimal
-        ? decimal.widthBytes() > 8
-        : type instanceof PlainType plain && plain.integer() && plain.widthBytes() > 8;
+    return type.widthBytes() > 8 && (type.isInteger() || type.isDecimal());
   }
 
   /** Whether values are held in {@link Values.Strings}. */
   static boolean bytes(DataType type) {
-    return string(type) || type == PlainType.UUID || type == PlainType.IPV6;
-  }
-
-  static int width(DataType type) {
-    return type.widthBytes();
+    return type.isStringOrFixedString() || type == PlainType.UUID || type == PlainType.IPV6;
   }
 
   static PlainType integerOf(boolean signed, int widthBytes) {
@@ -153,26 +85,9 @@ final class Types {
     return widthBytes < 8 ? widthBytes * 2 : widthBytes;
   }
 
-  static int scale(DataType type) {
-    if (type instanceof DecimalType decimal) {
-      return decimal.scale();
-    }
-    if (type instanceof DateTime64Type time) {
-      return time.scale();
-    }
-    return type instanceof Time64Type time ? time.scale() : 0;
-  }
-
   static DecimalType decimalOfWidth(int widthBytes, int scale) {
     int precision = widthBytes <= 4 ? 9 : widthBytes <= 8 ? 18 : widthBytes <= 16 ? 38 : 76;
     return new DecimalType(precision, scale);
-  }
-
-  static Optional<String> zone(DataType type) {
-    if (type instanceof DateTimeType time) {
-      return time.zone();
-    }
-    return type instanceof DateTime64Type time ? time.zone() : Optional.empty();
   }
 
   /** The least type of an integer literal. */
@@ -261,9 +176,9 @@ final class Types {
     boolean nullable = false;
     List<DataType> known = new ArrayList<>();
     for (DataType type : types) {
-      DataType bare = bare(type);
-      nullable |= bare instanceof NullableType;
-      DataType inner = notNull(bare);
+      DataType bare = type.withoutLowCardinality();
+      nullable |= bare.nullable();
+      DataType inner = bare.withoutNullable();
       if (inner != PlainType.NOTHING && !known.contains(inner)) {
         known.add(inner);
       }
@@ -275,61 +190,90 @@ final class Types {
     return nullable ? nullable(result) : result;
   }
 
+  /** The common type of two or more different types without Nullable. */
   private static DataType several(List<DataType> types, String forWhat) {
-    if (types.stream().allMatch(t -> t == PlainType.BOOL || t == PlainType.UINT8)) {
-      return types.get(0);
-    }
-    if (types.stream().allMatch(Types::integer)) {
-      return integers(types).orElseThrow(() -> none(types, forWhat));
-    }
-    if (types.stream().allMatch(t -> integer(t) || floating(t))) {
-      return floats(types).orElseThrow(() -> none(types, forWhat));
-    }
-    if (types.stream().allMatch(t -> integer(t) || t instanceof DecimalType)) {
-      int scale = types.stream().mapToInt(Types::scale).max().orElse(0);
-      int precision = 1;
-      for (DataType type : types) {
-        int digits =
-            type instanceof DecimalType d ? d.precision() - d.scale() : integerDigits(type);
-        precision = Math.max(precision, digits + scale);
-      }
-      int widest = types.stream().mapToInt(Types::precisionClass).max().orElse(9);
-      precision = Math.max(precision, widest);
-      if (precision > 76) {
-        throw none(types, forWhat);
-      }
-      return decimalOfWidth(new DecimalType(precision, scale).widthBytes(), scale);
-    }
-    if (types.stream().allMatch(Types::string)) {
-      return PlainType.STRING;
-    }
-    if (types.stream().allMatch(t -> string(t) || t instanceof EnumType)
-        && types.stream().anyMatch(Types::string)) {
-      return PlainType.STRING;
-    }
-    if (types.stream().allMatch(Types::dateLike)) {
-      return times(types);
-    }
-    if (types.stream().allMatch(Types::timeOfDay)) {
-      return new Time64Type(types.stream().mapToInt(Types::scale).max().orElseThrow());
-    }
-    if (types.stream().allMatch(ArrayType.class::isInstance)) {
-      return new ArrayType(
-          common(types.stream().map(t -> ((ArrayType) t).element()).toList(), forWhat));
-    }
-    if (types.stream().allMatch(MapType.class::isInstance)) {
-      return new MapType(
-          common(types.stream().map(t -> ((MapType) t).key()).toList(), forWhat),
-          common(types.stream().map(t -> ((MapType) t).value()).toList(), forWhat));
-    }
-    if (types.stream().allMatch(TupleType.class::isInstance)) {
-      return tuples(types, forWhat);
-    }
-    throw none(types, forWhat);
+    DataType first = types.get(0);
+    Optional<DataType> common =
+        switch (first.kind()) {
+          case UINT8,
+              UINT16,
+              UINT32,
+              UINT64,
+              UINT128,
+              UINT256,
+              INT8,
+              INT16,
+              INT32,
+              INT64,
+              INT128,
+              INT256,
+              FLOAT32,
+              FLOAT64,
+              BFLOAT16,
+              BOOL,
+              DECIMAL ->
+              ifAll(types, DataType::isNumber).flatMap(Types::numbers);
+          case STRING, FIXED_STRING, ENUM ->
+              ifAll(types, type -> type.isStringOrFixedString() || type.isEnum())
+                  .filter(all -> !all.stream().allMatch(DataType::isEnum))
+                  .map(all -> PlainType.STRING);
+          case DATE, DATE32, DATE_TIME, DATE_TIME64 ->
+              ifAll(types, DataType::isDateOrInstant).map(Types::times);
+          case TIME, TIME64 ->
+              ifAll(types, DataType::isTimeOrTime64).map(all -> new Time64Type(maxScale(all)));
+          case ARRAY, TUPLE, MAP ->
+              ifAll(
+                      types,
+                      type ->
+                          type.kind() == first.kind()
+                              && type.children().size() == first.children().size())
+                  .map(all -> containers(all, forWhat));
+          case UUID,
+              IPV4,
+              IPV6,
+              NOTHING,
+              INTERVAL,
+              AGGREGATE,
+              NULLABLE,
+              LOW_CARDINALITY,
+              ALIAS,
+              OPAQUE ->
+              Optional.empty();
+        };
+    return common.orElseThrow(() -> none(types, forWhat));
   }
 
-  private static int precisionClass(DataType type) {
-    return type instanceof DecimalType d ? decimalOfWidth(d.widthBytes(), 0).precision() : 9;
+  private static Optional<List<DataType>> ifAll(List<DataType> types, Predicate<DataType> test) {
+    return types.stream().allMatch(test) ? Optional.of(types) : Optional.empty();
+  }
+
+  private static int maxScale(List<DataType> types) {
+    return types.stream().mapToInt(DataType::scale).max().orElseThrow();
+  }
+
+  private static Optional<DataType> numbers(List<DataType> types) {
+    if (types.stream().allMatch(t -> t == PlainType.BOOL || t == PlainType.UINT8)) {
+      return Optional.of(types.get(0));
+    }
+    boolean floats = types.stream().anyMatch(DataType::isFloat);
+    if (types.stream().noneMatch(DataType::isDecimal)) {
+      return floats ? floats(types) : integers(types);
+    }
+    int scale = maxScale(types);
+    int precision = 9;
+    for (DataType type : types) {
+      precision =
+          Math.max(
+              precision,
+              type instanceof DecimalType d
+                  ? Math.max(
+                      d.precision() - d.scale() + scale,
+                      decimalOfWidth(d.widthBytes(), 0).precision())
+                  : integerDigits(type) + scale);
+    }
+    return floats || precision > 76
+        ? Optional.empty()
+        : Optional.of(decimalOfWidth(new DecimalType(precision, scale).widthBytes(), scale));
   }
 
   private static int integerDigits(DataType type) {
@@ -364,7 +308,7 @@ final class Types {
     int width = 2;
     for (DataType type : types) {
       int needed =
-          floating(type)
+          type.isFloat()
               ? type.widthBytes()
               : switch (type.widthBytes()) {
                 case 1 -> 2;
@@ -383,12 +327,12 @@ final class Types {
     Optional<String> zone = Optional.empty();
     DataType first = null;
     for (DataType type : types) {
-      if (type instanceof DateTime64Type t) {
+      if (type.isDateTime64()) {
         // The zone of the first of the result's own kind.
-        zone = scale < 0 ? t.zone() : zone;
-        scale = Math.max(scale, t.scale());
+        zone = scale < 0 ? type.zone() : zone;
+        scale = Math.max(scale, type.scale());
       }
-      if (first == null && type instanceof DateTimeType) {
+      if (first == null && type.isDateTime()) {
         first = type;
       }
       wide |= type == PlainType.DATE32;
@@ -402,20 +346,20 @@ final class Types {
     return PlainType.DATE32;
   }
 
-  private static DataType tuples(List<DataType> types, String forWhat) {
-    TupleType first = (TupleType) types.get(0);
-    List<Element> elements = new ArrayList<>();
-    for (int i = 0; i < first.elements().size(); i++) {
-      List<DataType> column = new ArrayList<>();
-      for (DataType type : types) {
-        if (((TupleType) type).elements().size() != first.elements().size()) {
-          throw none(types, forWhat);
-        }
-        column.add(((TupleType) type).elements().get(i).type());
-      }
-      elements.add(new Element(Optional.empty(), common(column, forWhat)));
-    }
-    return new TupleType(elements);
+  /** The common type of containers of one kind and size. A tuple loses its names. */
+  private static DataType containers(List<DataType> types, String forWhat) {
+    DataType first = types.get(0);
+    List<DataType> children =
+        IntStream.range(0, first.children().size())
+            .mapToObj(
+                i -> common(types.stream().map(type -> type.children().get(i)).toList(), forWhat))
+            .toList();
+    return withUnnamedChildren(first, children);
+  }
+
+  /** A container with other children. A tuple loses its names. */
+  static DataType withUnnamedChildren(DataType container, List<DataType> children) {
+    return container.isTuple() ? tupleOf(children) : container.withChildren(children);
   }
 
   private static EngineException none(List<DataType> types, String forWhat) {

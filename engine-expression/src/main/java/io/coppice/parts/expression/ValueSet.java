@@ -132,7 +132,7 @@ public final class ValueSet implements QueryBody {
    * use: a bounded number of ranges that cover the members. Empty when none is known.
    */
   public Optional<Expression> covering(Expression subject, ExpressionCompiler compiler) {
-    boolean tuple = type instanceof TupleType;
+    boolean tuple = type.isTuple();
     List<Expression> sides = tuple ? subject.keyElements() : List.of(subject);
     if (sides.size() != (type instanceof TupleType of ? of.elements().size() : 1)) {
       return Optional.empty();
@@ -167,13 +167,13 @@ public final class ValueSet implements QueryBody {
 
   /** {@code IN} or {@code NOT IN} this set, for the first argument of a call. */
   Function.Resolved resolve(Function.Call call) {
-    DataType left = Types.bare(call.type(0));
+    DataType left = call.type(0).withoutLowCardinality();
     DataType side = plain(left);
     if (side == PlainType.NOTHING) {
       return new Function.Resolved(left, (args, rows) -> Values.Nothings.of(1, true));
     }
     boolean in = call.name().equals("in") || call.name().equals("globalIn");
-    boolean nullable = left instanceof NullableType;
+    boolean nullable = left.nullable();
     boolean integers = smallIntegers(side, type);
     // The same bits are another number in UInt64 than in a signed type.
     boolean signsDiffer = integers && (side == PlainType.UINT64) != (type == PlainType.UINT64);
@@ -240,18 +240,18 @@ public final class ValueSet implements QueryBody {
   }
 
   private static boolean smallIntegers(DataType a, DataType b) {
-    return Types.integer(a) && Types.integer(b) && !Types.big(a) && !Types.big(b);
+    return a.isIntegerOrBool() && b.isIntegerOrBool() && !Types.big(a) && !Types.big(b);
   }
 
   /** A type without Nullable and LowCardinality, also around the elements of a tuple. */
   private static DataType plain(DataType given) {
-    DataType bare = Types.notNull(Types.bare(given));
+    DataType bare = given.bare();
     return bare instanceof TupleType of
         ? Types.tupleOf(of.elements().stream().map(e -> elementType(e.type())).toList())
         : bare;
   }
 
   private static DataType elementType(DataType element) {
-    return Types.notNull(Types.bare(element));
+    return element.bare();
   }
 }

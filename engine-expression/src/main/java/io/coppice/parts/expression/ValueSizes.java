@@ -74,6 +74,6 @@ final class ValueSizes {
 
   /** So many values of a type, without the elements of arrays and the bytes of strings. */
   static long ofRows(DataType type, int rows) {
-    return (long) rows * (Types.big(Types.notNull(Types.bare(type))) ? BIG_BYTES : Long.BYTES);
+    return (long) rows * (Types.big(type.bare()) ? BIG_BYTES : Long.BYTES);
   }
 }

@@ -196,8 +196,7 @@ class ExpressionCompilerTest {
   private static List<String> printed(Values values, DataType type) {
     List<String> texts = new ArrayList<>();
     for (int i = 0; i < values.size(); i++) {
-      Values.Strings text =
-          Conversions.toText(values.constantAt(i), Types.notNull(Types.bare(type)), "UTC");
+      Values.Strings text = Conversions.toText(values.constantAt(i), type.bare(), "UTC");
       texts.add(values.isNull(i) ? "NULL" : ByteText.of(text.get(0)));
     }
     return texts;

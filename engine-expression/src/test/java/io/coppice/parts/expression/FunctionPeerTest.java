@@ -982,7 +982,7 @@ class FunctionPeerTest {
         StringBuilder out = new StringBuilder();
         String shown = "NULL";
         if (!values.isNull(i)) {
-          DataType type = Types.notNull(Types.bare(expression.type()));
+          DataType type = expression.type().bare();
           Values row = values.pick(new int[] {i}, 1);
           byte[] bytes = Conversions.toText(row, type, "UTC").get(0);
           if (type == PlainType.STRING) {

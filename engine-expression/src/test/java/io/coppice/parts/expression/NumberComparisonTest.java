@@ -77,7 +77,7 @@ class NumberComparisonTest {
           """)
   void aColumnAndAConstant(String typeName, String constant, BigDecimal value) {
     DataType type = Parser.type(typeName);
-    int scale = Types.scale(type);
+    int scale = type.scale();
     long near = value.movePointRight(scale).longValue();
     long far = typeName.contains("Int") ? Long.MAX_VALUE : 999_999_999;
     long[] stored = LongStream.of(near - 1, near, near + 1, 0, -1, far, ~far).toArray();
@@ -100,7 +100,7 @@ class NumberComparisonTest {
   }
 
   private static BigDecimal exact(long stored, DataType type) {
-    return new BigDecimal(Types.bigAt(Values.Longs.constant(stored), type, 0), Types.scale(type));
+    return new BigDecimal(Types.bigAt(Values.Longs.constant(stored), type, 0), type.scale());
   }
 
   @Test
