@@ -112,14 +112,12 @@ final class Constants {
       }
       // Java orders by UTF-16 and Coppice by bytes. Against ASCII they agree.
       fits =
-          (type == PlainType.STRING
-                  || type instanceof DataType.FixedStringType
-                  || type instanceof DataType.EnumType)
+          (type.isStringOrFixedString() || type.isEnum())
               && (!ordering || text.chars().allMatch(c -> c < 0x80));
     } else if (value instanceof LocalDate) {
       fits = isDate(type);
     } else if (value instanceof Instant) {
-      fits = isTimestamp(type);
+      fits = type.isInstant();
     } else {
       fits =
           value instanceof Boolean
@@ -139,14 +137,10 @@ final class Constants {
     if (isDate(declared.bare())) {
       return Optional.of(LocalDate.ofInstant(time.plus(by), ZoneOffset.UTC));
     }
-    return isTimestamp(declared.bare()) ? Optional.of(time.plus(by)) : Optional.empty();
+    return declared.bare().isInstant() ? Optional.of(time.plus(by)) : Optional.empty();
   }
 
   private static boolean isDate(DataType type) {
     return type == PlainType.DATE || type == PlainType.DATE32;
-  }
-
-  private static boolean isTimestamp(DataType type) {
-    return type instanceof DataType.DateTimeType || type instanceof DataType.DateTime64Type;
   }
 }

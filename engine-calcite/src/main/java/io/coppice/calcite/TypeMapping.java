@@ -60,43 +60,14 @@ record TypeMapping(RelDataType type, UnaryOperator<Object> reading, UnaryOperato
   }
 
   private static TypeMapping ofBare(DataType type, RelDataTypeFactory types) {
-    if (type instanceof PlainType plain) {
-      return ofPlain(plain, types);
-    } else if (type instanceof DataType.DecimalType decimal) {
-      return same(decimal(decimal.precision(), decimal.scale(), types));
-    } else if (type instanceof DataType.DateTimeType time) {
-      return timestamp(0, time.zone(), types);
-    } else if (type instanceof DataType.DateTime64Type time) {
-      return timestamp(time.scale(), time.zone(), types);
-    } else if (type instanceof DataType.Time64Type time) {
-      return seconds(time.scale(), types);
-    } else if (type instanceof DataType.ArrayType array) {
-      return list(of(array.element(), types), types);
-    } else if (type instanceof DataType.MapType map) {
-      return map(of(map.key(), types), of(map.value(), types), types);
-    } else if (type instanceof DataType.TupleType tuple) {
-      List<DataType> elements =
-          tuple.elements().stream().map(DataType.Element::type).distinct().toList();
-      return list(of(elements.size() == 1 ? elements.get(0) : PlainType.NOTHING, types), types);
-    } else if (type instanceof DataType.AggregateType) {
-      return new TypeMapping(
-          types.createSqlType(SqlTypeName.VARBINARY),
-          value -> new ByteString((byte[]) value),
-          value -> value instanceof ByteString bytes ? bytes.getBytes() : value);
-    }
-    return same(
-        types.createSqlType(
-            type instanceof DataType.IntervalType ? SqlTypeName.BIGINT : SqlTypeName.VARCHAR));
-  }
 
-  private static TypeMapping ofPlain(PlainType type, RelDataTypeFactory types) {
     RelDataType text = types.createSqlType(SqlTypeName.VARCHAR);
-    return switch (type) {
+    return switch (type.kind()) {
       case BOOL -> same(types.createSqlType(SqlTypeName.BOOLEAN));
       case INT8 -> same(types.createSqlType(SqlTypeName.TINYINT));
       case UINT8, INT16 -> same(types.createSqlType(SqlTypeName.SMALLINT));
       case UINT16, INT32 -> same(types.createSqlType(SqlTypeName.INTEGER));
-      case UINT32, INT64 -> same(types.createSqlType(SqlTypeName.BIGINT));
+      case UINT32, INT64, INTERVAL -> same(types.createSqlType(SqlTypeName.BIGINT));
       case UINT64, INT128, UINT128, INT256, UINT256 ->
           new TypeMapping(
               decimal(
@@ -105,7 +76,8 @@ record TypeMapping(RelDataType type, UnaryOperator<Object> reading, UnaryOperato
               SAME);
       case FLOAT32, BFLOAT16 -> same(types.createSqlType(SqlTypeName.REAL));
       case FLOAT64 -> same(types.createSqlType(SqlTypeName.DOUBLE));
-      case STRING -> same(text);
+      case DECIMAL -> same(decimal(((DataType.DecimalType) type).precision(), type.scale(), types));
+      case STRING, FIXED_STRING, ENUM, OPAQUE -> same(text);
       case UUID -> new TypeMapping(text, Object::toString, SAME);
       case IPV4, IPV6 -> new TypeMapping(text, value -> address((InetAddress) value), SAME);
       case DATE, DATE32 ->
@@ -113,7 +85,22 @@ record TypeMapping(RelDataType type, UnaryOperator<Object> reading, UnaryOperato
               types.createSqlType(SqlTypeName.DATE),
               value -> (int) ((LocalDate) value).toEpochDay(),
               value -> value instanceof Integer days ? LocalDate.ofEpochDay(days) : value);
-      case TIME -> seconds(0, types);
+      case DATE_TIME, DATE_TIME64 -> timestamp(type.scale(), type.zone(), types);
+      case TIME, TIME64 -> seconds(type.scale(), types);
+      case AGGREGATE ->
+          new TypeMapping(
+              types.createSqlType(SqlTypeName.VARBINARY),
+              value -> new ByteString((byte[]) value),
+              value -> value instanceof ByteString bytes ? bytes.getBytes() : value);
+      case ARRAY, TUPLE -> {
+        List<DataType> elements = type.children().stream().distinct().toList();
+        yield list(of(elements.size() == 1 ? elements.get(0) : PlainType.NOTHING, types), types);
+      }
+      case MAP -> {
+        DataType.MapType map = (DataType.MapType) type;
+        yield map(of(map.key(), types), of(map.value(), types), types);
+      }
+      case NULLABLE, LOW_CARDINALITY, ALIAS -> ofBare(type.bare(), types);
       case NOTHING -> same(types.createSqlType(SqlTypeName.ANY));
     };
   }

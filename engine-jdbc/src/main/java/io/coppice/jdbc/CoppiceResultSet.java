@@ -3,7 +3,6 @@ package io.coppice.jdbc;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.PlainType;
 import io.coppice.parts.row.ColumnValues;
 import io.coppice.parts.row.RowCursor;
 import io.coppice.query.ResultColumn;
@@ -255,7 +254,7 @@ final class CoppiceResultSet extends ForwardOnlyResultSet {
 
   private boolean isText(int column) throws SQLException {
     DataType type = type(column).type().bare();
-    return type == PlainType.STRING || type instanceof DataType.FixedStringType;
+    return type.isStringOrFixedString();
   }
 
   private ZonedDateTime local(int column, Calendar calendar) throws SQLException {

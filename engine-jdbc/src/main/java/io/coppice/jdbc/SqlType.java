@@ -22,58 +22,53 @@ record SqlType(DataType type, int code, int precision, int scale) {
 
   static SqlType of(DataType type) {
     DataType bare = type.bare();
-    if (bare instanceof PlainType plain) {
-      return new SqlType(type, code(plain), precision(plain), 0);
-    } else if (bare instanceof DataType.DecimalType decimal) {
-      return new SqlType(type, Types.DECIMAL, decimal.precision(), decimal.scale());
-    } else if (bare instanceof DataType.FixedStringType fixed) {
-      return new SqlType(type, Types.CHAR, fixed.sizeBytes(), 0);
-    } else if (bare instanceof DataType.DateTimeType) {
-      return new SqlType(type, Types.TIMESTAMP, DATE_TIME_CHARS, 0);
-    } else if (bare instanceof DataType.DateTime64Type time) {
-      int fraction = time.scale() + Integer.signum(time.scale());
-      return new SqlType(type, Types.TIMESTAMP, DATE_TIME_CHARS + fraction, time.scale());
-    } else if (bare instanceof DataType.EnumType names) {
-      int longest = names.entries().stream().mapToInt(e -> e.name().length()).max().orElse(0);
-      return new SqlType(type, Types.VARCHAR, longest, 0);
-    } else if (bare instanceof DataType.IntervalType) {
-      return new SqlType(type, Types.BIGINT, precision(PlainType.INT64), 0);
-    } else if (bare instanceof DataType.AggregateType) {
-      return new SqlType(type, Types.VARBINARY, Integer.MAX_VALUE, 0);
-    }
-    return new SqlType(type, bare instanceof DataType.ArrayType ? Types.ARRAY : Types.OTHER, 0, 0);
+    int code = code(bare);
+    return new SqlType(type, code, precision(bare), code == Types.OTHER ? 0 : bare.scale());
   }
 
-  private static int code(PlainType type) {
-    return switch (type) {
+  private static int code(DataType type) {
+    return switch (type.kind()) {
       case BOOL -> Types.BOOLEAN;
       case INT8 -> Types.TINYINT;
       case INT16, UINT8 -> Types.SMALLINT;
       case INT32, UINT16 -> Types.INTEGER;
-      case INT64, UINT32 -> Types.BIGINT;
+      case INT64, UINT32, INTERVAL -> Types.BIGINT;
       case UINT64, INT128, UINT128, INT256, UINT256 -> Types.NUMERIC;
       case FLOAT32, BFLOAT16 -> Types.REAL;
       case FLOAT64 -> Types.DOUBLE;
-      case STRING -> Types.VARCHAR;
+      case DECIMAL -> Types.DECIMAL;
+      case STRING, ENUM -> Types.VARCHAR;
+      case FIXED_STRING -> Types.CHAR;
+      case AGGREGATE -> Types.VARBINARY;
+      case DATE_TIME, DATE_TIME64 -> Types.TIMESTAMP;
+      case ARRAY -> Types.ARRAY;
       case DATE, DATE32 -> Types.DATE;
       case NOTHING -> Types.NULL;
-      case TIME, UUID, IPV4, IPV6 -> Types.OTHER;
+      case TIME, TIME64, UUID, IPV4, IPV6, TUPLE, MAP, OPAQUE -> Types.OTHER;
+      case NULLABLE, LOW_CARDINALITY, ALIAS -> code(type.bare());
     };
   }
 
-  private static int precision(PlainType type) {
-    if (type.integer()) {
+  private static int precision(DataType type) {
+    if (type.isInteger()) {
       return BigInteger.TWO
-          .pow(8 * type.widthBytes() - (type.signed() ? 1 : 0))
+          .pow(8 * type.widthBytes() - (type.isSignedInteger() ? 1 : 0))
           .toString()
           .length();
     }
-    return switch (type) {
+    return switch (type.kind()) {
       case BOOL -> 1;
       case BFLOAT16 -> 4;
       case FLOAT32 -> 9;
       case FLOAT64 -> 17;
-      case STRING -> Integer.MAX_VALUE;
+      case DECIMAL -> ((DataType.DecimalType) type).precision();
+      case INTERVAL -> precision(PlainType.INT64);
+      case STRING, AGGREGATE -> Integer.MAX_VALUE;
+      case FIXED_STRING -> type.widthBytes();
+      case ENUM ->
+          ((DataType.EnumType) type)
+              .entries().stream().mapToInt(e -> e.name().length()).max().orElse(0);
+      case DATE_TIME, DATE_TIME64 -> DATE_TIME_CHARS + type.scale() + Integer.signum(type.scale());
       case DATE, DATE32 -> 10;
       default -> 0;
     };
@@ -84,9 +79,8 @@ record SqlType(DataType type, int code, int precision, int scale) {
   }
 
   boolean signed() {
-    return type.bare() instanceof PlainType plain
-        ? plain.signed() || plain.floating()
-        : code == Types.DECIMAL || code == Types.BIGINT;
+    DataType bare = type.bare();
+    return bare.isSignedInteger() || bare.isFloat() || bare.isDecimal() || bare.isInterval();
   }
 
   boolean text() {

@@ -4,15 +4,8 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.DateTime64Type;
-import io.coppice.language.type.DataType.DateTimeType;
 import io.coppice.language.type.DataType.DecimalType;
-import io.coppice.language.type.DataType.EnumType;
-import io.coppice.language.type.DataType.FixedStringType;
-import io.coppice.language.type.DataType.IntervalType;
-import io.coppice.language.type.DataType.LowCardinalityType;
 import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import java.util.ArrayList;
@@ -33,74 +26,24 @@ final class ColumnSchema {
    *
    * @throws EngineException UNKNOWN_TYPE for a type that Parquet has no form for
    */
-  static Type of(String name, DataType given) {
-    DataType type = bare(given);
-    if (type instanceof ArrayType array) {
-      return Types.requiredList().setElementType(of("element", array.element())).named(name);
-    }
-    if (type instanceof MapType map) {
-      return Types.requiredMap()
-          .key(of("key", map.key()))
-          .value(of("value", map.value()))
-          .named(name);
-    }
-    if (type instanceof TupleType tuple) {
-      List<Type> elements = new ArrayList<>();
-      for (int i = 0; i < tuple.elements().size(); i++) {
-        elements.add(of(tuple.elementName(i), tuple.elements().get(i).type()));
-      }
-      if (elements.isEmpty()) {
-        throw unsupported(name, given);
-      }
-      return Types.buildGroup(Repetition.REQUIRED)
-          .addFields(elements.toArray(Type[]::new))
-          .named(name);
-    }
-    boolean nullable = type instanceof NullableType;
-    DataType inner = type instanceof NullableType n ? bare(n.inner()) : type;
-    return leaf(name, inner, nullable ? Repetition.OPTIONAL : Repetition.REQUIRED);
+  static Type of(String name, DataType type) {
+    return of(
+        name, type.bare(), type.storage().nullable() ? Repetition.OPTIONAL : Repetition.REQUIRED);
   }
 
-  /** The type without what changes its storage only: LowCardinality, and names of types. */
-  static DataType bare(DataType given) {
-    DataType type = given.storage();
-    return type instanceof LowCardinalityType low ? low.inner().storage() : type;
+  private static Type tuple(String name, TupleType tuple, Repetition repetition) {
+    if (tuple.elements().isEmpty() || repetition != Repetition.REQUIRED) {
+      throw unsupported(name, tuple);
+    }
+    List<Type> elements = new ArrayList<>();
+    for (int i = 0; i < tuple.elements().size(); i++) {
+      elements.add(of(tuple.elementName(i), tuple.elements().get(i).type()));
+    }
+    return Types.buildGroup(repetition).addFields(elements.toArray(Type[]::new)).named(name);
   }
 
   private static Type plain(Repetition repetition, PrimitiveTypeName type, String name) {
     return Types.primitive(type, repetition).named(name);
-  }
-
-  private static Type leaf(String name, DataType type, Repetition repetition) {
-    if (type instanceof PlainType plain) {
-      return leaf(name, plain, repetition);
-    }
-    if (type instanceof DecimalType decimal) {
-      return Types.primitive(PrimitiveTypeName.FIXED_LEN_BYTE_ARRAY, repetition)
-          .length(decimal.widthBytes())
-          .as(LogicalTypeAnnotation.decimalType(decimal.scale(), decimal.precision()))
-          .named(name);
-    }
-    if (type instanceof FixedStringType fixed) {
-      return Types.primitive(PrimitiveTypeName.FIXED_LEN_BYTE_ARRAY, repetition)
-          .length(fixed.sizeBytes())
-          .named(name);
-    }
-    if (type instanceof EnumType) {
-      return Types.primitive(PrimitiveTypeName.BINARY, repetition)
-          .as(LogicalTypeAnnotation.enumType())
-          .named(name);
-    }
-    if (type instanceof DateTimeType) {
-      return timestamp(name, TimeUnit.MILLIS, repetition);
-    }
-    if (type instanceof DateTime64Type time) {
-      return timestamp(name, unit(time.scale()), repetition);
-    }
-    if (type instanceof IntervalType) {
-      return plain(repetition, PrimitiveTypeName.INT64, name);
-    }
-    throw unsupported(name, type);
   }
 
   private static Type timestamp(String name, TimeUnit unit, Repetition repetition) {
@@ -114,8 +57,8 @@ final class ColumnSchema {
     return scale <= 3 ? TimeUnit.MILLIS : scale <= 6 ? TimeUnit.MICROS : TimeUnit.NANOS;
   }
 
-  private static Type leaf(String name, PlainType type, Repetition repetition) {
-    return switch (type) {
+  private static Type of(String name, DataType type, Repetition repetition) {
+    return switch (type.kind()) {
       case BOOL -> plain(repetition, PrimitiveTypeName.BOOLEAN, name);
       case INT8, INT16, UINT8, UINT16, UINT32, UINT64 -> {
         int bits = type.widthBytes() * 8;
@@ -130,7 +73,7 @@ final class ColumnSchema {
               .as(LogicalTypeAnnotation.intType(32, false))
               .named(name);
       case INT32 -> plain(repetition, PrimitiveTypeName.INT32, name);
-      case INT64 -> plain(repetition, PrimitiveTypeName.INT64, name);
+      case INT64, INTERVAL -> plain(repetition, PrimitiveTypeName.INT64, name);
       case FLOAT32 -> plain(repetition, PrimitiveTypeName.FLOAT, name);
       case FLOAT64 -> plain(repetition, PrimitiveTypeName.DOUBLE, name);
       case DATE, DATE32 ->
@@ -146,11 +89,32 @@ final class ColumnSchema {
               .length(16)
               .as(LogicalTypeAnnotation.uuidType())
               .named(name);
-      case INT128, UINT128, INT256, UINT256, IPV6 ->
+      case INT128, UINT128, INT256, UINT256, IPV6, FIXED_STRING ->
           Types.primitive(PrimitiveTypeName.FIXED_LEN_BYTE_ARRAY, repetition)
               .length(type.widthBytes())
               .named(name);
-      case BFLOAT16, TIME, NOTHING -> throw unsupported(name, type);
+      case DECIMAL ->
+          Types.primitive(PrimitiveTypeName.FIXED_LEN_BYTE_ARRAY, repetition)
+              .length(type.widthBytes())
+              .as(LogicalTypeAnnotation.decimalType(type.scale(), ((DecimalType) type).precision()))
+              .named(name);
+      case ENUM ->
+          Types.primitive(PrimitiveTypeName.BINARY, repetition)
+              .as(LogicalTypeAnnotation.enumType())
+              .named(name);
+      case DATE_TIME, DATE_TIME64 -> timestamp(name, unit(type.scale()), repetition);
+      case ARRAY ->
+          Types.requiredList()
+              .setElementType(of("element", ((ArrayType) type).element()))
+              .named(name);
+      case MAP ->
+          Types.requiredMap()
+              .key(of("key", ((MapType) type).key()))
+              .value(of("value", ((MapType) type).value()))
+              .named(name);
+      case TUPLE -> tuple(name, (TupleType) type, repetition);
+      case NULLABLE, LOW_CARDINALITY, ALIAS -> of(name, type);
+      case BFLOAT16, TIME, TIME64, NOTHING, AGGREGATE, OPAQUE -> throw unsupported(name, type);
     };
   }
 

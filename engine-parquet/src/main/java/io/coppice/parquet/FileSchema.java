@@ -191,15 +191,11 @@ final class FileSchema {
     return new Node(
         Node.Kind.MAP,
         element.getName(),
-        new MapType(bare(key.type()), value.type()),
+        new MapType(key.type().withoutNullable(), value.type()),
         optional,
         definition,
         repetition + 1,
         List.of(key, value),
         Optional.empty());
-  }
-
-  private static DataType bare(DataType type) {
-    return type instanceof NullableType nullable ? nullable.inner() : type;
   }
 }

@@ -1,13 +1,10 @@
 package io.coppice.parquet;
 
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.DateTime64Type;
 import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.DataType.Element;
 import io.coppice.language.type.DataType.FixedStringType;
-import io.coppice.language.type.DataType.LowCardinalityType;
-import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
@@ -147,26 +144,24 @@ final class LeafTypes {
   }
 
   private static DataType given(Node node, DataType file, DataType wanted, boolean nullAsDefault) {
-    DataType want =
-        wanted.storage() instanceof LowCardinalityType low ? low.inner() : wanted.storage();
+    DataType want = wanted.withoutLowCardinality();
     if (file instanceof NullableType nullable) {
-      boolean keeps = want instanceof NullableType || !nullAsDefault;
-      DataType inner =
-          given(
-              node,
-              nullable.inner(),
-              want instanceof NullableType w ? w.inner() : want,
-              nullAsDefault);
+      boolean keeps = want.nullable() || !nullAsDefault;
+      DataType inner = given(node, nullable.inner(), want.withoutNullable(), nullAsDefault);
       return keeps ? new NullableType(inner) : inner;
     }
-    DataType bare = want instanceof NullableType nullable ? nullable.inner().storage() : want;
-    if (file instanceof ArrayType f && bare instanceof ArrayType w) {
-      return new ArrayType(given(node.children().get(0), f.element(), w.element(), nullAsDefault));
-    }
-    if (file instanceof MapType f && bare instanceof MapType w) {
-      return new MapType(
-          given(node.children().get(0), f.key(), w.key(), nullAsDefault),
-          given(node.children().get(1), f.value(), w.value(), nullAsDefault));
+    DataType bare = want.bare();
+    if (file.kind() == bare.kind() && (file.isArray() || file.isMap())) {
+      List<DataType> children = new ArrayList<>();
+      for (int i = 0; i < file.children().size(); i++) {
+        children.add(
+            given(
+                node.children().get(i),
+                file.children().get(i),
+                bare.children().get(i),
+                nullAsDefault));
+      }
+      return file.withChildren(children);
     }
     if (file instanceof TupleType f
         && bare instanceof TupleType w
@@ -189,12 +184,12 @@ final class LeafTypes {
       return new TupleType(elements);
     }
     Optional<Integer> time = node.leaf().flatMap(leaf -> timeScale(leaf.element()));
-    if (time.isPresent() && (bare == PlainType.TIME || bare instanceof DataType.Time64Type)) {
+    if (time.isPresent() && bare.isTimeOrTime64()) {
       return new DataType.Time64Type(time.get());
     }
     boolean sixteen = bare == PlainType.IPV6 || bare == PlainType.UUID;
-    boolean raw = bare instanceof PlainType p && (p.integer() && p.widthBytes() > 8 || sixteen);
-    if (raw && file instanceof FixedStringType f && f.sizeBytes() == bare.widthBytes()) {
+    boolean raw = bare.isWideInteger() || sixteen;
+    if (raw && file.isFixedString() && file.widthBytes() == bare.widthBytes()) {
       return bare;
     }
     return file == PlainType.UINT32 && bare == PlainType.IPV4 ? bare : file;

@@ -5,7 +5,6 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.stream.DirectMemory;
@@ -240,7 +239,7 @@ final class ParquetReader implements WholeFileFormat.Opened {
 
     void fill(Node node, DataType given, FieldVector vector, List<ListVector> lists)
         throws IOException {
-      DataType type = given instanceof NullableType nullable ? nullable.inner() : given;
+      DataType type = given.withoutNullable();
       switch (node.kind()) {
         case VALUE -> {
           ValueSetter setter = ValueSetter.of(node.leaf().orElseThrow().element(), type, vector);

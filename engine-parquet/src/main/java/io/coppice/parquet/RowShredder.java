@@ -2,9 +2,6 @@ package io.coppice.parquet;
 
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.NullableType;
-import io.coppice.language.type.DataType.TupleType;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -29,25 +26,21 @@ abstract class RowShredder {
    * @param depth lists around it
    * @param writers of the columns of the file, in order
    */
-  static RowShredder of(DataType given, int depth, Supplier<ColumnWriter> writers) {
-    DataType type = ColumnSchema.bare(given);
-    if (type instanceof ArrayType array) {
-      return new Elements(of(array.element(), depth + 1, writers), depth + 1);
-    }
-    if (type instanceof MapType map) {
-      List<RowShredder> both = new ArrayList<>();
-      both.add(of(map.key(), depth + 1, writers));
-      both.add(of(map.value(), depth + 1, writers));
-      return new Elements(new Group(both), depth + 1);
-    }
-    if (type instanceof TupleType tuple) {
-      List<RowShredder> elements = new ArrayList<>();
-      tuple.elements().forEach(e -> elements.add(of(e.type(), depth, writers)));
-      return new Group(elements);
-    }
-    boolean nullable = type instanceof NullableType;
-    DataType inner = type instanceof NullableType n ? ColumnSchema.bare(n.inner()) : type;
-    return new Value(writers.get(), ValueGetter.of(inner), nullable);
+  static RowShredder of(DataType type, int depth, Supplier<ColumnWriter> writers) {
+    return switch (type.structure()) {
+      case ARRAY -> new Elements(of(((ArrayType) type).element(), depth + 1, writers), depth + 1);
+      case MAP -> new Elements(group(type, depth + 1, writers), depth + 1);
+      case TUPLE -> group(type, depth, writers);
+      case ALIAS -> of(type.storage(), depth, writers);
+      case SCALAR, NULLABLE, LOW_CARDINALITY, AGGREGATE, OPAQUE ->
+          new Value(writers.get(), ValueGetter.of(type.bare()), type.nullable());
+    };
+  }
+
+  private static RowShredder group(DataType type, int depth, Supplier<ColumnWriter> writers) {
+    List<RowShredder> children = new ArrayList<>();
+    type.children().forEach(child -> children.add(of(child, depth, writers)));
+    return new Group(children);
   }
 
   private static final class Value extends RowShredder {

@@ -3,10 +3,7 @@ package io.coppice.parquet;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DateTime64Type;
-import io.coppice.language.type.DataType.DateTimeType;
-import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.DataType.EnumType;
-import io.coppice.language.type.PlainType;
 import java.math.BigDecimal;
 import java.util.HashMap;
 import java.util.Map;
@@ -38,24 +35,24 @@ interface ValueGetter {
 
   /** For values of a type, as {@link ColumnSchema} writes it. */
   static ValueGetter of(DataType type) {
-    if (type instanceof DecimalType decimal) {
-      return (v, row, to, r, d) -> to.write(decimal(v, row, decimal.widthBytes()), r, d);
-    }
-    if (type instanceof EnumType names) {
-      return names(names);
-    }
-    if (type instanceof DateTimeType) {
-      return (v, row, to, r, d) ->
-          to.write((((UInt4Vector) v).get(row) & 0xFFFF_FFFFL) * 1000, r, d);
-    }
-    if (type instanceof DateTime64Type time) {
-      return time(time);
-    }
-    if (type == PlainType.UUID) {
-      return (v, row, to, r, d) ->
-          to.write(fixed(Uuids.swapped(((FixedSizeBinaryVector) v).get(row))), r, d);
-    }
-    return ValueGetter::plain;
+    int width = type.widthBytes();
+    return switch (type.kind()) {
+      case INT8, INT16, INT32, INT64, INT128, INT256, INTERVAL, DATE, DATE32 -> ValueGetter::plain;
+      case UINT8, UINT16, UINT32, UINT64, UINT128, UINT256, BOOL -> ValueGetter::plain;
+      case FLOAT32, FLOAT64, STRING, FIXED_STRING, IPV4, IPV6 -> ValueGetter::plain;
+      case DECIMAL -> (v, row, to, r, d) -> to.write(decimal(v, row, width), r, d);
+      case ENUM -> names((EnumType) type);
+      case DATE_TIME ->
+          (v, row, to, r, d) -> to.write((((UInt4Vector) v).get(row) & 0xFFFF_FFFFL) * 1000, r, d);
+      case DATE_TIME64 -> time((DateTime64Type) type);
+      case UUID ->
+          (v, row, to, r, d) ->
+              to.write(fixed(Uuids.swapped(((FixedSizeBinaryVector) v).get(row))), r, d);
+      case BFLOAT16, TIME, TIME64, NOTHING, AGGREGATE, OPAQUE ->
+          throw new AssertionError("no Parquet column holds " + type.text());
+      case NULLABLE, LOW_CARDINALITY, ARRAY, TUPLE, MAP, ALIAS ->
+          throw new AssertionError(type.text() + " is not a leaf");
+    };
   }
 
   private static Binary fixed(byte[] bytes) {

@@ -3,7 +3,6 @@ package io.coppice.parquet;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.DateTime64Type;
 import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.PlainType;
 import java.io.IOException;
@@ -57,7 +56,7 @@ interface ValueSetter {
     if (vector instanceof FixedSizeBinaryVector v) {
       return binary(type, v);
     }
-    if (type instanceof DateTime64Type) {
+    if (type.isDateTime64()) {
       TimeStampVector v = (TimeStampVector) vector;
       return element.getType() == Type.INT96
           ? (row, from) -> v.setSafe(row, nanos(element, from.getBinary()))

@@ -4,7 +4,6 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import java.util.ArrayList;
 import java.util.List;
@@ -78,7 +77,7 @@ final class AggregateRewrites {
         || inner.arguments().size() != 2
         || AggregatePlan.in(inner)
         || inner.arguments().stream().filter(Literal.IntegerLiteral.class::isInstance).count() != 1
-        || !inner.arguments().stream().map(compiler::typeOf).allMatch(AggregateRewrites::integer)) {
+        || !inner.arguments().stream().map(compiler::typeOf).allMatch(DataType::isNativeInteger)) {
       return Optional.empty();
     }
     // The result has a sign exactly if that of x + c has one, and so has their sum.
@@ -91,9 +90,5 @@ final class AggregateRewrites {
                         : FunctionCall.of("sum", term))
             .toArray(Expression[]::new);
     return Optional.of(FunctionCall.of(inner.name(), terms));
-  }
-
-  private static boolean integer(DataType type) {
-    return type instanceof PlainType plain && plain.integer() && plain.widthBytes() <= 8;
   }
 }

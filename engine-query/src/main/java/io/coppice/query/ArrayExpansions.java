@@ -102,10 +102,7 @@ final class ArrayExpansions {
   static DataType element(TypedExpression array, ErrorCode otherwise) {
     DataType type = array.declaredType().storage();
     if (type instanceof DataType.MapType map) {
-      return new DataType.TupleType(
-          List.of(
-              new DataType.Element(Optional.of("keys"), map.key()),
-              new DataType.Element(Optional.of("values"), map.value())));
+      return map.entry();
     }
     if (type instanceof DataType.ArrayType list) {
       return list.element();

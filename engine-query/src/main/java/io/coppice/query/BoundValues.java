@@ -59,26 +59,35 @@ final class BoundValues {
       return new Literal.NullLiteral();
     }
     List<Expression> parts = new ArrayList<>();
-    if (type instanceof DataType.ArrayType array) {
-      ((List<?>) value).forEach(element -> parts.add(inner(element, array.element())));
-      return call("array", parts);
-    } else if (type instanceof DataType.TupleType tuple) {
-      for (Object element : (List<?>) value) {
-        parts.add(inner(element, tuple.elements().get(parts.size()).type()));
+    return switch (type.structure()) {
+      case ARRAY -> {
+        ((List<?>) value).forEach(element -> parts.add(inner(element, type.children().get(0))));
+        yield call("array", parts);
       }
-      return call("tuple", parts);
-    } else if (type instanceof DataType.MapType map) {
-      for (Map.Entry<?, ?> entry : ((Map<?, ?>) value).entrySet()) {
-        parts.add(inner(entry.getKey(), map.key()));
-        parts.add(inner(entry.getValue(), map.value()));
+      case TUPLE -> {
+        List<DataType> elements = type.children();
+        ((List<?>) value).forEach(element -> parts.add(inner(element, elements.get(parts.size()))));
+        yield call("tuple", parts);
       }
-      return call("map", parts);
-    } else if (value instanceof Float number) {
+      case MAP -> {
+        for (Map.Entry<?, ?> entry : ((Map<?, ?>) value).entrySet()) {
+          parts.add(inner(entry.getKey(), ((DataType.MapType) type).key()));
+          parts.add(inner(entry.getValue(), ((DataType.MapType) type).value()));
+        }
+        yield call("map", parts);
+      }
+      case NULLABLE, LOW_CARDINALITY, ALIAS -> stored(value, type.bare());
+      case SCALAR, AGGREGATE, OPAQUE -> scalar(value, type);
+    };
+  }
+
+  private static Expression scalar(Object value, DataType type) {
+    if (value instanceof Float number) {
       return new Literal.FloatLiteral(number);
     } else if (value instanceof BigDecimal number) {
       return new Literal.StringLiteral(number.toPlainString());
-    } else if (value instanceof Instant time && type instanceof DataType.DateTime64Type own) {
-      return instant(time, own.scale());
+    } else if (value instanceof Instant time && type.isDateTime64()) {
+      return instant(time, type.scale());
     }
     return value instanceof byte[] bytes
         ? new Literal.StringLiteral(ByteText.of(bytes))
@@ -207,8 +216,7 @@ final class BoundValues {
   private static Expression day(ZonedDay day, ParameterUse use) {
     Expression date = time(day.day());
     DataType type = zoned(day.start(), use);
-    return use == ParameterUse.OTHER
-            || use == ParameterUse.MEMBER && type instanceof DataType.DateTime64Type
+    return use == ParameterUse.OTHER || use == ParameterUse.MEMBER && type.isDateTime64()
         ? date
         : cast(new Literal.StringLiteral(LOCAL_TIME.format(day.start())), type);
   }

@@ -65,9 +65,7 @@ final class Constants {
   }
 
   private static DataType wideTime(DataType type) {
-    return type instanceof DataType.DateTimeType time
-        ? new DataType.DateTime64Type(0, time.zone())
-        : type;
+    return type.isDateTime() ? new DataType.DateTime64Type(0, type.zone()) : type;
   }
 
   /** Whether the left side of IN holds a date, or has a type that these columns do not tell. */
@@ -127,7 +125,7 @@ final class Constants {
   /** The value of an integer, or of a float that has no fraction, as {@code 1e6}. */
   private static Optional<BigInteger> whole(ConstantText constant) {
     DataType type = constant.type().bare();
-    if (type == PlainType.BOOL || (type instanceof PlainType plain && plain.integer())) {
+    if (type.isIntegerOrBool()) {
       return constant.whole();
     }
     return constant

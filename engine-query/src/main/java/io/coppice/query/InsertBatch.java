@@ -8,7 +8,6 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Template;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.row.ColumnValues;
@@ -120,7 +119,7 @@ public final class InsertBatch {
 
   private static Object constant(Literal literal, String text, DataType column) {
     if (literal instanceof Literal.FloatLiteral number) {
-      boolean exact = !(column.bare() instanceof PlainType plain && plain.floating());
+      boolean exact = !column.bare().isFloat();
       return exact ? text : (Object) number.value(); // the text has all its digits
     } else if (literal instanceof Literal.IntegerLiteral number) {
       return number.value().bitLength() < Long.SIZE

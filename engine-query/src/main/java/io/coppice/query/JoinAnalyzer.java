@@ -13,7 +13,6 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.CommonType;
 import io.coppice.parts.expression.ExpressionCompiler;
-import io.coppice.parts.expression.LeafTypes;
 import io.coppice.query.exec.ColumnNames;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.plan.Expressions;
@@ -190,13 +189,11 @@ final class JoinAnalyzer {
   private DataType common(String name, String left, String right) {
     DataType a = scope.types().get(left);
     DataType b = scope.types().get(right);
-    boolean low =
-        a instanceof DataType.LowCardinalityType && b instanceof DataType.LowCardinalityType;
+    boolean low = a.isLowCardinality() && b.isLowCardinality();
     // The type that if() gives a Date32 and a DateTime lacks the zone in which they are compared.
     boolean zoned =
-        Stream.of(a, b).anyMatch(type -> LeafTypes.any(type, PlainType.DATE32::equals))
-            && Stream.of(a, b)
-                .anyMatch(type -> LeafTypes.any(type, DataType.DateTimeType.class::isInstance))
+        Stream.of(a, b).anyMatch(type -> type.contains(PlainType.DATE32::equals))
+            && Stream.of(a, b).anyMatch(type -> type.contains(DataType::isDateTime))
             && !a.equals(b);
     return (zoned
             ? CommonType.find(a, b).map(CommonType::type)
@@ -223,11 +220,7 @@ final class JoinAnalyzer {
     return extended(
         side,
         other,
-        LeafTypes.any(
-                type,
-                leaf ->
-                    leaf instanceof DataType.DateTimeType
-                        || leaf instanceof DataType.DateTime64Type)
+        type.contains(DataType::isInstant)
             ? ExpressionCompiler.stored(
                 Identifier.of(column), type) // which refuses what CAST would wrap round
             : FunctionCall.of(

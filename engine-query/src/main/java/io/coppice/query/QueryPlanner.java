@@ -247,8 +247,7 @@ final class QueryPlanner {
             .compiler(types)
             .typeOf(
                 FunctionCall.of("if", Identifier.of("c"), Identifier.of("a"), Identifier.of("b")));
-    boolean low =
-        a instanceof DataType.LowCardinalityType && b instanceof DataType.LowCardinalityType;
+    boolean low = a.isLowCardinality() && b.isLowCardinality();
     return low
         ? context
             .compiler(Map.of("a", common))

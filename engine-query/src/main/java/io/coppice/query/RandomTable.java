@@ -4,7 +4,6 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.text.Identifiers;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.PlainType;
 import io.coppice.query.exec.OutputColumn;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -58,57 +57,46 @@ final class RandomTable {
 
   private String raw(DataType type, String source) {
     String bits = draw(source);
-    if (type instanceof DataType.LowCardinalityType low) {
-      return value(low.inner(), "(" + bits + " % 100)");
-    }
-    if (type instanceof DataType.NullableType nullable) {
-      return "if(%s %% 16 = 0, NULL, %s)".formatted(bits, value(nullable.inner(), source));
-    }
-    if (type instanceof DataType.ArrayType array) {
-      return array(array.element(), bits);
-    }
-    if (type instanceof DataType.MapType map) {
-      return "mapFromArrays(%s, %s)".formatted(array(map.key(), bits), array(map.value(), bits));
-    }
-    if (type instanceof DataType.TupleType tuple) {
-      return tuple.elements().stream()
-          .map(element -> value(element.type(), source))
-          .collect(Collectors.joining(", ", "tuple(", ")"));
-    }
-    if (type instanceof DataType.EnumType names) {
-      return names.entries().stream()
-          .map(entry -> Long.toString(entry.value()))
-          .collect(
-              Collectors.joining(
-                  ", ", "[", "][" + bits + " % " + names.entries().size() + " + 1]"));
-    }
-    if (type instanceof DataType.DecimalType decimal) {
-      return "concat(toString(toInt64(%s) %% 1%s), 'e-%d')"
-          .formatted(bits, "0".repeat(Math.min(18, decimal.precision())), decimal.scale());
-    }
-    if (type instanceof DataType.FixedStringType) {
-      return text(bits, Integer.toString(type.widthBytes()), type.widthBytes());
-    }
-    if (type instanceof DataType.DateTime64Type) {
-      return "fromUnixTimestamp64Nano(%s %% 4000000000000000000)".formatted(bits);
-    }
-    return type instanceof PlainType plain
-        ? plain(plain, bits)
-        : type instanceof DataType.DateTimeType ? "toUInt32(" + bits + ")" : refuse(type);
-  }
-
-  private String plain(PlainType type, String bits) {
-    return switch (type) {
+    List<DataType> inner = type.children();
+    return switch (type.kind()) {
+      case INT8, INT16, INT32, INT64, INT128, INT256 -> bits;
+      case UINT8, UINT16, UINT32, UINT64, UINT128, UINT256 -> bits;
+      case FLOAT32, FLOAT64, BFLOAT16 -> "toInt32(" + bits + ") / 1024";
+      case DECIMAL ->
+          "concat(toString(toInt64(%s) %% 1%s), 'e-%d')"
+              .formatted(
+                  bits,
+                  "0".repeat(Math.min(18, ((DataType.DecimalType) type).precision())),
+                  type.scale());
+      case ENUM -> {
+        List<DataType.EnumType.Entry> entries = ((DataType.EnumType) type).entries();
+        yield entries.stream()
+            .map(entry -> Long.toString(entry.value()))
+            .collect(Collectors.joining(", ", "[", "][" + bits + " % " + entries.size() + " + 1]"));
+      }
+      case FIXED_STRING -> text(bits, Integer.toString(type.widthBytes()), type.widthBytes());
       case STRING -> text(bits, bits + " % " + (mostChars + 1), mostChars);
       case BOOL -> bits + " % 2";
       case DATE, DATE32 -> "toDate(toUInt16(" + bits + "))";
-      case IPV4 -> "toUInt32(" + bits + ")";
+      case DATE_TIME64 -> "fromUnixTimestamp64Nano(%s %% 4000000000000000000)".formatted(bits);
+      case DATE_TIME, IPV4 -> "toUInt32(" + bits + ")";
       case IPV6 -> "IPv6NumToString(sipHash128(" + bits + "))";
       case UUID ->
           "replaceRegexpOne(hex(sipHash128(%s)), '(.{8})(.{4})(.{4})(.{4})', '\\\\1-\\\\2-\\\\3-\\\\4-')"
               .formatted(bits);
-      default ->
-          type.floating() ? "toInt32(" + bits + ") / 1024" : type.integer() ? bits : refuse(type);
+      case LOW_CARDINALITY -> value(inner.get(0), "(" + bits + " % 100)");
+      case NULLABLE -> "if(%s %% 16 = 0, NULL, %s)".formatted(bits, value(inner.get(0), source));
+      case ARRAY -> array(inner.get(0), bits);
+      case MAP ->
+          "mapFromArrays(%s, %s)".formatted(array(inner.get(0), bits), array(inner.get(1), bits));
+      case TUPLE ->
+          inner.stream()
+              .map(element -> value(element, source))
+              .collect(Collectors.joining(", ", "tuple(", ")"));
+      case ALIAS -> value(type.storage(), source);
+      case TIME, TIME64, INTERVAL, NOTHING, AGGREGATE, OPAQUE ->
+          throw EngineException.of(
+              ErrorCode.NOT_IMPLEMENTED, "generateRandom does not make values of %s", type.text());
     };
   }
 
@@ -121,10 +109,5 @@ final class RandomTable {
     String index = "`random index " + ++draws + "`";
     return "arrayMap(%s -> %s, range(%s %% %d))"
         .formatted(index, value(element, "(" + bits + " + " + index + ")"), bits, mostElements + 1);
-  }
-
-  private static String refuse(DataType type) {
-    throw EngineException.of(
-        ErrorCode.NOT_IMPLEMENTED, "generateRandom does not make values of %s", type.text());
   }
 }

@@ -424,7 +424,7 @@ final class SelectAnalyzer {
       Optional<Select.OrderElement> element =
           select.orderByAll() ? Optional.empty() : Optional.of(select.orderBy().get(i));
       DataType type = outputs.get(columns.get(i)).column().type();
-      if (type.storage() instanceof DataType.AggregateType) {
+      if (!type.comparable()) {
         throw EngineException.of(
             ErrorCode.ILLEGAL_COLUMN,
             "ORDER BY: values of type %s can't be compared; order by finalizeAggregation of them",

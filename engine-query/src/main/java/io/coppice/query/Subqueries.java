@@ -9,11 +9,9 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.LowCardinalityType;
-import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.NullableType;
-import io.coppice.language.type.DataType.TupleType;
+import io.coppice.language.type.TypeKind;
 import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Functions;
@@ -143,12 +141,8 @@ final class Subqueries implements AutoCloseable {
 
   private static DataType nullable(DataType given) {
     DataType type = given instanceof LowCardinalityType low ? low.inner() : given;
-    boolean cannot =
-        type instanceof NullableType
-            || type instanceof ArrayType
-            || type instanceof TupleType
-            || type instanceof MapType;
-    return cannot ? type : new NullableType(type);
+    boolean point = type.kind() == TypeKind.ALIAS && type.storage().isTuple();
+    return type.canBecomeNullable() || point ? new NullableType(type) : type;
   }
 
   /** The value of a function that tells of the session, if it is one. Clients ask these first. */

@@ -105,7 +105,7 @@ final class WindowPlan {
   }
 
   private int key(Expression expression) {
-    if (compiler.typeOf(expression).storage() instanceof DataType.AggregateType) {
+    if (!compiler.typeOf(expression).comparable()) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_COLUMN,
           "a window can't be ordered by the states %s",
@@ -185,10 +185,7 @@ final class WindowPlan {
   }
 
   private int number(FunctionCall function, Expression argument) {
-    boolean integer =
-        compiler.typeOf(argument) instanceof PlainType plain
-            && plain.integer()
-            && plain.widthBytes() <= 8;
+    boolean integer = compiler.typeOf(argument).isNativeInteger();
     require(integer, function, argument.text() + " must be an integer");
     return input(FunctionCall.of("toInt64", argument));
   }
@@ -229,8 +226,8 @@ final class WindowPlan {
       }
       DataType key = inputs.get(order.get(0).column()).type().bare();
       boolean measured =
-          key instanceof DataType.DateTimeType
-              || key instanceof PlainType plain && plain.integer() && plain.widthBytes() <= 8
+          key.isDateTime()
+              || key.isNativeInteger()
               || List.of(PlainType.DATE, PlainType.DATE32, PlainType.FLOAT32, PlainType.FLOAT64)
                   .contains(key);
       if (!measured) {
@@ -251,8 +248,7 @@ final class WindowPlan {
     TypedExpression offset = compiler.compile(bound.offset().get());
     BigInteger value =
         ConstantText.of(offset, context.surroundings().zone().getId())
-            .filter(
-                constant -> constant.type().bare() instanceof PlainType plain && plain.integer())
+            .filter(constant -> constant.type().bare().isInteger())
             .flatMap(ConstantText::whole)
             .filter(number -> number.signum() >= 0 && number.bitLength() < Integer.SIZE)
             .orElseThrow(

@@ -5,7 +5,6 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.value.TextBytes;
 import io.coppice.parts.value.ValuePrinter;
@@ -58,44 +57,30 @@ final class ColumnViews {
   }
 
   private Function<FieldVector, ColumnVector> view() {
-    if (type instanceof DataType.EnumType names) {
-      return names(names);
-    } else if (type instanceof DataType.FixedStringType) {
-      return this::fixedStrings;
-    } else if (type == PlainType.STRING || type instanceof DataType.AggregateType) {
-      return this::strings;
-    } else if (spark.equals(DataTypes.StringType)) {
-      return printed();
-    } else if (type instanceof PlainType plain) {
-      return plain(plain);
-    } else if (type instanceof DataType.DecimalType decimal) {
-      return decimal.precision() <= Decimal.MAX_LONG_DIGITS()
-          ? this::smallDecimals
-          : this::largeDecimals;
-    } else if (type instanceof DataType.DateTimeType) {
-      return vector -> unsignedInts(vector, 1_000_000);
-    } else if (type instanceof DataType.DateTime64Type time) {
-      return micros(time.scale());
-    } else if (type instanceof DataType.Time64Type time) {
-      return micros(time.scale());
-    } else if (type instanceof DataType.ArrayType array) {
-      return arrays(of(array.element()));
-    } else if (type instanceof DataType.MapType map) {
-      return maps(of(map.key()), of(map.value()));
-    } else if (type instanceof DataType.TupleType tuple) {
-      return tuples(tuple.elements().stream().map(element -> of(element.type())).toList());
-    }
-    return this::asStored; // an interval
-  }
-
-  private Function<FieldVector, ColumnVector> plain(PlainType plain) {
-    return switch (plain) {
+    boolean text = spark.equals(DataTypes.StringType);
+    List<DataType> inner = type.children();
+    return switch (type.kind()) {
+      case BOOL, INT8, INT16, INT32, INT64, FLOAT32, FLOAT64, DATE, DATE32, INTERVAL ->
+          this::asStored;
       case UINT8, UINT16, BFLOAT16 -> this::widened;
       case UINT32 -> vector -> unsignedInts(vector, 1);
       case UINT64 -> this::unsignedLongs;
+      case INT128, INT256, UINT128, UINT256, UUID, IPV4, IPV6, OPAQUE -> printed();
+      case DECIMAL ->
+          text
+              ? printed()
+              : type.widthBytes() <= Long.BYTES ? this::smallDecimals : this::largeDecimals;
+      case STRING, AGGREGATE -> this::strings;
+      case FIXED_STRING -> this::fixedStrings;
+      case ENUM -> names((DataType.EnumType) type);
+      case DATE_TIME -> vector -> unsignedInts(vector, 1_000_000);
       case TIME -> this::seconds;
+      case DATE_TIME64, TIME64 -> text ? printed() : micros(type.scale());
       case NOTHING -> vector -> new BorrowedVector(spark, vector);
-      default -> this::asStored;
+      case ARRAY -> arrays(of(inner.get(0)));
+      case MAP -> maps(of(inner.get(0)), of(inner.get(1)));
+      case TUPLE -> tuples(inner.stream().map(ColumnViews::of).toList());
+      case NULLABLE, LOW_CARDINALITY, ALIAS -> of(type);
     };
   }
 

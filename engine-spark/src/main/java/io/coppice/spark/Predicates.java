@@ -133,9 +133,7 @@ record Predicates(TableDefinition table) {
 
   /** Spark compares the text of wide numbers and addresses, unlike Coppice. */
   private static Optional<Object> text(DataType type, UTF8String text) {
-    if (type == PlainType.STRING
-        || type instanceof DataType.FixedStringType
-        || type instanceof DataType.EnumType) {
+    if (type.isStringOrFixedString() || type.isEnum()) {
       return Optional.of(text.isValid() ? text.toString() : text.getBytes());
     }
     return type == PlainType.UUID && PRINTED_UUID.matcher(text.toString()).matches()

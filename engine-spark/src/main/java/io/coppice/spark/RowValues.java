@@ -4,10 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.text.ByteText;
-import io.coppice.language.type.DataType.AggregateType;
-import io.coppice.language.type.DataType.FixedStringType;
 import io.coppice.language.type.DataType.TupleType;
-import io.coppice.language.type.PlainType;
 import io.coppice.parts.row.RowBuffer;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
@@ -139,20 +136,17 @@ final class RowValues {
 
   private static Getter getter(DataType from, io.coppice.language.type.DataType declared) {
     io.coppice.language.type.DataType to = declared.bare();
-    if (from instanceof ArrayType array
-        && to instanceof io.coppice.language.type.DataType.ArrayType target) {
-      Getter element = getter(array.elementType(), target.element());
+    if (from instanceof ArrayType array && to.isArray()) {
+      Getter element = getter(array.elementType(), to.children().get(0));
       return (row, i) -> list(row.getArray(i), element);
-    } else if (from instanceof MapType map
-        && to instanceof io.coppice.language.type.DataType.MapType target) {
-      Getter key = getter(map.keyType(), target.key());
-      Getter value = getter(map.valueType(), target.value());
+    } else if (from instanceof MapType map && to.isMap()) {
+      Getter key = getter(map.keyType(), to.children().get(0));
+      Getter value = getter(map.valueType(), to.children().get(1));
       return (row, i) -> pairs(row.getMap(i), key, value);
     } else if (from instanceof StructType struct && to instanceof TupleType tuple) {
       return tuple(struct, tuple);
     } else if (from instanceof StringType) {
-      boolean bytes =
-          to == PlainType.STRING || to instanceof FixedStringType || to instanceof AggregateType;
+      boolean bytes = to.isStringOrFixedString() || to.isAggregate();
       return bytes
           ? (row, i) -> row.getUTF8String(i).getBytes()
           : (row, i) -> ByteText.of(row.getUTF8String(i).getBytes());

@@ -1,14 +1,9 @@
 package io.coppice.spark;
 
 import io.coppice.language.statement.Column.DefaultKind;
-import io.coppice.language.type.DataType.AggregateType;
 import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.DateTime64Type;
-import io.coppice.language.type.DataType.DateTimeType;
 import io.coppice.language.type.DataType.DecimalType;
-import io.coppice.language.type.DataType.IntervalType;
 import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.Time64Type;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.table.ColumnDefinition;
@@ -47,47 +42,50 @@ final class SparkTypes {
 
   static DataType of(io.coppice.language.type.DataType declared) {
     io.coppice.language.type.DataType type = declared.bare();
-    if (type instanceof PlainType plain) {
-      return ofPlain(plain);
-    } else if (type instanceof DecimalType t && t.precision() <= MOST_DECIMAL_DIGITS) {
-      return DataTypes.createDecimalType(t.precision(), t.scale());
-    } else if (type instanceof DateTimeType
-        || type instanceof DateTime64Type t && t.scale() <= MICROS_SCALE) {
-      return DataTypes.TimestampType;
-    } else if (type instanceof Time64Type t && t.scale() <= MICROS_SCALE) {
-      return DataTypes.createDayTimeIntervalType();
-    } else if (type instanceof IntervalType) {
-      return DataTypes.LongType;
-    } else if (type instanceof AggregateType) {
-      return DataTypes.BinaryType;
-    } else if (type instanceof ArrayType t) {
-      return DataTypes.createArrayType(of(t.element()), nullable(t.element()));
-    } else if (type instanceof MapType t) {
-      return DataTypes.createMapType(of(t.key()), of(t.value()), nullable(t.value()));
-    } else if (type instanceof TupleType t) {
-      StructField[] fields = new StructField[t.elements().size()];
-      for (int i = 0; i < fields.length; i++) {
-        fields[i] = field(t.elementName(i), t.elements().get(i).type());
-      }
-      return new StructType(fields);
-    }
-    return DataTypes.StringType;
-  }
-
-  private static DataType ofPlain(PlainType type) {
-    return switch (type) {
+    return switch (type.kind()) {
       case BOOL -> DataTypes.BooleanType;
       case INT8 -> DataTypes.ByteType;
       case INT16, UINT8 -> DataTypes.ShortType;
       case INT32, UINT16 -> DataTypes.IntegerType;
-      case INT64, UINT32 -> DataTypes.LongType;
+      case INT64, UINT32, INTERVAL -> DataTypes.LongType;
       case UINT64 -> DataTypes.createDecimalType(UINT64_DIGITS, 0);
       case FLOAT32, BFLOAT16 -> DataTypes.FloatType;
       case FLOAT64 -> DataTypes.DoubleType;
       case DATE, DATE32 -> DataTypes.DateType;
-      case TIME -> DataTypes.createDayTimeIntervalType();
+      case DATE_TIME, DATE_TIME64 ->
+          type.scale() <= MICROS_SCALE ? DataTypes.TimestampType : DataTypes.StringType;
+      case TIME, TIME64 ->
+          type.scale() <= MICROS_SCALE
+              ? DataTypes.createDayTimeIntervalType()
+              : DataTypes.StringType;
+      case DECIMAL -> {
+        int precision = ((DecimalType) type).precision();
+        yield precision <= MOST_DECIMAL_DIGITS
+            ? DataTypes.createDecimalType(precision, type.scale())
+            : DataTypes.StringType;
+      }
+      case FIXED_STRING, ENUM, OPAQUE -> DataTypes.StringType;
       case STRING, INT128, INT256, UINT128, UINT256, UUID, IPV4, IPV6 -> DataTypes.StringType;
       case NOTHING -> DataTypes.NullType;
+      case AGGREGATE -> DataTypes.BinaryType;
+      case ARRAY -> {
+        ArrayType array = (ArrayType) type;
+        yield DataTypes.createArrayType(of(array.element()), nullable(array.element()));
+      }
+      case MAP -> {
+        MapType map = (MapType) type;
+        yield DataTypes.createMapType(of(map.key()), of(map.value()), nullable(map.value()));
+      }
+      case TUPLE -> struct((TupleType) type);
+      case NULLABLE, LOW_CARDINALITY, ALIAS -> of(type);
     };
+  }
+
+  private static StructType struct(TupleType tuple) {
+    StructField[] fields = new StructField[tuple.elements().size()];
+    for (int i = 0; i < fields.length; i++) {
+      fields[i] = field(tuple.elementName(i), tuple.elements().get(i).type());
+    }
+    return new StructType(fields);
   }
 }

@@ -10,7 +10,6 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.PlainType;
 import io.coppice.merge.mutate.MutationOptions;
@@ -263,7 +262,7 @@ final class AlterPreflight {
       LoadedPart part,
       Set<String> changed,
       TableDependencies dependencies) {
-    boolean becomesArray = old != null && !(old.type() instanceof ArrayType);
+    boolean becomesArray = old != null && !old.type().isArray();
     return becomesArray
         || column.expression().isPresent()
             && (!part.holds(column.name()) || changed.contains(column.name()))

@@ -3,12 +3,7 @@ package io.coppice.parts.column;
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.AggregateType;
-import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.EnumType;
-import io.coppice.language.type.DataType.LowCardinalityType;
-import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.NullableType;
-import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.state.StateLayout;
 import java.util.List;
@@ -30,21 +25,25 @@ public final class Defaults {
   private static final int FIRST_DAY = -25_567;
 
   private final DataType type;
+  private final boolean nullable;
+
+  /** The defaults of the child vectors that have a value in every row. */
   private final List<Defaults> elements;
 
   private Defaults(DataType type, List<Defaults> elements) {
     this.type = type;
+    this.nullable = type.nullable();
     this.elements = elements;
   }
 
   /** The default of a type. */
   public static Defaults of(DataType type) {
-    DataType storage = type.storage();
-    List<Defaults> elements =
-        storage instanceof TupleType t
-            ? t.elements().stream().map(e -> of(e.type())).toList()
-            : List.of();
-    return new Defaults(storage, elements);
+    return switch (type.structure()) {
+      case ALIAS -> of(type.storage());
+      case TUPLE -> new Defaults(type, type.children().stream().map(Defaults::of).toList());
+      case SCALAR, AGGREGATE, NULLABLE, LOW_CARDINALITY, ARRAY, MAP, OPAQUE ->
+          new Defaults(type, List.of());
+    };
   }
 
   /** Whether row {@code row} holds the default value, bit for bit. */
@@ -52,8 +51,7 @@ public final class Defaults {
     if (vector.getField().isNullable() && vector.isNull(row)) {
       return true;
     }
-    if (type instanceof NullableType
-        || type instanceof LowCardinalityType l && l.inner() instanceof NullableType) {
+    if (nullable) {
       return false;
     }
     if (vector instanceof BitVector) {
@@ -143,10 +141,10 @@ public final class Defaults {
       return;
     }
     if (vector.getField().isNullable()) {
-      boolean nulls = type instanceof NullableType || nullableLowCardinality();
+
       long bits = vector.getValidityBuffer().memoryAddress();
       for (int row = at; row < at + count; row++) {
-        if (nulls) {
+        if (nullable) {
           Vectors.clearBit(bits, row);
         } else {
           Vectors.setBit(bits, row);
@@ -191,10 +189,6 @@ public final class Defaults {
     }
   }
 
-  private boolean nullableLowCardinality() {
-    return type instanceof LowCardinalityType low && low.inner() instanceof NullableType;
-  }
-
   /**
    * Puts what ClickHouse reads for a column without data at rows [at, at + count): the default, but
    * for an Enum its first value by number when 0 is none of them.
@@ -203,7 +197,7 @@ public final class Defaults {
     append(vector, at, count);
     if (type instanceof EnumType e && e.entries().stream().noneMatch(x -> x.value() == 0)) {
       putFirst(e, vector, at, count);
-    } else if (type instanceof TupleType) {
+    } else if (!elements.isEmpty()) {
       List<FieldVector> children = ((StructVector) vector).getChildrenFromFields();
       for (int i = 0; i < elements.size(); i++) {
         elements.get(i).appendMissing(children.get(i), at, count);
@@ -224,7 +218,7 @@ public final class Defaults {
       for (int row = at; row < at + count; row++) {
         Memory.putInt(Vectors.data(vector) + row * 4L, FIRST_DAY);
       }
-    } else if (type instanceof TupleType) {
+    } else if (!elements.isEmpty()) {
       List<FieldVector> children = ((StructVector) vector).getChildrenFromFields();
       for (int i = 0; i < elements.size(); i++) {
         elements.get(i).appendAbsent(children.get(i), at, count);
@@ -245,12 +239,10 @@ public final class Defaults {
 
   /** Whether columns of the type may be stored sparse; tuples decide per element. */
   public static boolean maySparse(DataType type) {
-    DataType storage = type.storage();
-    return !(storage instanceof NullableType
-        || storage instanceof LowCardinalityType
-        || storage instanceof ArrayType
-        || storage instanceof MapType
-        || storage instanceof AggregateType
-        || storage instanceof TupleType);
+    return switch (type.structure()) {
+      case SCALAR, OPAQUE -> true;
+      case ALIAS -> maySparse(type.storage());
+      case AGGREGATE, NULLABLE, LOW_CARDINALITY, ARRAY, TUPLE, MAP -> false;
+    };
   }
 }

@@ -3,11 +3,8 @@ package io.coppice.parts.column;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.AggregateType;
 import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.DecimalType;
-import io.coppice.language.type.DataType.Element;
 import io.coppice.language.type.DataType.LowCardinalityType;
 import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Encoding.Mode;
@@ -92,7 +89,7 @@ public final class Encodings {
     this.emptyDictionaryNulls = options.emptyDictionaryNulls();
     this.allocator = allocator;
     this.column = column;
-    this.nested = type instanceof ArrayType ? nestedTable(column) : Optional.empty();
+    this.nested = type.isArray() ? nestedTable(column) : Optional.empty();
   }
 
   /**
@@ -134,53 +131,46 @@ public final class Encodings {
     if (kind.sparse() && maySparse(type)) {
       return sparse(type, base, sizes);
     }
-    if (type.bare() == PlainType.NOTHING && !(type instanceof LowCardinalityType)) {
+    if (type.bare() == PlainType.NOTHING && !type.isLowCardinality()) {
       return new Nothings(
           Optional.of(new Substream(base.nullMap().text(), true, false, PlainType.UINT8))
               .filter(flags -> type.nullable()),
           data(base, PlainType.NOTHING));
     }
-    if (type instanceof NullableType t) {
-      return new Nullables(
-          new Substream(base.nullMap().text(), true, false, PlainType.UINT8),
-          nested(t.inner(), base, depth));
+    return switch (type.structure()) {
+      case SCALAR, AGGREGATE, OPAQUE -> leaf(type, base, sizes);
+      case NULLABLE ->
+          new Nullables(
+              new Substream(base.nullMap().text(), true, false, PlainType.UINT8),
+              nested(type.withoutNullable(), base, depth));
+      case LOW_CARDINALITY -> lowCardinality((LowCardinalityType) type, base);
+      case ARRAY ->
+          new Arrays(
+              sizes(base, depth),
+              nested(((ArrayType) type).element(), base, depth + 1),
+              cumulative());
+      case MAP ->
+          new Arrays(
+              sizes(base, depth), nested(((MapType) type).entry(), base, depth + 1), cumulative());
+      case TUPLE -> tuple((TupleType) type, base, depth, kind, sizes);
+      case ALIAS -> build(type.storage(), base, depth, kind, sizes);
+    };
+  }
+
+  private Encoding tuple(TupleType type, StreamName base, int depth, Kind kind, boolean sizes) {
+    if (type.elements().isEmpty()) {
+      return new Tuples(List.of(), Optional.of(data(base, PlainType.UINT8)));
     }
-    if (type instanceof LowCardinalityType t) {
-      return lowCardinality(t, base);
+    List<Encoding> elements = new ArrayList<>();
+    for (int i = 0; i < type.elements().size(); i++) {
+      StreamName name = base.tupleElement(type.elementName(i));
+      elements.add(build(type.elements().get(i).type(), name, depth, kind.element(i), sizes));
     }
-    if (type instanceof ArrayType t) {
-      return new Arrays(sizes(base, depth), nested(t.element(), base, depth + 1), cumulative());
-    }
-    if (type instanceof MapType t) {
-      List<Encoding> pair =
-          List.of(
-              nested(t.key(), base.tupleElement("keys"), depth + 1),
-              nested(t.value(), base.tupleElement("values"), depth + 1));
-      return new Arrays(sizes(base, depth), new Tuples(pair, Optional.empty()), cumulative());
-    }
-    if (type instanceof TupleType t) {
-      if (t.elements().isEmpty()) {
-        return new Tuples(List.of(), Optional.of(data(base, PlainType.UINT8)));
-      }
-      List<Encoding> elements = new ArrayList<>();
-      for (int i = 0; i < t.elements().size(); i++) {
-        Element element = t.elements().get(i);
-        elements.add(
-            build(
-                element.type(),
-                base.tupleElement(t.elementName(i)),
-                depth,
-                kind.element(i),
-                sizes));
-      }
-      return new Tuples(elements, Optional.empty());
-    }
-    return leaf(type, base, sizes);
+    return new Tuples(elements, Optional.empty());
   }
 
   private boolean maySparse(DataType type) {
-    return Defaults.maySparse(type)
-        || sparseNullable && type instanceof NullableType n && Defaults.maySparse(n.inner());
+    return Defaults.maySparse(type) || sparseNullable && Defaults.maySparse(type.withoutNullable());
   }
 
   private boolean cumulative() {
@@ -216,15 +206,15 @@ public final class Encodings {
     if (type == PlainType.DATE) {
       return new FixedWidth(stream, 2, 4, FixedWidth.Widening.ZERO);
     }
-    if (type instanceof DecimalType t && t.widthBytes() < 16) {
-      return new FixedWidth(stream, t.widthBytes(), 16, FixedWidth.Widening.SIGN);
+    if (type.isDecimal() && type.widthBytes() < 16) {
+      return new FixedWidth(stream, type.widthBytes(), 16, FixedWidth.Widening.SIGN);
     }
     return FixedWidth.plain(stream, type);
   }
 
   private Encoding lowCardinality(LowCardinalityType type, StreamName base) {
-    boolean nullable = type.inner() instanceof NullableType;
-    DataType inner = (type.inner() instanceof NullableType n ? n.inner() : type.inner()).storage();
+    boolean nullable = type.nullable();
+    DataType inner = type.bare();
     Substream dictionary = data(base.dictionary(), inner);
     Substream prefix = mode == Mode.COMPACT ? data(base.dictionaryPrefix(), inner) : dictionary;
     Encoding keys = leaf(inner, base, false);
@@ -242,16 +232,16 @@ public final class Encodings {
         nullable,
         inner == PlainType.STRING ? 0 : inner.widthBytes(),
         keys instanceof FixedWidth f ? f.stride() : 0,
-        inner instanceof PlainType p && p.floating(),
+        inner.isFloat(),
         LowCardinality.keyVectors(field, allocator));
   }
 
   private Encoding sparse(DataType type, StreamName base, boolean sizes) {
-    DataType values = type instanceof NullableType n ? n.inner().storage() : type;
+    DataType values = type.bare();
     Field field = ArrowMapping.field(column, type);
     return new Sparse(
         new Substream(base.sparseOffsets().text(), true, false, PlainType.UINT64),
-        leaf(values, base, type instanceof NullableType ? nestedStringSizes : sizes),
+        leaf(values, base, type.nullable() ? nestedStringSizes : sizes),
         Defaults.of(type),
         () -> field.createVector(allocator),
         mode != Mode.WIDE);

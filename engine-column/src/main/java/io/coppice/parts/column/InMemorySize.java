@@ -5,7 +5,6 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.LowCardinalityType;
 import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import java.util.List;
@@ -77,48 +76,44 @@ public final class InMemorySize {
   }
 
   private static long of(
-      FieldVector vector, DataType given, int from, int to, SharedDictionaries.Cursor shared) {
-    DataType type = given.storage();
+      FieldVector vector, DataType type, int from, int to, SharedDictionaries.Cursor shared) {
     long rows = (long) to - from;
-    if (type instanceof NullableType t) {
-      return rows + of(vector, t.inner(), from, to, shared);
-    }
-    if (type instanceof LowCardinalityType t) {
-      int indexBytes = shared.next();
-      if (indexBytes > 0) {
-        return rows * indexBytes;
+    return switch (type.structure()) {
+      case SCALAR, AGGREGATE, OPAQUE ->
+          type == PlainType.STRING && rows > 0
+              ? rows * 8 + stringBytes(vector, from, to)
+              : rows * type.widthBytes();
+      case ALIAS -> of(vector, type.storage(), from, to, shared);
+      case NULLABLE -> rows + of(vector, type.withoutNullable(), from, to, shared);
+      case LOW_CARDINALITY -> {
+        int indexBytes = shared.next();
+        if (indexBytes > 0) {
+          yield rows * indexBytes;
+        }
+        Dictionary dictionary = dictionary(vector, (LowCardinalityType) type, from, to);
+        yield rows * dictionary.indexBytes() + dictionary.sizeBytes();
       }
-      Dictionary dictionary = dictionary(vector, t, from, to);
-      return rows * dictionary.indexBytes() + dictionary.sizeBytes();
-    }
-    if (type instanceof TupleType t) {
-      List<FieldVector> children = vector.getChildrenFromFields();
-      long sum = 0;
-      for (int i = 0; i < children.size(); i++) {
-        sum += of(children.get(i), t.elements().get(i).type(), from, to, shared);
+      case TUPLE -> {
+        List<FieldVector> children = vector.getChildrenFromFields();
+        long sum = 0;
+        for (int i = 0; i < children.size(); i++) {
+          sum += of(children.get(i), ((TupleType) type).elements().get(i).type(), from, to, shared);
+        }
+        yield sum;
       }
-      return sum;
+      case ARRAY -> ofLists((ListVector) vector, ((ArrayType) type).element(), from, to, shared);
+      case MAP -> ofLists((ListVector) vector, ((MapType) type).entry(), from, to, shared);
+    };
+  }
+
+  private static long ofLists(
+      ListVector list, DataType element, int from, int to, SharedDictionaries.Cursor shared) {
+    if (from == to) {
+      return 0;
     }
-    if (type instanceof ArrayType || type instanceof MapType) {
-      if (rows == 0) {
-        return 0;
-      }
-      ListVector list = (ListVector) vector;
-      int first = Memory.getInt(Vectors.offsets(list) + from * 4L);
-      int last = Memory.getInt(Vectors.offsets(list) + to * 4L);
-      DataType element =
-          type instanceof ArrayType a
-              ? a.element()
-              : new TupleType(
-                  List.of(
-                      new DataType.Element(java.util.Optional.empty(), ((MapType) type).key()),
-                      new DataType.Element(java.util.Optional.empty(), ((MapType) type).value())));
-      return rows * 8 + of(list.getDataVector(), element, first, last, shared);
-    }
-    if (type == PlainType.STRING) {
-      return rows == 0 ? 0 : rows * 8 + stringBytes(vector, from, to);
-    }
-    return rows * type.widthBytes();
+    int first = Memory.getInt(Vectors.offsets(list) + from * 4L);
+    int last = Memory.getInt(Vectors.offsets(list) + to * 4L);
+    return (to - from) * 8L + of(list.getDataVector(), element, first, last, shared);
   }
 
   private static long stringBytes(FieldVector vector, int from, int to) {
@@ -131,9 +126,8 @@ public final class InMemorySize {
 
   private static Dictionary dictionary(
       FieldVector vector, LowCardinalityType type, int from, int to) {
-    DataType inner = type.inner() instanceof NullableType n ? n.inner() : type.inner();
-    int fixed = inner.storage() == PlainType.STRING ? 0 : inner.storage().widthBytes();
-    boolean floating = inner.storage() instanceof PlainType p && p.floating();
+    int fixed = type.bare().widthBytes();
+    boolean floating = type.bare().isFloat();
     KeyTable keys = new KeyTable();
     RecentKeys recent = new RecentKeys();
     long data = Vectors.data(vector);

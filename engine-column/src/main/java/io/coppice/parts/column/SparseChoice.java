@@ -1,8 +1,8 @@
 package io.coppice.parts.column;
 
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.TupleType;
+import io.coppice.language.type.TypeKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -63,9 +63,9 @@ public record SparseChoice(boolean sparse, long rows, long defaults, List<Sparse
    */
   public static boolean counted(DataType type, boolean sparseNullable) {
     DataType storage = type.storage();
-    return storage instanceof TupleType
+    return storage.isTuple()
         || Defaults.maySparse(storage)
-        || sparseNullable && storage instanceof NullableType;
+        || sparseNullable && storage.kind() == TypeKind.NULLABLE;
   }
 
   private static SparseChoice choose(
@@ -77,8 +77,7 @@ public record SparseChoice(boolean sparse, long rows, long defaults, List<Sparse
       int allUpToRows) {
     DataType type = given.storage();
     // Of a tuple as a whole ClickHouse never counts exactly.
-    long defaults =
-        count(vector, Defaults.of(type), rows, exact && !(type instanceof TupleType), allUpToRows);
+    long defaults = count(vector, Defaults.of(type), rows, exact && !type.isTuple(), allUpToRows);
     if (type instanceof TupleType t) {
       List<SparseChoice> elements = new ArrayList<>();
       List<FieldVector> children = ((StructVector) vector).getChildrenFromFields();

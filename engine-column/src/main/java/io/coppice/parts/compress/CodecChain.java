@@ -207,13 +207,7 @@ public record CodecChain(List<Codec> codecs) {
   private static Codec gcd(CodecText call, Optional<DataType> type) {
     call.atMost(0);
     DataType of = needed(call, type);
-    boolean fits =
-        of instanceof PlainType plain
-            ? plain.integer() || plain == PlainType.DATE || plain == PlainType.DATE32
-            : of instanceof DataType.DecimalType
-                || of instanceof DataType.DateTimeType
-                || of instanceof DataType.DateTime64Type;
-    if (!fits) {
+    if (!of.isInteger() && !of.isDecimal() && !of.isDateOrInstant()) {
       throw unfit(call, type, "integers, decimals, dates and DateTime");
     }
     return new Codec.Gcd(of.widthBytes());
@@ -238,17 +232,7 @@ public record CodecChain(List<Codec> codecs) {
   }
 
   private static DataType valueType(DataType type) {
-    DataType at = type.storage();
-    while (true) {
-      if (at instanceof DataType.ArrayType array) {
-        at = array.element().storage();
-      } else if (at instanceof DataType.NullableType nullable) {
-        at = nullable.inner().storage();
-      } else if (at instanceof DataType.LowCardinalityType low) {
-        at = low.inner().storage();
-      } else {
-        return at;
-      }
-    }
+    DataType bare = type.bare();
+    return bare instanceof DataType.ArrayType array ? valueType(array.element()) : bare;
   }
 }

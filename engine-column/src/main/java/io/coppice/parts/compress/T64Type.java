@@ -1,7 +1,6 @@
 package io.coppice.parts.compress;
 
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.PlainType;
 import java.util.Optional;
 
 /** The types that T64 knows, each with its number in the first byte of a T64 body. */
@@ -61,35 +60,27 @@ public enum T64Type {
 
   /** How T64 sees values of a type, empty if it refuses the type. */
   public static Optional<T64Type> of(DataType type) {
-    T64Type found = null;
-    if (type instanceof PlainType plain) {
-      found =
-          switch (plain) {
-            case UINT8, BOOL -> UINT8;
-            case UINT16 -> UINT16;
-            case UINT32 -> UINT32;
-            case UINT64 -> UINT64;
-            case INT8 -> INT8;
-            case INT16 -> INT16;
-            case INT32 -> INT32;
-            case INT64 -> INT64;
-            case DATE -> DATE;
-            case DATE32 -> DATE32;
-            case TIME -> TIME;
-            case IPV4 -> IPV4;
-            default -> null;
-          };
-    } else if (type instanceof DataType.DateTimeType) {
-      found = DATE_TIME;
-    } else if (type instanceof DataType.DateTime64Type) {
-      found = DATE_TIME64;
-    } else if (type instanceof DataType.Time64Type) {
-      found = TIME64;
-    } else if (type instanceof DataType.EnumType enumType) {
-      found = enumType.widthBytes() == 1 ? ENUM8 : ENUM16;
-    } else if (type instanceof DataType.DecimalType decimal) {
-      found = decimal.widthBytes() == 4 ? DECIMAL32 : decimal.widthBytes() == 8 ? DECIMAL64 : null;
-    }
-    return Optional.ofNullable(found);
+    int width = type.widthBytes();
+    return Optional.ofNullable(
+        switch (type.kind()) {
+          case UINT8, BOOL -> UINT8;
+          case UINT16 -> UINT16;
+          case UINT32 -> UINT32;
+          case UINT64 -> UINT64;
+          case INT8 -> INT8;
+          case INT16 -> INT16;
+          case INT32 -> INT32;
+          case INT64 -> INT64;
+          case DATE -> DATE;
+          case DATE32 -> DATE32;
+          case TIME -> TIME;
+          case IPV4 -> IPV4;
+          case DATE_TIME -> DATE_TIME;
+          case DATE_TIME64 -> DATE_TIME64;
+          case TIME64 -> TIME64;
+          case ENUM -> width == 1 ? ENUM8 : ENUM16;
+          case DECIMAL -> width == 4 ? DECIMAL32 : width == 8 ? DECIMAL64 : null;
+          default -> null; // the codec's format has a closed list of types
+        });
   }
 }

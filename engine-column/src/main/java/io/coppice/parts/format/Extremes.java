@@ -57,11 +57,9 @@ public final class Extremes {
     this.outermost = outermost;
     this.nullable = type.storage().nullable();
     DataType bare = type.bare();
-    this.lists = bare instanceof DataType.ArrayType || bare instanceof DataType.MapType;
-    if (bare instanceof DataType.TupleType tuple) {
-      for (DataType.Element element : tuple.elements()) {
-        elements.add(new Extremes(element.type(), false));
-      }
+    this.lists = bare.isArray() || bare.isMap();
+    if (bare.isTuple()) {
+      bare.children().forEach(element -> elements.add(new Extremes(element, false)));
     }
     this.order = ValueOrder.of(type, ValueOrder.Missing.GREATEST);
     this.missingLeast = ValueOrder.of(type, ValueOrder.Missing.LEAST);
@@ -88,7 +86,7 @@ public final class Extremes {
   }
 
   private Range over(FieldVector vector, Optional<int[]> selection, int from, int to) {
-    if (type.bare() instanceof DataType.TupleType) {
+    if (type.bare().isTuple()) {
       StructVector struct = (StructVector) vector;
       List<Value> least = new ArrayList<>();
       List<Value> greatest = new ArrayList<>();

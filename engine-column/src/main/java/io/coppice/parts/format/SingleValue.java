@@ -7,6 +7,8 @@ import io.coppice.base.check.Check;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.ArrayType;
+import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.PlainType;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,52 +55,58 @@ public abstract class SingleValue {
    * @throws IllegalArgumentException if the vector is not of the type's mapping
    */
   public static SingleValue of(DataType type, FieldVector vector) {
-    DataType storage = type.storage();
-    if (storage instanceof DataType.LowCardinalityType low) {
-      return of(low.inner(), vector);
-    } else if (storage instanceof DataType.NullableType nullable) {
-      return nullable.inner() == PlainType.NOTHING
-          ? new OfNothing()
-          : new OfNullable(of(nullable.inner(), vector), vector);
-    } else if (storage == PlainType.STRING) {
-      return new OfString(cast(BaseVariableWidthVector.class, vector, type));
-    } else if (storage == PlainType.BOOL) {
-      return new OfBool(cast(BitVector.class, vector, type));
-    } else if (storage instanceof DataType.ArrayType array) {
-      ListVector list = cast(ListVector.class, vector, type);
-      return new OfList(of(array.element(), list.getDataVector()), list);
-    } else if (storage instanceof DataType.MapType map) {
-      ListVector list = cast(ListVector.class, vector, type);
-      StructVector entries = cast(StructVector.class, list.getDataVector(), type);
-      Check.argument(entries.size() == 2, "a map vector whose entries have %d", entries.size());
-      List<SingleValue> both =
-          List.of(
-              of(map.key(), (FieldVector) entries.getChildByOrdinal(0)),
-              of(map.value(), (FieldVector) entries.getChildByOrdinal(1)));
-      return new OfList(new OfTuple(both, entries), list);
-    } else if (storage instanceof DataType.TupleType tuple) {
-      StructVector struct = cast(StructVector.class, vector, type);
-      Check.argument(
-          struct.size() == tuple.elements().size(),
-          "%s in a vector with %d children",
-          type.text(),
-          struct.size());
-      List<SingleValue> elements = new ArrayList<>();
-      for (int i = 0; i < tuple.elements().size(); i++) {
-        elements.add(of(tuple.elements().get(i).type(), (FieldVector) struct.getChildByOrdinal(i)));
-      }
-      return new OfTuple(elements, struct);
-    } else if (storage.widthBytes() > 0) {
-      BaseFixedWidthVector fixed = cast(BaseFixedWidthVector.class, vector, type);
-      boolean signed = storage instanceof DataType.DecimalType;
-      Check.argument(
-          !(fixed instanceof BitVector) && storage.widthBytes() <= fixed.getTypeWidth(),
-          "%s in a vector of %d bytes a value",
-          type.text(),
-          fixed.getTypeWidth());
-      return new OfFixed(fixed, storage.widthBytes(), signed);
+    return switch (type.structure()) {
+      case ALIAS, LOW_CARDINALITY -> of(type.withoutLowCardinality(), vector);
+      case NULLABLE ->
+          type.withoutNullable() == PlainType.NOTHING
+              ? new OfNothing()
+              : new OfNullable(of(type.withoutNullable(), vector), vector);
+      case ARRAY -> list(type, ((ArrayType) type).element(), vector);
+      case MAP -> list(type, ((MapType) type).entry(), vector);
+      case TUPLE -> tuple(type, cast(StructVector.class, vector, type));
+      case SCALAR -> scalar(type, vector);
+      case AGGREGATE, OPAQUE -> throw unsupported(type);
+    };
+  }
+
+  private static SingleValue list(DataType type, DataType element, FieldVector vector) {
+    ListVector list = cast(ListVector.class, vector, type);
+    return new OfList(of(element, list.getDataVector()), list);
+  }
+
+  private static SingleValue tuple(DataType type, StructVector struct) {
+    List<DataType> types = type.children();
+    Check.argument(
+        struct.size() == types.size(),
+        "%s in a vector with %d children",
+        type.text(),
+        struct.size());
+    List<SingleValue> elements = new ArrayList<>();
+    for (int i = 0; i < types.size(); i++) {
+      elements.add(of(types.get(i), (FieldVector) struct.getChildByOrdinal(i)));
     }
-    throw EngineException.of(
+    return new OfTuple(elements, struct);
+  }
+
+  private static SingleValue scalar(DataType type, FieldVector vector) {
+    if (type == PlainType.STRING) {
+      return new OfString(cast(BaseVariableWidthVector.class, vector, type));
+    } else if (type == PlainType.BOOL) {
+      return new OfBool(cast(BitVector.class, vector, type));
+    } else if (type.widthBytes() == 0) {
+      throw unsupported(type);
+    }
+    BaseFixedWidthVector fixed = cast(BaseFixedWidthVector.class, vector, type);
+    Check.argument(
+        !(fixed instanceof BitVector) && type.widthBytes() <= fixed.getTypeWidth(),
+        "%s in a vector of %d bytes a value",
+        type.text(),
+        fixed.getTypeWidth());
+    return new OfFixed(fixed, type.widthBytes(), type.isDecimal());
+  }
+
+  private static EngineException unsupported(DataType type) {
+    return EngineException.of(
         ErrorCode.NOT_IMPLEMENTED, "single values of type %s are not supported", type.text());
   }
 

@@ -6,7 +6,6 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.SipHash;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.PlainType;
 import java.time.LocalDate;
 import java.util.ArrayList;
@@ -16,7 +15,6 @@ import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.BitVector;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.complex.ListVector;
-import org.apache.arrow.vector.complex.StructVector;
 
 /**
  * The id of a partition, first piece of the names of its parts, from the values of the partition
@@ -102,36 +100,32 @@ public final class PartitionId {
 
   /** Tag of a type with one, when its values have a fixed width. */
   private static int tag(DataType type) {
-    if (type instanceof PlainType plain) {
-      return switch (plain) {
-        case UINT8, UINT16, UINT32, UINT64, BOOL, DATE -> 1;
-        case INT8, INT16, INT32, INT64, DATE32, TIME -> 2;
-        case FLOAT32, FLOAT64, BFLOAT16 -> 3;
-        case UINT128, UUID -> 4;
-        case INT128 -> 5;
-        case IPV6 -> 16;
-        case UINT256 -> 24;
-        case INT256 -> 25;
-        case IPV4 -> 30;
-        case STRING, NOTHING -> -1;
-      };
-    } else if (type instanceof DataType.DateTimeType) {
-      return 1;
-    } else if (type instanceof DataType.EnumType || type instanceof DataType.IntervalType) {
-      return 2;
-    } else if (type instanceof DataType.DateTime64Type || type instanceof DataType.Time64Type) {
-      return 20;
-    } else if (type instanceof DecimalType decimal) {
-      return switch (decimal.widthBytes()) {
-        case 4 -> 19;
-        case 8 -> 20;
-        case 16 -> 21;
-        default -> 23;
-      };
-    } else if (type instanceof DataType.FixedStringType) {
-      return 16;
-    }
-    return -1;
+    return switch (type.kind()) {
+      case UINT8, UINT16, UINT32, UINT64, BOOL, DATE, DATE_TIME -> 1;
+      case INT8, INT16, INT32, INT64, DATE32, TIME, ENUM, INTERVAL -> 2;
+      case FLOAT32, FLOAT64, BFLOAT16 -> 3;
+      case UINT128, UUID -> 4;
+      case INT128 -> 5;
+      case IPV6, FIXED_STRING -> 16;
+      case DATE_TIME64, TIME64 -> 20;
+      case DECIMAL ->
+          switch (type.widthBytes()) {
+            case 4 -> 19;
+            case 8 -> 20;
+            case 16 -> 21;
+            default -> 23;
+          };
+      case UINT256 -> 24;
+      case INT256 -> 25;
+      case IPV4 -> 30;
+      case STRING, NOTHING, ARRAY, TUPLE, MAP -> -1;
+      case NULLABLE, LOW_CARDINALITY, ALIAS -> tag(type.bare());
+      case AGGREGATE, OPAQUE ->
+          throw EngineException.of(
+              ErrorCode.NOT_IMPLEMENTED,
+              "a partition key of type %s is not supported",
+              type.text());
+    };
   }
 
   private final class Value {
@@ -148,21 +142,9 @@ public final class PartitionId {
       this.tag = tag(type);
       this.plainDate = given.storage() == PlainType.DATE;
       this.decimal = tag == 1 || tag == 2 || tag == 30;
-      if (type instanceof DataType.ArrayType array) {
-        inner.add(new Value(array.element(), ((ListVector) vector).getDataVector()));
-      } else if (type instanceof DataType.MapType map) {
-        StructVector entries = (StructVector) ((ListVector) vector).getDataVector();
-        inner.add(new Value(map.key(), (FieldVector) entries.getChildByOrdinal(0)));
-        inner.add(new Value(map.value(), (FieldVector) entries.getChildByOrdinal(1)));
-      } else if (type instanceof DataType.TupleType tuple) {
-        StructVector struct = (StructVector) vector;
-        for (int i = 0; i < tuple.elements().size(); i++) {
-          inner.add(
-              new Value(tuple.elements().get(i).type(), (FieldVector) struct.getChildByOrdinal(i)));
-        }
-      } else if (tag < 0 && type != PlainType.STRING && type != PlainType.NOTHING) {
-        throw EngineException.of(
-            ErrorCode.NOT_IMPLEMENTED, "a partition key of type %s is not supported", given.text());
+      FieldVector parent = type.isMap() ? ((ListVector) vector).getDataVector() : vector;
+      for (DataType child : type.children()) {
+        inner.add(new Value(child, parent.getChildrenFromFields().get(inner.size())));
       }
     }
 
@@ -210,9 +192,9 @@ public final class PartitionId {
         int size = strings.getValueLength(row);
         hash.updateU8(16).updateU64(size);
         hash.update(strings.getDataBuffer().memoryAddress() + strings.getStartOffset(row), size);
-      } else if (type instanceof DataType.ArrayType || type instanceof DataType.MapType) {
+      } else if (type.isArray() || type.isMap()) {
         updateList((ListVector) vector, row);
-      } else if (type instanceof DataType.TupleType) {
+      } else if (type.isTuple()) {
         hash.updateU8(classic ? 17 : 18).updateU64(inner.size());
         for (Value element : inner) {
           element.update(row);
@@ -225,7 +207,7 @@ public final class PartitionId {
     private void updateList(ListVector list, int row) {
       int from = list.getElementStartIndex(row);
       int to = list.getElementEndIndex(row);
-      boolean map = type instanceof DataType.MapType;
+      boolean map = type.isMap();
       hash.updateU8(map ? 26 : 17).updateU64(to - from);
       for (int i = from; i < to; i++) {
         if (map) {
@@ -248,9 +230,9 @@ public final class PartitionId {
         }
         default -> {
           hash.update(address(row), type.widthBytes());
-          if (classic && type instanceof DecimalType of) {
-            hash.updateU32(of.scale());
-            for (int i = 4; i < of.widthBytes(); i++) {
+          if (classic && type.isDecimal()) {
+            hash.updateU32(type.scale());
+            for (int i = 4; i < type.widthBytes(); i++) {
               hash.updateU8(0);
             }
           }

@@ -8,6 +8,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.CityHash;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import io.coppice.language.type.TypeKind;
 import io.coppice.parts.format.ValueOrder;
 import io.coppice.parts.skip.IndexCondition.Constant;
 import java.util.Arrays;
@@ -99,10 +100,7 @@ final class BloomFilterIndex extends SkipIndex {
   }
 
   private static boolean hashable(DataType type) {
-    if (type instanceof PlainType plain) {
-      return plain != PlainType.NOTHING && plain != PlainType.BFLOAT16;
-    }
-    return type.widthBytes() > 0;
+    return type == PlainType.STRING || type.widthBytes() > 0 && type != PlainType.BFLOAT16;
   }
 
   /** The hash of what the row's slot holds. */
@@ -195,7 +193,7 @@ final class BloomFilterIndex extends SkipIndex {
 
   private static boolean arrayOfNullable(DataType type) {
     return type.storage() instanceof DataType.ArrayType array
-        && array.element().storage() instanceof DataType.NullableType;
+        && array.element().storage().kind() == TypeKind.NULLABLE;
   }
 
   @Override
@@ -327,7 +325,7 @@ final class BloomFilterIndex extends SkipIndex {
       if (k < 0 || k >= filters.length || filters[k].length == 0) {
         return IndexAnswer.UNKNOWN;
       }
-      boolean list = types().get(k).bare() instanceof DataType.ArrayType;
+      boolean list = types().get(k).bare().isArray();
       if (condition instanceof IndexCondition.Equal equal && !list) {
         return one(k, equal.value());
       } else if (condition instanceof IndexCondition.Has has && list) {

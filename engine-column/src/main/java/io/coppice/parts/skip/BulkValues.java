@@ -70,52 +70,55 @@ final class BulkValues {
   /** How many LowCardinality there are in a type. */
   private static int dictionaries(DataType given) {
     DataType type = given.storage();
-    if (type instanceof DataType.LowCardinalityType) {
-      return 1;
-    } else if (type instanceof DataType.NullableType nullable) {
-      return dictionaries(nullable.inner());
-    } else if (type instanceof DataType.ArrayType array) {
-      return dictionaries(array.element());
-    } else if (type instanceof DataType.MapType map) {
-      return dictionaries(map.key()) + dictionaries(map.value());
-    } else if (type instanceof DataType.TupleType tuple) {
-      return tuple.elements().stream().mapToInt(element -> dictionaries(element.type())).sum();
-    }
-    return 0;
+    return type.isLowCardinality()
+        ? 1
+        : type.children().stream().mapToInt(BulkValues::dictionaries).sum();
   }
 
-  private static void writeValues(ByteWriter out, DataType given, FieldVector vector, int[] rows) {
-    DataType type = given.storage();
-    if (type instanceof DataType.LowCardinalityType low) {
-      writeLowCardinality(out, low, vector, rows);
-    } else if (type instanceof DataType.NullableType nullable) {
-      for (int row : rows) {
-        out.u8(vector.isNull(row) ? 1 : 0);
-      }
-      writeValues(out, nullable.inner(), vector, rows); // what the slots under NULL hold, too
-    } else if (type instanceof DataType.ArrayType array) {
-      ListVector list = (ListVector) vector;
-      writeValues(out, array.element(), list.getDataVector(), writeEnds(out, list, rows));
-    } else if (type instanceof DataType.MapType map) {
-      ListVector list = (ListVector) vector;
-      StructVector entries = (StructVector) list.getDataVector();
-      int[] all = writeEnds(out, list, rows);
-      writeValues(out, map.key(), (FieldVector) entries.getChildByOrdinal(0), all);
-      writeValues(out, map.value(), (FieldVector) entries.getChildByOrdinal(1), all);
-    } else if (type instanceof DataType.TupleType tuple) {
-      StructVector struct = (StructVector) vector;
-      for (int i = 0; i < rows.length && tuple.elements().isEmpty(); i++) {
-        out.u8(EMPTY_TUPLE);
-      }
-      for (int i = 0; i < tuple.elements().size(); i++) {
-        writeValues(
-            out, tuple.elements().get(i).type(), (FieldVector) struct.getChildByOrdinal(i), rows);
-      }
-    } else {
-      SingleValue value = SingleValue.of(type, vector);
-      for (int row : rows) {
-        value.write(out, row);
-      }
+  private static void writeValues(ByteWriter out, DataType type, FieldVector vector, int[] rows) {
+    Runnable write =
+        switch (type.structure()) {
+          case ALIAS -> () -> writeValues(out, type.storage(), vector, rows);
+          case LOW_CARDINALITY ->
+              () -> writeLowCardinality(out, (DataType.LowCardinalityType) type, vector, rows);
+          case NULLABLE -> () -> writeNullable(out, type.withoutNullable(), vector, rows);
+          case ARRAY ->
+              () ->
+                  writeList(out, ((DataType.ArrayType) type).element(), (ListVector) vector, rows);
+          case MAP ->
+              () -> writeList(out, ((DataType.MapType) type).entry(), (ListVector) vector, rows);
+          case TUPLE -> () -> writeTuple(out, type.children(), (StructVector) vector, rows);
+          case SCALAR, AGGREGATE, OPAQUE ->
+              () -> writeLeaves(out, SingleValue.of(type, vector), rows);
+        };
+    write.run();
+  }
+
+  private static void writeNullable(
+      ByteWriter out, DataType inner, FieldVector vector, int[] rows) {
+    for (int row : rows) {
+      out.u8(vector.isNull(row) ? 1 : 0);
+    }
+    writeValues(out, inner, vector, rows); // what the slots under NULL hold, too
+  }
+
+  private static void writeList(ByteWriter out, DataType element, ListVector list, int[] rows) {
+    writeValues(out, element, list.getDataVector(), writeEnds(out, list, rows));
+  }
+
+  private static void writeTuple(
+      ByteWriter out, List<DataType> elements, StructVector struct, int[] rows) {
+    for (int i = 0; i < rows.length && elements.isEmpty(); i++) {
+      out.u8(EMPTY_TUPLE);
+    }
+    for (int i = 0; i < elements.size(); i++) {
+      writeValues(out, elements.get(i), (FieldVector) struct.getChildByOrdinal(i), rows);
+    }
+  }
+
+  private static void writeLeaves(ByteWriter out, SingleValue value, int[] rows) {
+    for (int row : rows) {
+      value.write(out, row);
     }
   }
 
@@ -141,7 +144,7 @@ final class BulkValues {
     if (rows.length == 0) {
       return;
     }
-    boolean nullable = low.inner() instanceof DataType.NullableType;
+    boolean nullable = low.nullable();
     DataType type = low.bare();
     SingleValue value = SingleValue.of(type, vector);
     byte[] zero = type.widthBytes() > 0 ? new byte[type.widthBytes()] : new byte[] {0};
@@ -182,7 +185,7 @@ final class BulkValues {
     if (count == 0) {
       return;
     }
-    boolean nullable = low.inner() instanceof DataType.NullableType;
+    boolean nullable = low.nullable();
     DataType type = low.bare();
     long flags = in.u64();
     long keyCount = in.u64();
@@ -225,46 +228,54 @@ final class BulkValues {
     vector.setValueCount(count);
   }
 
-  private static void readValues(ByteReader in, DataType given, FieldVector vector, int count) {
-    DataType type = given.storage();
-    if (type instanceof DataType.LowCardinalityType low) {
-      readLowCardinality(in, low, vector, count);
-      return;
-    } else if (type instanceof DataType.NullableType nullable) {
-      byte[] nulls = in.bytes(count);
-      readValues(in, nullable.inner(), vector, count);
-      for (int row = 0; row < count; row++) {
-        if (nulls[row] != 0) {
-          BitVectorHelper.unsetBit(vector.getValidityBuffer(), row);
-        }
+  private static void readValues(ByteReader in, DataType type, FieldVector vector, int count) {
+    Runnable read =
+        switch (type.structure()) {
+          case ALIAS -> () -> readValues(in, type.storage(), vector, count);
+          case LOW_CARDINALITY ->
+              () -> readLowCardinality(in, (DataType.LowCardinalityType) type, vector, count);
+          case NULLABLE -> () -> readNullable(in, type.withoutNullable(), vector, count);
+          case ARRAY ->
+              () -> readList(in, ((DataType.ArrayType) type).element(), (ListVector) vector, count);
+          case MAP ->
+              () -> readList(in, ((DataType.MapType) type).entry(), (ListVector) vector, count);
+          case TUPLE -> () -> readTuple(in, type.children(), (StructVector) vector, count);
+          case SCALAR, AGGREGATE, OPAQUE -> () -> readLeaves(in, type, vector, count);
+        };
+    read.run();
+  }
+
+  private static void readNullable(ByteReader in, DataType inner, FieldVector vector, int count) {
+    byte[] nulls = in.bytes(count);
+    readValues(in, inner, vector, count);
+    for (int row = 0; row < count; row++) {
+      if (nulls[row] != 0) {
+        BitVectorHelper.unsetBit(vector.getValidityBuffer(), row);
       }
-      return;
-    } else if (type instanceof DataType.ArrayType array) {
-      ListVector list = (ListVector) vector;
-      readValues(in, array.element(), list.getDataVector(), readEnds(in, list, count));
-    } else if (type instanceof DataType.MapType map) {
-      ListVector list = (ListVector) vector;
-      StructVector entries = (StructVector) list.getDataVector();
-      int size = readEnds(in, list, count);
-      readValues(in, map.key(), (FieldVector) entries.getChildByOrdinal(0), size);
-      readValues(in, map.value(), (FieldVector) entries.getChildByOrdinal(1), size);
-      define(entries, size);
-      entries.setValueCount(size);
-    } else if (type instanceof DataType.TupleType tuple) {
-      StructVector struct = (StructVector) vector;
-      for (int i = 0; i < tuple.elements().size(); i++) {
-        readValues(
-            in, tuple.elements().get(i).type(), (FieldVector) struct.getChildByOrdinal(i), count);
-      }
-      if (tuple.elements().isEmpty()) {
-        in.bytes(count);
-      }
-      define(struct, count);
-    } else {
-      SingleValue value = SingleValue.of(type, vector);
-      for (int row = 0; row < count; row++) {
-        value.read(in, row);
-      }
+    }
+  }
+
+  private static void readList(ByteReader in, DataType element, ListVector list, int count) {
+    readValues(in, element, list.getDataVector(), readEnds(in, list, count));
+    list.setValueCount(count);
+  }
+
+  private static void readTuple(
+      ByteReader in, List<DataType> elements, StructVector struct, int count) {
+    for (int i = 0; i < elements.size(); i++) {
+      readValues(in, elements.get(i), (FieldVector) struct.getChildByOrdinal(i), count);
+    }
+    if (elements.isEmpty()) {
+      in.bytes(count);
+    }
+    define(struct, count);
+    struct.setValueCount(count);
+  }
+
+  private static void readLeaves(ByteReader in, DataType type, FieldVector vector, int count) {
+    SingleValue value = SingleValue.of(type, vector);
+    for (int row = 0; row < count; row++) {
+      value.read(in, row);
     }
     vector.setValueCount(count);
   }

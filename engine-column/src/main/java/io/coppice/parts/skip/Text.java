@@ -2,7 +2,6 @@ package io.coppice.parts.skip;
 
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.PlainType;
 import io.coppice.parts.format.ValueOrder;
 import java.util.Arrays;
 import java.util.Optional;
@@ -15,8 +14,7 @@ final class Text {
 
   /** Whether values of the type are text. */
   static boolean holds(DataType type) {
-    DataType bare = type.bare();
-    return bare == PlainType.STRING || bare instanceof DataType.FixedStringType;
+    return type.bare().isStringOrFixedString();
   }
 
   /** The bytes of a value; empty for NULL and for types that are no text. */

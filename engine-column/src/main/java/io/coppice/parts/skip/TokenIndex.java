@@ -5,7 +5,6 @@ import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.hash.CityHash;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.PlainType;
 import io.coppice.parts.format.ValueOrder;
 import io.coppice.parts.skip.IndexCondition.Constant;
 import java.util.ArrayList;
@@ -55,14 +54,8 @@ final class TokenIndex extends SkipIndex {
   }
 
   private static boolean fits(DataType type) {
-    DataType at = type.storage();
-    if (at instanceof DataType.ArrayType array) {
-      at = array.element().storage();
-    }
-    if (at instanceof DataType.LowCardinalityType low) {
-      at = low.inner();
-    }
-    return at == PlainType.STRING || at instanceof DataType.FixedStringType;
+    DataType value = type.storage() instanceof DataType.ArrayType array ? array.element() : type;
+    return value.withoutLowCardinality().isStringOrFixedString();
   }
 
   private static long number(String name, String text, long from, long to) {
@@ -214,7 +207,7 @@ final class TokenIndex extends SkipIndex {
       if (k < 0 || k >= filters.size()) {
         return IndexAnswer.UNKNOWN;
       }
-      boolean list = types().get(k).bare() instanceof DataType.ArrayType;
+      boolean list = types().get(k).bare().isArray();
       long[] filter = filters.get(k);
       if (condition instanceof IndexCondition.Has has && list) {
         return whole(filter, text(k, has.value()));

@@ -1,8 +1,7 @@
 package io.coppice.parts.skip;
 
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.NullableType;
-import io.coppice.language.type.PlainType;
+import io.coppice.parts.column.TypeOperators;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
@@ -24,36 +23,22 @@ final class Vectors {
   }
 
   private static Field field(String name, DataType given) {
-    DataType type = given.storage();
-    if (type instanceof DataType.LowCardinalityType low) {
-      return field(name, low.inner());
-    } else if (type instanceof NullableType nullable) {
-      return field(name, nullable.inner());
-    }
-    List<Field> children = new ArrayList<>();
-    ArrowType arrow;
-    if (type instanceof DataType.ArrayType array) {
-      children.add(field("item", array.element()));
-      arrow = ArrowType.List.INSTANCE;
-    } else if (type instanceof DataType.MapType map) {
-      List<Field> both = List.of(field("key", map.key()), field("value", map.value()));
-      children.add(
-          new Field("entries", new FieldType(false, ArrowType.Struct.INSTANCE, null), both));
-      arrow = ArrowType.List.INSTANCE;
-    } else if (type instanceof DataType.TupleType tuple) {
-      for (int i = 0; i < tuple.elements().size(); i++) {
-        children.add(field(Integer.toString(i), tuple.elements().get(i).type()));
-      }
-      arrow = ArrowType.Struct.INSTANCE;
-    } else if (type == PlainType.STRING) {
-      arrow = ArrowType.Binary.INSTANCE;
-    } else if (type == PlainType.BOOL) {
-      arrow = ArrowType.Bool.INSTANCE;
-    } else if (type == PlainType.NOTHING) {
-      arrow = ArrowType.Null.INSTANCE;
-    } else {
-      arrow = new ArrowType.FixedSizeBinary(type.widthBytes());
-    }
-    return new Field(name, FieldType.nullable(arrow), children);
+    DataType type = given.bare();
+    List<DataType> children =
+        type instanceof DataType.MapType map ? List.of(map.entry()) : type.children();
+    ArrowType arrow =
+        switch (TypeOperators.of(type).representation()) {
+          case LIST -> ArrowType.List.INSTANCE;
+          case TUPLE -> ArrowType.Struct.INSTANCE;
+          case BIT -> ArrowType.Bool.INSTANCE;
+          case NONE -> ArrowType.Null.INSTANCE;
+          case SIGNED, UNSIGNED, FLOAT, WIDE_SIGNED, WIDE_UNSIGNED, BYTES ->
+              type.widthBytes() == 0
+                  ? ArrowType.Binary.INSTANCE
+                  : new ArrowType.FixedSizeBinary(type.widthBytes());
+        };
+    List<Field> fields = new ArrayList<>();
+    children.forEach(child -> fields.add(field(Integer.toString(fields.size()), child)));
+    return new Field(name, FieldType.nullable(arrow), fields);
   }
 }

@@ -13,9 +13,8 @@ import io.coppice.language.type.DataType.AggregateType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.NullableType;
-import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
+import io.coppice.language.type.TypeKind;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,11 +61,8 @@ final class FunctionLayouts {
             : !function.startsWith("group") || function.startsWith("groupBit");
     says &= !function.equals("sumCount");
     boolean container =
-        function.startsWith("arg")
-            && (values.get(0) instanceof ArrayType || values.get(0) instanceof MapType);
-    says &=
-        !conditional
-            || !container && !(function.startsWith("arg") && values.get(0) instanceof TupleType);
+        function.startsWith("arg") && (values.get(0).isArray() || values.get(0).isMap());
+    says &= !conditional || !container && !(function.startsWith("arg") && values.get(0).isTuple());
     boolean always = alwaysSeen(function) || function.startsWith("quantiles") || container;
     return nullable && says ? layout.map(l -> present(l, always)) : layout;
   }
@@ -110,9 +106,7 @@ final class FunctionLayouts {
           case "uniqHLL12" -> estimate(several ? 8 : hllBytes(first));
           case "groupArray", "groupUniqArray" ->
               counted(plainElements(first) ? fixed(first.widthBytes()) : counted(fixed(1)));
-          case "groupArrayArray" ->
-              first instanceof ArrayType array ? group(array.element()) : null;
-          case "groupUniqArrayArray" ->
+          case "groupArrayArray", "groupUniqArrayArray" ->
               first instanceof ArrayType array ? group(array.element()) : null;
           case "groupBitmap" -> bitmap(first.widthBytes());
           case "quantile", "quantiles" -> reservoir(first.widthBytes());
@@ -151,7 +145,7 @@ final class FunctionLayouts {
     if (type instanceof DecimalType decimal) {
       return decimal.precision() <= 38 ? 16 : 32;
     }
-    if (type instanceof DataType.DateTime64Type || type instanceof DataType.Time64Type) {
+    if (type.isDateTime64() || type.kind() == TypeKind.TIME64) {
       return 16;
     }
     return Math.max(8, type.widthBytes());
@@ -159,35 +153,25 @@ final class FunctionLayouts {
 
   /** Whether uniqExact keeps values themselves: those of numbers; else hashes of 16 bytes. */
   static boolean exactValues(DataType type) {
-    return type instanceof PlainType plain
-            && plain != PlainType.STRING
-            && plain != PlainType.TIME
-            && plain != PlainType.IPV6
-        || type instanceof DataType.EnumType
-        || type instanceof DataType.DateTimeType;
+    return switch (type.kind()) {
+      case INT8, INT16, INT32, INT64, INT128, INT256, FLOAT32, FLOAT64, BFLOAT16, BOOL -> true;
+      case UINT8, UINT16, UINT32, UINT64, UINT128, UINT256, ENUM, NOTHING -> true;
+      case DATE, DATE32, DATE_TIME, UUID, IPV4 -> true;
+      case STRING, FIXED_STRING, IPV6, DECIMAL, DATE_TIME64, TIME, TIME64, INTERVAL -> false;
+      case NULLABLE, LOW_CARDINALITY, ARRAY, TUPLE, MAP, ALIAS, AGGREGATE, OPAQUE -> false;
+    };
   }
 
   static int hllBytes(DataType type) {
-    boolean itself =
-        type instanceof PlainType plain
-                && plain != PlainType.STRING
-                && plain != PlainType.TIME
-                && plain != PlainType.UUID
-                && plain != PlainType.IPV6
-            || type instanceof DataType.EnumType
-            || type instanceof DataType.DateTimeType;
-    return itself ? type.widthBytes() : 8;
+    return exactValues(type) && type != PlainType.UUID ? type.widthBytes() : 8;
   }
 
   /** Whether groupArray keeps values as they are, not each with its length. */
   static boolean plainElements(DataType type) {
-    return type instanceof PlainType plain
-            && switch (plain) {
-              case STRING, DATE32, TIME, UUID, IPV6, NOTHING -> false;
-              default -> true;
-            }
-        || type instanceof DataType.EnumType
-        || type instanceof DataType.DateTimeType;
+    return exactValues(type)
+        && type != PlainType.UUID
+        && type != PlainType.DATE32
+        && type != PlainType.NOTHING;
   }
 
   /**
@@ -195,11 +179,7 @@ final class FunctionLayouts {
    * many.
    */
   static int combinedBits(DataType type) {
-    boolean string =
-        type == PlainType.STRING
-            || type == PlainType.IPV6
-            || type instanceof DataType.FixedStringType;
-    return string ? 64 : 32;
+    return type.isStringOrFixedString() || type == PlainType.IPV6 ? 64 : 32;
   }
 
   private static int parameter(AggregateType type, int otherwise) {
@@ -330,10 +310,7 @@ final class FunctionLayouts {
   private static StateLayout map(boolean wide, List<DataType> arguments) {
     DataType first = arguments.get(0);
     List<DataType> columns = new ArrayList<>();
-    List<DataType> arrays =
-        first instanceof TupleType tuple
-            ? tuple.elements().stream().map(DataType.Element::type).toList()
-            : arguments;
+    List<DataType> arrays = first.isTuple() ? first.children() : arguments;
     for (DataType array : arrays) {
       if (!(array.storage() instanceof ArrayType a)) {
         return null;
@@ -347,11 +324,7 @@ final class FunctionLayouts {
   }
 
   private static StateLayout mapped(DataType type, boolean wide) {
-    DataType value = type.storage() instanceof NullableType n ? n.inner() : type;
-    boolean number =
-        value instanceof PlainType plain && (plain.integer() || plain.floating())
-            || value == PlainType.BOOL
-            || value instanceof DecimalType;
-    return wide && number ? fixed(sumBytes(value)) : value(value);
+    DataType value = type.storage().withoutNullable();
+    return wide && value.isNumber() ? fixed(sumBytes(value)) : value(value);
   }
 }

@@ -7,8 +7,6 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.AggregateType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.NullableType;
-import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -276,37 +274,32 @@ public abstract class StateLayout {
   }
 
   /** A value as RowBinary has it. */
-  static StateLayout value(DataType given) {
-    DataType type = given.storage();
-    if (type instanceof DataType.LowCardinalityType low) {
-      return value(low.inner());
-    }
-    if (type instanceof NullableType nullable) {
-      StateLayout inner = value(nullable.inner());
-      return new StateLayout() {
-        @Override
-        public void pass(StateBytes bytes) throws IOException {
-          if (bytes.passByte() == 0) {
-            inner.pass(bytes);
-          }
-        }
+  static StateLayout value(DataType type) {
+    return switch (type.structure()) {
+      case ALIAS, LOW_CARDINALITY -> value(type.withoutLowCardinality());
+      case NULLABLE -> nullable(value(type.withoutNullable()));
+      case ARRAY -> counted(value(((ArrayType) type).element()));
+      case MAP -> counted(value(((MapType) type).entry()));
+      case TUPLE ->
+          row(type.children().stream().map(StateLayout::value).toArray(StateLayout[]::new));
+      case SCALAR, AGGREGATE, OPAQUE ->
+          type == PlainType.STRING ? counted(fixed(1)) : fixed(type.widthBytes());
+    };
+  }
 
-        @Override
-        public byte[] empty() {
-          return new byte[] {1};
+  private static StateLayout nullable(StateLayout inner) {
+    return new StateLayout() {
+      @Override
+      public void pass(StateBytes bytes) throws IOException {
+        if (bytes.passByte() == 0) {
+          inner.pass(bytes);
         }
-      };
-    }
-    if (type instanceof ArrayType array) {
-      return counted(value(array.element()));
-    }
-    if (type instanceof MapType map) {
-      return counted(row(value(map.key()), value(map.value())));
-    }
-    if (type instanceof TupleType tuple) {
-      List<StateLayout> elements = tuple.elements().stream().map(e -> value(e.type())).toList();
-      return row(elements.toArray(StateLayout[]::new));
-    }
-    return type == PlainType.STRING ? counted(fixed(1)) : fixed(type.widthBytes());
+      }
+
+      @Override
+      public byte[] empty() {
+        return new byte[] {1};
+      }
+    };
   }
 }

@@ -7,16 +7,13 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.AggregateType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.DateTime64Type;
-import io.coppice.language.type.DataType.DateTimeType;
 import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.DataType.Element;
 import io.coppice.language.type.DataType.EnumType;
 import io.coppice.language.type.DataType.FixedStringType;
 import io.coppice.language.type.DataType.IntervalType;
-import io.coppice.language.type.DataType.LowCardinalityType;
 import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.NullableType;
-import io.coppice.language.type.DataType.OpaqueType;
 import io.coppice.language.type.DataType.Time64Type;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
@@ -25,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.apache.arrow.vector.types.DateUnit;
 import org.apache.arrow.vector.types.FloatingPointPrecision;
 import org.apache.arrow.vector.types.TimeUnit;
@@ -66,38 +64,33 @@ public final class ArrowMapping {
    * @throws EngineException NOT_IMPLEMENTED naming the column, for types carried in metadata only
    */
   public static Field field(String name, DataType type) {
-    return field(name, type, false, type);
-  }
-
-  private static Field field(String name, DataType type, boolean nullable, DataType labelled) {
-    DataType storage = type.storage();
-    if (storage instanceof NullableType t) {
-      return field(name, t.inner(), true, labelled);
-    }
-    if (storage instanceof LowCardinalityType t) {
-      return field(name, t.inner(), nullable, labelled);
-    }
-    List<Field> children = new ArrayList<>();
-    if (storage instanceof ArrayType t) {
-      children.add(field(LIST_CHILD, t.element()));
-    } else if (storage instanceof TupleType t) {
-      for (int i = 0; i < t.elements().size(); i++) {
-        children.add(field(t.elementName(i), t.elements().get(i).type()));
-      }
-    } else if (storage instanceof MapType t) {
-      Field key = required(field("key", t.key()));
-      Field value = field("value", t.value());
-      children.add(
-          new Field(
-              "entries",
-              new FieldType(false, ArrowType.Struct.INSTANCE, null),
-              List.of(key, value)));
-    }
-    boolean holdsNull = nullable || storage == PlainType.NOTHING;
+    DataType bare = type.bare();
+    boolean nullable = type.storage().nullable() || bare == PlainType.NOTHING;
+    List<Field> children = children(bare);
     return new Field(
         name,
-        new FieldType(holdsNull, arrowType(name, storage), null, Map.of(TYPE_KEY, labelled.text())),
+        new FieldType(nullable, arrowType(name, bare), null, Map.of(TYPE_KEY, type.text())),
         children);
+  }
+
+  private static List<Field> children(DataType type) {
+    return switch (type.structure()) {
+      case SCALAR, AGGREGATE, OPAQUE -> List.of();
+      case NULLABLE, LOW_CARDINALITY, ALIAS -> children(type.bare());
+      case ARRAY -> List.of(field(LIST_CHILD, ((ArrayType) type).element()));
+      case TUPLE -> {
+        TupleType tuple = (TupleType) type;
+        yield IntStream.range(0, tuple.elements().size())
+            .mapToObj(i -> field(tuple.elementName(i), tuple.elements().get(i).type()))
+            .toList();
+      }
+      case MAP -> {
+        MapType map = (MapType) type;
+        List<Field> entry = List.of(required(field("key", map.key())), field("value", map.value()));
+        yield List.of(
+            new Field("entries", new FieldType(false, ArrowType.Struct.INSTANCE, null), entry));
+      }
+    };
   }
 
   /** Arrow's maps have no keys that may be null, not even those of a map of nothing. */
@@ -107,60 +100,43 @@ public final class ArrowMapping {
   }
 
   private static ArrowType arrowType(String column, DataType type) {
-    if (type instanceof PlainType plain) {
-      return switch (plain) {
-        case INT8, INT16, INT32, INT64 -> new ArrowType.Int(plain.widthBytes() * 8, true);
-        case UINT8, UINT16, UINT32, UINT64 -> new ArrowType.Int(plain.widthBytes() * 8, false);
-        case INT128, INT256, UINT128, UINT256, BFLOAT16, UUID, IPV6 ->
-            new ArrowType.FixedSizeBinary(plain.widthBytes());
-        case FLOAT32 -> new ArrowType.FloatingPoint(FloatingPointPrecision.SINGLE);
-        case FLOAT64 -> new ArrowType.FloatingPoint(FloatingPointPrecision.DOUBLE);
-        case BOOL -> ArrowType.Bool.INSTANCE;
-        case STRING -> ArrowType.Utf8.INSTANCE;
-        case DATE, DATE32 -> new ArrowType.Date(DateUnit.DAY);
-        case TIME -> new ArrowType.Int(32, true);
-        case IPV4 -> new ArrowType.Int(32, false);
-        case NOTHING -> ArrowType.Null.INSTANCE;
-      };
-    }
-    if (type instanceof DecimalType t) {
-      return new ArrowType.Decimal(t.precision(), t.scale(), t.precision() <= 38 ? 128 : 256);
-    }
-    if (type instanceof FixedStringType t) {
-      return new ArrowType.FixedSizeBinary(t.sizeBytes());
-    }
-    if (type instanceof DateTimeType) {
-      return new ArrowType.Int(32, false);
-    }
-    if (type instanceof DateTime64Type t) {
-      String zone = t.zone().orElse("UTC");
-      return switch (t.scale()) {
-        case 0 -> new ArrowType.Timestamp(TimeUnit.SECOND, zone);
-        case 3 -> new ArrowType.Timestamp(TimeUnit.MILLISECOND, zone);
-        case 6 -> new ArrowType.Timestamp(TimeUnit.MICROSECOND, zone);
-        case 9 -> new ArrowType.Timestamp(TimeUnit.NANOSECOND, zone);
-        default -> new ArrowType.Int(64, true);
-      };
-    }
-    if (type instanceof Time64Type || type instanceof IntervalType) {
-      return new ArrowType.Int(64, true);
-    }
-    if (type instanceof EnumType t) {
-      return new ArrowType.Int(t.widthBytes() * 8, true);
-    }
-    if (type instanceof ArrayType) {
-      return ArrowType.List.INSTANCE;
-    }
-    if (type instanceof TupleType) {
-      return ArrowType.Struct.INSTANCE;
-    }
-    if (type instanceof MapType) {
-      return new ArrowType.Map(false);
-    }
-    if (type instanceof AggregateType && readable(type)) {
-      return ArrowType.Binary.INSTANCE;
-    }
-    throw unreadable(column, type);
+    int bits = type.widthBytes() * 8;
+    return switch (type.kind()) {
+      case INT8, INT16, INT32, INT64, TIME, TIME64, INTERVAL, ENUM -> new ArrowType.Int(bits, true);
+      case UINT8, UINT16, UINT32, UINT64, DATE_TIME, IPV4 -> new ArrowType.Int(bits, false);
+      case INT128, INT256, UINT128, UINT256, BFLOAT16, UUID, IPV6, FIXED_STRING ->
+          new ArrowType.FixedSizeBinary(type.widthBytes());
+      case FLOAT32 -> new ArrowType.FloatingPoint(FloatingPointPrecision.SINGLE);
+      case FLOAT64 -> new ArrowType.FloatingPoint(FloatingPointPrecision.DOUBLE);
+      case DECIMAL ->
+          new ArrowType.Decimal(
+              ((DecimalType) type).precision(), type.scale(), Math.max(128, bits));
+      case BOOL -> ArrowType.Bool.INSTANCE;
+      case STRING -> ArrowType.Utf8.INSTANCE;
+      case DATE, DATE32 -> new ArrowType.Date(DateUnit.DAY);
+      case DATE_TIME64 -> timestamp(type.scale(), type.zone().orElse("UTC"));
+      case NOTHING -> ArrowType.Null.INSTANCE;
+      case ARRAY -> ArrowType.List.INSTANCE;
+      case TUPLE -> ArrowType.Struct.INSTANCE;
+      case MAP -> new ArrowType.Map(false);
+      case NULLABLE, LOW_CARDINALITY, ALIAS -> arrowType(column, type.bare());
+      case AGGREGATE, OPAQUE -> {
+        if (!readable(type)) {
+          throw unreadable(column, type);
+        }
+        yield ArrowType.Binary.INSTANCE;
+      }
+    };
+  }
+
+  private static ArrowType timestamp(int scale, String zone) {
+    return switch (scale) {
+      case 0 -> new ArrowType.Timestamp(TimeUnit.SECOND, zone);
+      case 3 -> new ArrowType.Timestamp(TimeUnit.MILLISECOND, zone);
+      case 6 -> new ArrowType.Timestamp(TimeUnit.MICROSECOND, zone);
+      case 9 -> new ArrowType.Timestamp(TimeUnit.NANOSECOND, zone);
+      default -> new ArrowType.Int(64, true);
+    };
   }
 
   /** The error for data of a type that is carried in metadata only. */
@@ -185,29 +161,13 @@ public final class ArrowMapping {
 
   /** Whether data of this type can be read and written. */
   public static boolean readable(DataType type) {
-    DataType storage = type.storage();
-    if (storage instanceof OpaqueType) {
-      return false;
-    }
-    if (storage instanceof AggregateType t) {
-      return StateLayout.of(t).isPresent();
-    }
-    if (storage instanceof NullableType t) {
-      return readable(t.inner());
-    }
-    if (storage instanceof LowCardinalityType t) {
-      return readable(t.inner());
-    }
-    if (storage instanceof ArrayType t) {
-      return readable(t.element());
-    }
-    if (storage instanceof MapType t) {
-      return readable(t.key()) && readable(t.value());
-    }
-    if (storage instanceof TupleType t) {
-      return t.elements().stream().map(Element::type).allMatch(ArrowMapping::readable);
-    }
-    return true;
+    return switch (type.structure()) {
+      case SCALAR -> true;
+      case OPAQUE -> false;
+      case AGGREGATE -> StateLayout.of((AggregateType) type).isPresent();
+      case NULLABLE, LOW_CARDINALITY, ARRAY, TUPLE, MAP, ALIAS ->
+          type.children().stream().allMatch(ArrowMapping::readable);
+    };
   }
 
   /**
@@ -215,36 +175,31 @@ public final class ArrowMapping {
    * were added to an Enum, a zone was changed, LowCardinality was put on or taken off.
    */
   public static boolean readsAs(DataType stored, DataType wanted) {
-    DataType from = plain(stored);
-    DataType to = plain(wanted);
-    if (from instanceof EnumType a && to instanceof EnumType b) {
-      return a.widthBytes() == b.widthBytes();
+    DataType from = stored.withoutLowCardinality();
+    DataType to = wanted.withoutLowCardinality();
+    if (from.kind() != to.kind()) {
+      return false;
     }
-    if (from instanceof DateTimeType && to instanceof DateTimeType) {
-      return true;
-    }
-    if (from instanceof DateTime64Type a && to instanceof DateTime64Type b) {
-      return a.scale() == b.scale();
-    }
-    if (from instanceof NullableType a && to instanceof NullableType b) {
-      return readsAs(a.inner(), b.inner());
-    }
-    if (from instanceof ArrayType a && to instanceof ArrayType b) {
-      return readsAs(a.element(), b.element());
-    }
-    if (from instanceof MapType a && to instanceof MapType b) {
-      return readsAs(a.key(), b.key()) && readsAs(a.value(), b.value());
-    }
-    if (from instanceof TupleType a && to instanceof TupleType b) {
-      boolean same = a.elements().size() == b.elements().size();
-      for (int i = 0; same && i < a.elements().size(); i++) {
-        same =
-            a.elementName(i).equals(b.elementName(i))
-                && readsAs(a.elements().get(i).type(), b.elements().get(i).type());
-      }
-      return same;
-    }
-    return from.equals(to);
+    return switch (from.structure()) {
+      case SCALAR ->
+          from.isEnum() || from.isInstant()
+              ? from.widthBytes() == to.widthBytes() && from.scale() == to.scale()
+              : from.equals(to);
+      case AGGREGATE, OPAQUE -> from.equals(to);
+      case TUPLE ->
+          names((TupleType) from).equals(names((TupleType) to)) && childrenReadAs(from, to);
+      case NULLABLE, LOW_CARDINALITY, ARRAY, MAP, ALIAS -> childrenReadAs(from, to);
+    };
+  }
+
+  private static List<String> names(TupleType tuple) {
+    return IntStream.range(0, tuple.elements().size()).mapToObj(tuple::elementName).toList();
+  }
+
+  private static boolean childrenReadAs(DataType stored, DataType wanted) {
+    List<DataType> from = stored.children();
+    List<DataType> to = wanted.children();
+    return IntStream.range(0, from.size()).allMatch(i -> readsAs(from.get(i), to.get(i)));
   }
 
   /**
@@ -255,32 +210,19 @@ public final class ArrowMapping {
     if (from.equals(to)) {
       return true;
     }
-    if (from instanceof ArrayType a && to instanceof ArrayType b) {
-      return sameBytes(a.element(), b.element());
-    }
-    if (from instanceof NullableType a && to instanceof NullableType b) {
-      return sameBytes(a.inner(), b.inner());
-    }
-    if (from instanceof EnumType a && to instanceof EnumType b) {
-      return a.widthBytes() == b.widthBytes()
-          && new java.util.HashSet<>(b.entries()).containsAll(a.entries());
-    }
-    if (from instanceof EnumType a) {
-      return to == (a.widthBytes() == 1 ? PlainType.INT8 : PlainType.INT16);
-    }
-    if (from instanceof DateTimeType) {
-      return to == PlainType.UINT32 || to instanceof DateTimeType;
-    }
-    if (from == PlainType.UINT32) {
-      return to instanceof DateTimeType;
-    }
-    return from == PlainType.DATE && to == PlainType.UINT16
-        || from == PlainType.UINT16 && to == PlainType.DATE;
-  }
-
-  private static DataType plain(DataType type) {
-    DataType storage = type.storage();
-    return storage instanceof LowCardinalityType t ? t.inner().storage() : storage;
+    return switch (from.kind()) {
+      case ARRAY, NULLABLE ->
+          from.kind() == to.kind() && sameBytes(from.children().get(0), to.children().get(0));
+      case ENUM ->
+          to instanceof EnumType longer
+              ? from.widthBytes() == to.widthBytes()
+                  && new java.util.HashSet<>(longer.entries())
+                      .containsAll(((EnumType) from).entries())
+              : to == (from.widthBytes() == 1 ? PlainType.INT8 : PlainType.INT16);
+      case DATE_TIME, UINT32 -> to == PlainType.UINT32 || to.isDateTime();
+      case DATE, UINT16 -> to == PlainType.UINT16 || to == PlainType.DATE;
+      default -> false; // any other change rewrites the column, which is always safe
+    };
   }
 
   /** The ClickHouse type of a field: what its metadata says, else the type Arrow's own means. */
@@ -317,9 +259,7 @@ public final class ArrowMapping {
             field.isNullable()
                 && field.getChildren().isEmpty()
                 && !field(field.getName(), type).isNullable();
-        return widened && !(type.storage() instanceof AggregateType)
-            ? new NullableType(type.bare())
-            : type;
+        return widened && !type.storage().isAggregate() ? new NullableType(type.bare()) : type;
       }
     }
     return guess(field);

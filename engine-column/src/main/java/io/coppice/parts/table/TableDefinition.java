@@ -440,19 +440,13 @@ public record TableDefinition(
 
   private static String group(DataType given) {
     DataType type = given.storage();
-    if (type instanceof PlainType p && (p.integer() || p.floating() || p == PlainType.BOOL)
-        || type instanceof DataType.DecimalType) {
+    if (type.isNumber()) {
       return "numeric";
     }
     if (type == PlainType.STRING) {
       return "string";
     }
-    if (type == PlainType.DATE
-        || type == PlainType.DATE32
-        || type == PlainType.TIME
-        || type instanceof DataType.Time64Type
-        || type instanceof DataType.DateTimeType
-        || type instanceof DataType.DateTime64Type) {
+    if (type.isDateOrInstant() || type.isTimeOrTime64()) {
       return "temporal";
     }
     return "";

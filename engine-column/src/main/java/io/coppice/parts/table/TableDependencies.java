@@ -4,9 +4,7 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.EnumType;
-import io.coppice.language.type.DataType.NullableType;
+import io.coppice.language.type.TypeKind;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -111,7 +109,7 @@ public final class TableDependencies {
     Set<String> found = new LinkedHashSet<>();
     for (ColumnDefinition column : columns.values()) {
       if (column.name().equals(name)
-          || column.type() instanceof ArrayType && column.name().startsWith(name + ".")) {
+          || column.type().isArray() && column.name().startsWith(name + ".")) {
         found.add(column.name());
       }
     }
@@ -181,13 +179,10 @@ public final class TableDependencies {
    * zone, or a date or an Enum has become a number. More names in an Enum change nothing.
    */
   public static boolean reinterpreted(DataType from, DataType to) {
-    if (from instanceof NullableType a && to instanceof NullableType b) {
-      return reinterpreted(a.inner(), b.inner());
+    if (from.kind() == to.kind() && (from.isArray() || from.kind() == TypeKind.NULLABLE)) {
+      return reinterpreted(from.children().get(0), to.children().get(0));
     }
-    if (from instanceof ArrayType a && to instanceof ArrayType b) {
-      return reinterpreted(a.element(), b.element());
-    }
-    boolean longerEnum = from instanceof EnumType && to instanceof EnumType;
+    boolean longerEnum = from.isEnum() && to.isEnum();
     return !from.equals(to) && !longerEnum && ArrowMapping.sameBytes(from, to);
   }
 
@@ -242,7 +237,7 @@ public final class TableDependencies {
   public List<List<ColumnDefinition>> nestedGroups() {
     Map<String, List<ColumnDefinition>> groups = new LinkedHashMap<>();
     for (ColumnDefinition column : columns.values()) {
-      if (column.stored() && column.type() instanceof ArrayType) {
+      if (column.stored() && column.type().isArray()) {
         nestedTable(column.name())
             .ifPresent(name -> groups.computeIfAbsent(name, n -> new ArrayList<>()).add(column));
       }

@@ -6,9 +6,6 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.text.Identifiers;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.DateTime64Type;
-import io.coppice.language.type.DataType.DateTimeType;
-import io.coppice.language.type.DataType.Time64Type;
 import io.coppice.language.type.PlainType;
 import java.time.LocalDateTime;
 import java.time.Month;
@@ -18,7 +15,6 @@ import java.time.ZoneOffset;
 import java.time.zone.ZoneOffsetTransition;
 import java.time.zone.ZoneRules;
 import java.util.Arrays;
-import java.util.Optional;
 
 /**
  * Reads Date, Date32, DateTime, DateTime64, Time and Time64 from text, for formats and functions.
@@ -81,23 +77,18 @@ public final class TimeParser {
     this.type = type;
     this.order = order;
     this.loss = loss;
-    date = type == PlainType.DATE || type == PlainType.DATE32;
-    timeOfDay = type == PlainType.TIME || type instanceof Time64Type;
-    scale =
-        type instanceof DateTime64Type t ? t.scale() : type instanceof Time64Type t ? t.scale() : 0;
-    Optional<String> own =
-        type instanceof DateTimeType t
-            ? t.zone()
-            : type instanceof DateTime64Type t ? t.zone() : Optional.empty();
-    rules = own.map(ZoneId::of).orElse(zone).getRules();
+    date = type.isDateOrDate32();
+    timeOfDay = type.isTimeOrTime64();
+    scale = type.scale();
+    rules = type.zone().map(ZoneId::of).orElse(zone).getRules();
     fixedZone = rules.isFixedOffset();
     fixedOffset = rules.getOffset(java.time.Instant.EPOCH).getTotalSeconds();
     if (date) {
       least = type == PlainType.DATE ? 0 : days(1900, 1, 1);
       most = type == PlainType.DATE ? 0xFFFF : days(2299, 12, 31);
     } else {
-      least = type instanceof DateTimeType ? 0 : Long.MIN_VALUE;
-      most = type instanceof DateTimeType ? 0xFFFFFFFFL : Long.MAX_VALUE;
+      least = type.isDateTime() ? 0 : Long.MIN_VALUE;
+      most = type.isDateTime() ? 0xFFFFFFFFL : Long.MAX_VALUE;
     }
   }
 
@@ -203,7 +194,7 @@ public final class TimeParser {
   }
 
   private long anyTime(byte[] bytes, int from, int to) {
-    if (type instanceof DateTime64Type && from < to && bytes[from] == '-') {
+    if (from < to && bytes[from] == '-' && type.isDateTime64()) {
       return before1970(bytes, from, to);
     }
     int run = digits(bytes, from, to);

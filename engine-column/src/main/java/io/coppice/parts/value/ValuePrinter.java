@@ -1,19 +1,15 @@
 package io.coppice.parts.value;
 
 import io.coppice.base.bytes.Memory;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.text.FloatText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.DateTime64Type;
-import io.coppice.language.type.DataType.DateTimeType;
 import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.DataType.EnumType;
-import io.coppice.language.type.DataType.FixedStringType;
-import io.coppice.language.type.DataType.LowCardinalityType;
 import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.NullableType;
-import io.coppice.language.type.DataType.Time64Type;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
@@ -114,43 +110,73 @@ public abstract class ValuePrinter {
 
   /** The printer for values of a type. */
   public static ValuePrinter of(DataType type, Style style, Look look) {
-    DataType storage = type.storage();
-    if (storage instanceof LowCardinalityType t) {
-      return of(t.inner(), style, look);
-    }
-    if (storage instanceof NullableType t) {
-      return new NullText(of(t.inner(), style, look), nullText(style, look));
-    }
-    if (storage instanceof ArrayType t) {
-      return new ListText(of(t.element(), inner(style), look), style);
-    }
-    if (storage instanceof MapType t) {
-      boolean json = style == Style.JSON;
-      ValuePrinter key =
-          json ? new JsonKeyText(of(t.key(), Style.PLAIN, look)) : of(t.key(), Style.QUOTED, look);
-      return new MapText(key, of(t.value(), inner(style), look), style);
-    }
-    if (storage instanceof TupleType t) {
-      List<ValuePrinter> elements = new ArrayList<>();
-      Style elementStyle = style == Style.CSV ? Style.CSV : inner(style);
-      for (DataType.Element element : t.elements()) {
-        elements.add(of(element.type(), elementStyle, look));
+    return switch (type.kind()) {
+      case INT8, INT16, INT32, UINT8, UINT16, UINT32 -> new IntegerText(type.isSignedInteger());
+      case INT64, UINT64, INTERVAL ->
+          quotedIf(
+              new IntegerText(type != PlainType.UINT64), style, look, Json.QUOTE_64BIT_INTEGERS);
+      case INT128, INT256, UINT128, UINT256 ->
+          quotedIf(new WideIntegerText((PlainType) type), style, look, Json.QUOTE_64BIT_INTEGERS);
+      case FLOAT32, FLOAT64, BFLOAT16 -> {
+        boolean json = style == Style.JSON;
+        boolean quoted = json && type == PlainType.FLOAT64 && look.is(Json.QUOTE_64BIT_FLOATS);
+        yield new FloatPrinter(
+            (PlainType) type, json, quoted, json && look.is(Json.QUOTE_DENORMALS));
       }
-      boolean named = !t.elements().isEmpty() && t.elements().get(0).name().isPresent();
-      Optional<ValuePrinter> own = named ? look.namedTuples().apply(t) : Optional.empty();
-      if (own.isPresent()) {
-        return own.get();
+      case DECIMAL ->
+          quotedIf(new DecimalText((DecimalType) type), style, look, Json.QUOTE_DECIMALS);
+      case BOOL -> {
+        boolean fixed = style == Style.JSON || style == Style.PLAIN || style == Style.QUOTED;
+        yield new BoolText(fixed ? "true" : look.boolTrue(), fixed ? "false" : look.boolFalse());
       }
-      if (style == Style.JSON && named && look.is(Json.NAMED_TUPLES)) {
-        List<byte[]> names = new ArrayList<>();
-        for (int i = 0; i < t.elements().size(); i++) {
-          names.add(jsonKey(t.elementName(i)));
-        }
-        return new JsonObjectText(names, elements);
+      case STRING, FIXED_STRING, AGGREGATE -> new StringText(style);
+      case ENUM -> enumeration((EnumType) type, style);
+      case DATE, DATE32 -> dressed(new DateText(), style);
+      case DATE_TIME, DATE_TIME64 -> {
+        ZoneId zone = type.zone().map(ZoneId::of).orElse(look.zone());
+        yield dressed(dateTime(type.scale(), type.widthBytes(), zone, look), style);
       }
-      return new TupleText(elements, style, look.csvDelimiter());
+      case TIME, TIME64 -> dressed(new TimeText(type.scale(), type.widthBytes()), style);
+      case UUID -> dressed(new UuidText(), style);
+      case IPV4 -> dressed(new Ipv4Text(), style);
+      case IPV6 -> dressed(new Ipv6Text(), style);
+      case NOTHING -> new NothingText();
+      case NULLABLE -> new NullText(of(type.withoutNullable(), style, look), nullText(style, look));
+      case LOW_CARDINALITY, ALIAS -> of(type.withoutLowCardinality(), style, look);
+      case ARRAY -> new ListText(of(((ArrayType) type).element(), inner(style), look), style);
+      case MAP -> map((MapType) type, style, look);
+      case TUPLE -> tuple((TupleType) type, style, look);
+      case OPAQUE ->
+          throw EngineException.of(
+              ErrorCode.NOT_IMPLEMENTED, "values of type %s are not printed", type.text());
+    };
+  }
+
+  private static ValuePrinter map(MapType type, Style style, Look look) {
+    ValuePrinter key =
+        style == Style.JSON
+            ? new JsonKeyText(of(type.key(), Style.PLAIN, look))
+            : of(type.key(), Style.QUOTED, look);
+    return new MapText(key, of(type.value(), inner(style), look), style);
+  }
+
+  private static ValuePrinter tuple(TupleType type, Style style, Look look) {
+    Style elementStyle = style == Style.CSV ? Style.CSV : inner(style);
+    List<ValuePrinter> elements =
+        type.children().stream().map(child -> of(child, elementStyle, look)).toList();
+    boolean named = !elements.isEmpty() && type.elements().get(0).name().isPresent();
+    Optional<ValuePrinter> own = named ? look.namedTuples().apply(type) : Optional.empty();
+    if (own.isPresent()) {
+      return own.get();
     }
-    return leaf(storage, style, look);
+    if (style == Style.JSON && named && look.is(Json.NAMED_TUPLES)) {
+      List<byte[]> names = new ArrayList<>();
+      for (int i = 0; i < elements.size(); i++) {
+        names.add(jsonKey(type.elementName(i)));
+      }
+      return new JsonObjectText(names, elements);
+    }
+    return new TupleText(elements, style, look.csvDelimiter());
   }
 
   private static Style inner(Style style) {
@@ -168,37 +194,19 @@ public abstract class ValuePrinter {
         });
   }
 
-  private static ValuePrinter leaf(DataType type, Style style, Look look) {
-    if (type == PlainType.STRING
-        || type instanceof FixedStringType
-        || type instanceof DataType.AggregateType) {
-      return new StringText(style);
+  private static ValuePrinter enumeration(EnumType type, Style style) {
+    Map<Integer, byte[]> names = new HashMap<>();
+    for (EnumType.Entry entry : type.entries()) {
+      TextBytes name = new TextBytes();
+      byte[] bytes = ByteText.bytes(entry.name());
+      appendString(bytes, 0, bytes.length, style, name);
+      names.put(entry.value(), name.toByteArray());
     }
-    if (type instanceof EnumType t) {
-      Map<Integer, byte[]> names = new HashMap<>();
-      for (EnumType.Entry entry : t.entries()) {
-        TextBytes name = new TextBytes();
-        byte[] bytes = ByteText.bytes(entry.name());
-        appendString(bytes, 0, bytes.length, style, name);
-        names.put(entry.value(), name.toByteArray());
-      }
-      return new EnumText(names, t.widthBytes());
-    }
-    ValuePrinter plain = plainLeaf(type, style, look);
-    boolean dressed =
-        type == PlainType.DATE
-            || type == PlainType.DATE32
-            || type == PlainType.TIME
-            || type == PlainType.UUID
-            || type == PlainType.IPV4
-            || type == PlainType.IPV6
-            || type instanceof Time64Type
-            || type instanceof DateTimeType
-            || type instanceof DateTime64Type;
-    if (!dressed || !dresses(style)) {
-      return plain;
-    }
-    return new DressedText(plain, style == Style.QUOTED ? '\'' : '"');
+    return new EnumText(names, type.widthBytes());
+  }
+
+  private static ValuePrinter dressed(ValuePrinter plain, Style style) {
+    return dresses(style) ? new DressedText(plain, style == Style.QUOTED ? '\'' : '"') : plain;
   }
 
   private static boolean dresses(Style style) {
@@ -208,61 +216,6 @@ public abstract class ValuePrinter {
   /** In quotes if a setting of JSON says so. */
   private static ValuePrinter quotedIf(ValuePrinter number, Style style, Look look, Json setting) {
     return style == Style.JSON && look.is(setting) ? new DressedText(number, '"') : number;
-  }
-
-  private static ValuePrinter plainLeaf(DataType type, Style style, Look look) {
-    ZoneId zone = look.zone();
-    if (type instanceof PlainType p) {
-      switch (p) {
-        case BOOL -> {
-          boolean fixed = style == Style.JSON || style == Style.PLAIN || style == Style.QUOTED;
-          return new BoolText(fixed ? "true" : look.boolTrue(), fixed ? "false" : look.boolFalse());
-        }
-        case FLOAT32, FLOAT64, BFLOAT16 -> {
-          boolean json = style == Style.JSON;
-          boolean quoted = json && p == PlainType.FLOAT64 && look.is(Json.QUOTE_64BIT_FLOATS);
-          return new FloatPrinter(p, json, quoted, json && look.is(Json.QUOTE_DENORMALS));
-        }
-        case DATE, DATE32 -> {
-          return new DateText();
-        }
-        case TIME -> {
-          return new TimeText(0, 4);
-        }
-        case UUID -> {
-          return new UuidText();
-        }
-        case IPV4 -> {
-          return new Ipv4Text();
-        }
-        case IPV6 -> {
-          return new Ipv6Text();
-        }
-        case NOTHING -> {
-          return new NothingText();
-        }
-        default -> {
-          ValuePrinter number =
-              p.widthBytes() > 8 ? new WideIntegerText(p) : new IntegerText(p.signed());
-          return p.widthBytes() >= 8
-              ? quotedIf(number, style, look, Json.QUOTE_64BIT_INTEGERS)
-              : number;
-        }
-      }
-    }
-    if (type instanceof DecimalType t) {
-      return quotedIf(new DecimalText(t), style, look, Json.QUOTE_DECIMALS);
-    }
-    if (type instanceof DateTimeType t) {
-      return dateTime(0, 4, t.zone().map(ZoneId::of).orElse(zone), look);
-    }
-    if (type instanceof DateTime64Type t) {
-      return dateTime(t.scale(), 8, t.zone().map(ZoneId::of).orElse(zone), look);
-    }
-    if (type instanceof Time64Type t) {
-      return new TimeText(t.scale(), 8);
-    }
-    return quotedIf(new IntegerText(true), style, look, Json.QUOTE_64BIT_INTEGERS); // intervals
   }
 
   /** The printer for keys of maps in JSON. */

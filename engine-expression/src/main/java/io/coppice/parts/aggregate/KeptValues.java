@@ -8,6 +8,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Gather;
+import io.coppice.parts.column.TypeOperators;
 import io.coppice.parts.column.ValueComparator;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.format.SingleValue;
@@ -26,6 +27,7 @@ final class KeptValues implements AutoCloseable {
   private static final int FEWEST_TO_CLEAN = 4096;
 
   private final DataType type;
+  private final TypeOperators operators;
   private final BufferAllocator allocator;
   private final int[] one = new int[1];
   private FieldVector store;
@@ -38,6 +40,7 @@ final class KeptValues implements AutoCloseable {
 
   KeptValues(DataType type, BufferAllocator allocator) {
     this.type = type;
+    this.operators = TypeOperators.of(type);
     this.allocator = allocator;
     this.store = empty();
   }
@@ -67,7 +70,8 @@ final class KeptValues implements AutoCloseable {
    * depth.
    */
   boolean beats(FieldVector from, int row, int group, boolean greatest) {
-    int order = ValueComparator.compare(from, row, store, rowOf[group], type, greatest ? -1 : 1);
+    int missing = greatest ? -1 : 1;
+    int order = operators.compare(from, row, store, rowOf[group], missing, missing);
     return greatest ? order > 0 : order < 0;
   }
 

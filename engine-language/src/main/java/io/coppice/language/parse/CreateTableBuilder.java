@@ -287,8 +287,7 @@ final class CreateTableBuilder {
         return this;
       }
       DataType given = type.get();
-      if (given.storage() instanceof DataType.ArrayType
-          || given.storage() instanceof DataType.MapType) {
+      if (given.storage().isArray() || given.storage().isMap()) {
         throw EngineException.of(
             ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
             "%s cannot be inside Nullable, which DEFAULT NULL makes it",

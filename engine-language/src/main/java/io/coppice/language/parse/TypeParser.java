@@ -189,13 +189,13 @@ final class TypeParser {
   // Families
 
   private DataType nullable(DataType inner) {
-    if (inner instanceof NullableType
-        || inner instanceof ArrayType
-        || inner instanceof MapType
-        || inner instanceof NestedType
-        || inner instanceof LowCardinalityType
-        || inner instanceof AggregateType
-        || inner instanceof OpaqueType) {
+    boolean fits =
+        switch (inner.structure()) {
+          case SCALAR, TUPLE -> true;
+          case ALIAS -> !(inner instanceof NestedType);
+          case NULLABLE, LOW_CARDINALITY, ARRAY, MAP, AGGREGATE, OPAQUE -> false;
+        };
+    if (!fits) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT, "%s cannot be inside Nullable", inner.text());
     }
@@ -203,11 +203,11 @@ final class TypeParser {
   }
 
   private DataType lowCardinality(DataType inner) {
-    DataType value = inner instanceof NullableType n ? n.inner() : inner;
+    DataType value = inner.withoutNullable();
     boolean fits =
         (value instanceof PlainType plain && plain != PlainType.NOTHING && plain != PlainType.TIME)
-            || value instanceof FixedStringType
-            || value instanceof DateTimeType;
+            || value.isFixedString()
+            || value.isDateTime();
     if (!fits) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,

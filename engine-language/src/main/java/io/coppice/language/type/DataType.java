@@ -163,6 +163,11 @@ public sealed interface DataType
     return isInteger() || kind() == TypeKind.BOOL;
   }
 
+  /** Whether this is an integer of 8 to 64 bits. Bool is not. */
+  default boolean isNativeInteger() {
+    return isInteger() && widthBytes() <= 8;
+  }
+
   /** Whether this is one of Int8 to Int256. */
   default boolean isSignedInteger() {
     return this instanceof PlainType plain && plain.signed();
@@ -249,6 +254,28 @@ public sealed interface DataType
 
   default boolean isMap() {
     return kind() == TypeKind.MAP;
+  }
+
+  /**
+   * Whether ClickHouse makes this type Nullable where a value may be missing, as in an outer join.
+   * Other types take their default instead, or have NULL already.
+   */
+  default boolean canBecomeNullable() {
+    return switch (structure()) {
+      case SCALAR -> true;
+      case LOW_CARDINALITY -> !nullable();
+      case ALIAS -> storage().canBecomeNullable();
+      case NULLABLE, AGGREGATE, ARRAY, TUPLE, MAP, OPAQUE -> false;
+    };
+  }
+
+  /** Whether ClickHouse orders the values, so that they can be in a key or in ORDER BY. */
+  default boolean comparable() {
+    return switch (structure()) {
+      case SCALAR, NULLABLE, LOW_CARDINALITY, ARRAY, TUPLE, MAP, ALIAS ->
+          children().stream().allMatch(DataType::comparable);
+      case AGGREGATE, OPAQUE -> false;
+    };
   }
 
   /** Whether a value is made of other values: this is an Array, a Tuple or a Map. */
@@ -592,6 +619,13 @@ public sealed interface DataType
   }
 
   record MapType(DataType key, DataType value) implements DataType {
+    /** The type of an entry: {@code Tuple(keys K, values V)}. */
+    public TupleType entry() {
+      return new TupleType(
+          List.of(
+              new Element(Optional.of("keys"), key), new Element(Optional.of("values"), value)));
+    }
+
     @Override
     public TypeKind kind() {
       return TypeKind.MAP;
@@ -718,7 +752,7 @@ public sealed interface DataType
       boolean versioned =
           VERSIONED.contains(function.replaceAll("(If)+$", ""))
               && !arguments.isEmpty()
-              && !(arguments.get(0).storage() instanceof MapType);
+              && !arguments.get(0).storage().isMap();
       return new AggregateType(versioned ? 1 : 0, function, parameters, arguments);
     }
 

@@ -3,7 +3,6 @@ package io.coppice.language.type;
 import io.coppice.language.text.Identifiers;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.Element;
-import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.NestedType;
 import io.coppice.language.type.DataType.TupleType;
 import java.util.List;
@@ -23,18 +22,19 @@ public final class PrettyType {
   }
 
   private static String text(DataType type, String indent) {
-    if (type instanceof ArrayType array) {
-      return "Array(" + text(array.element(), indent) + ")";
-    }
-    if (type instanceof MapType map) {
-      return "Map(" + text(map.key(), indent) + ", " + text(map.value(), indent) + ")";
-    }
-    if (type instanceof TupleType tuple) {
-      return "Tuple(" + elements(tuple.elements(), indent) + ")";
-    }
-    return type instanceof NestedType nested
-        ? "Nested(" + elements(nested.elements(), indent) + ")"
-        : type.text();
+    return switch (type.structure()) {
+      case ARRAY -> "Array(" + text(((ArrayType) type).element(), indent) + ")";
+      case MAP ->
+          type.children().stream()
+              .map(child -> text(child, indent))
+              .collect(Collectors.joining(", ", "Map(", ")"));
+      case TUPLE -> "Tuple(" + elements(((TupleType) type).elements(), indent) + ")";
+      case ALIAS ->
+          type instanceof NestedType nested
+              ? "Nested(" + elements(nested.elements(), indent) + ")"
+              : type.text();
+      case SCALAR, AGGREGATE, NULLABLE, LOW_CARDINALITY, OPAQUE -> type.text();
+    };
   }
 
   private static String elements(List<Element> elements, String indent) {

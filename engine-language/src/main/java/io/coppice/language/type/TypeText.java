@@ -1,14 +1,12 @@
 package io.coppice.language.type;
 
-import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.Element;
-import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.NestedType;
-import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.OpaqueType;
 import io.coppice.language.type.DataType.SimpleAggregateType;
 import io.coppice.language.type.DataType.TupleType;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /**
  * Types as {@code SHOW CREATE TABLE} prints them. It differs from {@link DataType#text()}: a tuple
@@ -19,36 +17,33 @@ public final class TypeText {
 
   /** The text of {@code type} in a line that is indented by {@code indent} spaces. */
   public static String inStatement(DataType type, int indent) {
-    if (type instanceof TupleType tuple) {
-      return tuple.elements().isEmpty() ? "Tuple" : elements("Tuple", tuple.elements(), indent);
-    }
-    if (type instanceof NestedType nested) {
-      return elements("Nested", nested.elements(), indent);
-    }
-    if (type instanceof ArrayType array) {
-      return "Array(" + inStatement(array.element(), indent) + ")";
-    }
-    if (type instanceof NullableType nullable) {
-      return "Nullable(" + inStatement(nullable.inner(), indent) + ")";
-    }
-    if (type instanceof MapType map) {
-      return "Map("
-          + inStatement(map.key(), indent)
-          + ", "
-          + inStatement(map.value(), indent)
-          + ")";
-    }
+    return switch (type.structure()) {
+      case TUPLE ->
+          type.children().isEmpty()
+              ? "Tuple"
+              : elements("Tuple", ((TupleType) type).elements(), indent);
+      case ARRAY -> children("Array(", type, indent);
+      case NULLABLE -> children("Nullable(", type, indent);
+      case MAP -> children("Map(", type, indent);
+      case ALIAS -> alias(type, indent);
+      case OPAQUE -> opaque((OpaqueType) type);
+      case SCALAR, AGGREGATE, LOW_CARDINALITY -> type.text();
+    };
+  }
+
+  private static String children(String prefix, DataType type, int indent) {
+    return type.children().stream()
+        .map(child -> inStatement(child, indent))
+        .collect(Collectors.joining(", ", prefix, ")"));
+  }
+
+  private static String alias(DataType type, int indent) {
     if (type instanceof SimpleAggregateType simple) {
-      return "SimpleAggregateFunction("
-          + simple.function()
-          + ", "
-          + inStatement(simple.inner(), indent)
-          + ")";
+      return children("SimpleAggregateFunction(" + simple.function() + ", ", type, indent);
     }
-    if (type instanceof OpaqueType opaque) {
-      return opaque(opaque);
-    }
-    return type.text();
+    return type instanceof NestedType nested
+        ? elements("Nested", nested.elements(), indent)
+        : type.text();
   }
 
   private static String opaque(OpaqueType type) {

@@ -366,14 +366,7 @@ record MutationPlan(
   }
 
   private static boolean findsSubcolumns(DataType given) {
-    DataType type = given.storage();
-    if (type instanceof DataType.ArrayType array) {
-      return findsSubcolumns(array.element());
-    }
-    if (type instanceof DataType.TupleType tuple) {
-      return tuple.elements().stream().anyMatch(e -> findsSubcolumns(e.type()));
-    }
-    return type instanceof DataType.MapType;
+    return given.contains(DataType::isMap);
   }
 
   /** Whether rows may go. */

@@ -2,10 +2,11 @@ package io.coppice.merge.run;
 
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.SharedDictionaries;
+import io.coppice.parts.column.TypeOperators;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.KeyLongs;
-import io.coppice.parts.write.SortOrder;
 import io.coppice.parts.write.TableKeys;
+import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
@@ -14,12 +15,14 @@ import org.apache.arrow.vector.FieldVector;
 final class KeyOrder {
   private final TableKeys keys;
   private final DataType[] types;
+  private final TypeOperators[] operators;
   private final boolean[] descending;
 
   KeyOrder(TableDefinition table, TableKeys keys) {
     this.keys = keys;
     List<TableKeys.Key> sorting = keys.sorting();
     this.types = sorting.stream().map(k -> k.expression().type()).toArray(DataType[]::new);
+    this.operators = Arrays.stream(types).map(TypeOperators::of).toArray(TypeOperators[]::new);
     this.descending = new boolean[types.length];
     for (int i = 0; i < types.length; i++) {
       descending[i] = table.descending().get(i);
@@ -84,7 +87,7 @@ final class KeyOrder {
         return v < w ? -1 : 1;
       }
       if (!a.exact()[i]) {
-        int c = SortOrder.compareValues(a.key().get(i), x, b.key().get(i), y, types[i]);
+        int c = operators[i].compare(a.key().get(i), x, b.key().get(i), y);
         if (c != 0) {
           return descending[i] ? -c : c;
         }

@@ -162,9 +162,9 @@ record MergePlan(boolean vertical, PartAppender.Form form, long rowCount, long u
 
   private static SerializationFile.Info onlyDefaults(DataType type, long rows) {
     Optional<List<SerializationFile.Info>> elements = Optional.empty();
-    if (type.storage() instanceof TupleType tuple) {
+    if (type.storage().isTuple()) {
       elements =
-          Optional.of(tuple.elements().stream().map(e -> onlyDefaults(e.type(), rows)).toList());
+          Optional.of(type.storage().children().stream().map(e -> onlyDefaults(e, rows)).toList());
     }
     return new SerializationFile.Info(SerializationFile.Kind.DEFAULT, rows, rows, false, elements);
   }

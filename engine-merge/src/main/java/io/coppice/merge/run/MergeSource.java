@@ -3,7 +3,6 @@ package io.coppice.merge.run;
 import io.coppice.base.check.Check;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.AggregateType;
-import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.RewrittenStates;
 import io.coppice.parts.column.Encodings;
@@ -187,7 +186,7 @@ final class MergeSource implements AutoCloseable {
    */
   private void requireLengthsOfNested(ColumnDefinition column, FieldVector values, int granule)
       throws IOException {
-    if (!(column.type() instanceof ArrayType) || Encodings.nestedTable(column.name()).isEmpty()) {
+    if (!column.type().isArray() || Encodings.nestedTable(column.name()).isEmpty()) {
       return;
     }
     Optional<ColumnDefinition> sibling =

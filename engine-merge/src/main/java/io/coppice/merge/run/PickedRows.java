@@ -1,6 +1,6 @@
 package io.coppice.merge.run;
 
-import io.coppice.language.type.DataType.NullableType;
+import io.coppice.language.type.TypeKind;
 import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
@@ -128,7 +128,7 @@ final class PickedRows implements FoldedColumn {
     }
     for (int c = 0; c < columns.size(); c++) {
       int column = columns.get(c);
-      if (!blanked.isEmpty() && blanked.get(column).type() instanceof NullableType) {
+      if (!blanked.isEmpty() && blanked.get(column).type().kind() == TypeKind.NULLABLE) {
         writeBlanked(column, count, to.get(c), at);
       } else {
         written.copy(column, to.get(c), at);

@@ -1,8 +1,7 @@
 package io.coppice.merge.run;
 
-import io.coppice.language.type.DataType;
+import io.coppice.parts.column.TypeOperators;
 import io.coppice.parts.table.ColumnDefinition;
-import io.coppice.parts.write.SortOrder;
 import java.util.List;
 import java.util.Optional;
 import org.apache.arrow.vector.UInt1Vector;
@@ -14,7 +13,7 @@ import org.apache.arrow.vector.UInt1Vector;
 final class ReplacingFold implements RowFold {
   private final Optional<Integer> version;
   private final Optional<Integer> deleted;
-  private final Optional<DataType> versionType;
+  private final Optional<TypeOperators> versions;
   private final boolean cleanup;
   private Chunk chunk;
   private int row;
@@ -32,7 +31,7 @@ final class ReplacingFold implements RowFold {
       boolean cleanup) {
     this.version = version;
     this.deleted = deleted;
-    this.versionType = version.map(v -> columns.get(v).type());
+    this.versions = version.map(v -> TypeOperators.of(columns.get(v).type()));
     this.cleanup = cleanup;
   }
 
@@ -52,12 +51,9 @@ final class ReplacingFold implements RowFold {
 
   private boolean notOlder(Chunk given, int at) {
     int column = version.orElseThrow();
-    return SortOrder.compareValues(
-            given.columns().get(column),
-            at,
-            chunk.columns().get(column),
-            row,
-            versionType.orElseThrow())
+    return versions
+            .orElseThrow()
+            .compare(given.columns().get(column), at, chunk.columns().get(column), row)
         >= 0;
   }
 

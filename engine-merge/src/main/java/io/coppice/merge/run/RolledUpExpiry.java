@@ -8,6 +8,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.aggregate.Aggregator;
 import io.coppice.parts.column.Gather;
+import io.coppice.parts.column.TypeOperators;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.ColumnExpression;
 import io.coppice.parts.expression.ExpressionCompiler;
@@ -15,7 +16,6 @@ import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
-import io.coppice.parts.write.SortOrder;
 import io.coppice.parts.write.TtlExpression;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -41,6 +41,7 @@ final class RolledUpExpiry implements ExpiryRule {
   private final PartExpiry.Times times;
   private final BufferAllocator allocator;
   private final List<TypedExpression> keys = new ArrayList<>();
+  private final List<TypeOperators> keyOrders = new ArrayList<>();
 
   /** Aggregate functions that SET and the other columns ask for. */
   private final List<Call> calls = new ArrayList<>();
@@ -85,6 +86,7 @@ final class RolledUpExpiry implements ExpiryRule {
     columns.forEach(c -> schema.put(c.name(), c.type()));
     ExpressionCompiler compiler = ExpressionCompiler.of(schema).in(surroundings);
     rule.keys().forEach(key -> keys.add(compiler.compile(key)));
+    keys.forEach(key -> keyOrders.add(TypeOperators.of(key.type())));
     Map<String, Expression> set = new HashMap<>();
     for (Assignment assignment : rule.assignments()) {
       set.put(assignment.column(), assignment.expression());
@@ -204,7 +206,7 @@ final class RolledUpExpiry implements ExpiryRule {
     for (int i = 0; i < keys.size(); i++) {
       FieldVector before = row == 0 ? lastKey.get(i) : here.get(i);
       int at = row == 0 ? 0 : row - 1;
-      if (SortOrder.compareValues(before, at, here.get(i), row, keys.get(i).type()) != 0) {
+      if (keyOrders.get(i).compare(before, at, here.get(i), row) != 0) {
         return false;
       }
     }

@@ -3,15 +3,15 @@ package io.coppice.merge.run;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.DateTimeType;
 import io.coppice.language.type.PlainType;
 import io.coppice.merge.run.GraphiteRollup.Decision;
 import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.aggregate.Aggregator;
+import io.coppice.parts.column.TypeOperators;
+import io.coppice.parts.column.ValueComparator;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.table.ColumnDefinition;
-import io.coppice.parts.write.SortOrder;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -42,7 +42,7 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
   private final int time;
   private final int value;
   private final int version;
-  private final DataType versionType;
+  private final TypeOperators versions;
   private final GraphiteRollup rollup;
   private final long nowSeconds;
   private final ZoneId zone;
@@ -87,11 +87,11 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
     this.time = column(columns, rollup.time());
     this.value = column(columns, rollup.value());
     this.version = column(columns, rollup.version());
-    this.versionType = columns.get(version).type();
+    this.versions = TypeOperators.of(columns.get(version).type());
     expect(columns.get(path), isString(columns.get(path).type()), "String");
     expect(
         columns.get(time),
-        columns.get(time).type().storage() instanceof DateTimeType
+        columns.get(time).type().storage().isDateTime()
             || columns.get(time).type().storage() == PlainType.UINT32,
         "DateTime or UInt32");
     expect(columns.get(value), columns.get(value).type().storage() == PlainType.FLOAT64, "Float64");
@@ -139,9 +139,7 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
   }
 
   private boolean samePath(Chunk a, int x, Chunk b, int y) {
-    return SortOrder.compareValues(
-            a.columns().get(path), x, b.columns().get(path), y, PlainType.STRING)
-        == 0;
+    return ValueComparator.compareBytes(a.columns().get(path), x, b.columns().get(path), y) == 0;
   }
 
   private long time(Chunk chunk, int row) {
@@ -170,8 +168,7 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
 
   private Decision decision(Chunk chunk, int row) {
     FieldVector names = chunk.columns().get(path);
-    if (metric.getValueCount() == 0
-        || SortOrder.compareValues(names, row, metric, 0, PlainType.STRING) != 0) {
+    if (metric.getValueCount() == 0 || ValueComparator.compareBytes(names, row, metric, 0) != 0) {
       byte[] name = ((VarCharVector) names).get(row);
       metric.setSafe(0, name);
       metric.setValueCount(1);
@@ -221,12 +218,8 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
   }
 
   private boolean older(Chunk chunk, int row) {
-    return SortOrder.compareValues(
-            chunk.columns().get(version),
-            row,
-            candidate.columns().get(version),
-            candidateRow,
-            versionType)
+    return versions.compare(
+            chunk.columns().get(version), row, candidate.columns().get(version), candidateRow)
         < 0;
   }
 

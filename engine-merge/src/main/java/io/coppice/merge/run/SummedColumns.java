@@ -3,9 +3,6 @@ package io.coppice.merge.run;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.AggregateType;
 import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.DateTimeType;
-import io.coppice.language.type.DataType.EnumType;
-import io.coppice.language.type.DataType.FixedStringType;
 import io.coppice.language.type.DataType.SimpleAggregateType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.table.ColumnDefinition;
@@ -65,7 +62,7 @@ final class SummedColumns {
     int dot = column.name().indexOf('.');
     boolean free =
         !keys.contains(column.name()) && (named.isEmpty() || named.contains(column.name()));
-    if (type instanceof ArrayType) {
+    if (type.isArray()) {
       String table = dot < 0 ? "" : column.name().substring(0, dot);
       if (table.endsWith("Map")) {
         maps.computeIfAbsent(table, t -> new ArrayList<>()).add(i);
@@ -111,8 +108,8 @@ final class SummedColumns {
 
   private static boolean mayBeKey(DataType type) {
     return type instanceof PlainType plain && !plain.floating()
-        || type instanceof FixedStringType
-        || type instanceof EnumType
-        || type instanceof DateTimeType;
+        || type.isFixedString()
+        || type.isEnum()
+        || type.isDateTime();
   }
 }

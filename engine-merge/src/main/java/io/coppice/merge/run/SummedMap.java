@@ -4,6 +4,7 @@ import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Gather;
+import io.coppice.parts.column.TypeOperators;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.write.SortOrder;
@@ -30,6 +31,7 @@ final class SummedMap implements FoldedColumn {
 
   private final List<Integer> columns;
   private final List<DataType> types;
+  private final List<TypeOperators> operators;
   private final int keyCount;
   private final BufferAllocator allocator;
   private List<FieldVector> entries;
@@ -55,6 +57,7 @@ final class SummedMap implements FoldedColumn {
   SummedMap(List<Integer> columns, List<DataType> types, int keyCount, BufferAllocator allocator) {
     this.columns = List.copyOf(columns);
     this.types = List.copyOf(types);
+    this.operators = types.stream().map(TypeOperators::of).toList();
     this.keyCount = keyCount;
     this.allocator = allocator;
     this.entries = empty();
@@ -202,7 +205,7 @@ final class SummedMap implements FoldedColumn {
     }
     for (int key = 0; key < keyCount; key++) {
       FieldVector vector = entries.get(key);
-      if (SortOrder.compareValues(vector, a, vector, b, types.get(key)) != 0) {
+      if (operators.get(key).compare(vector, a, vector, b) != 0) {
         return true;
       }
     }

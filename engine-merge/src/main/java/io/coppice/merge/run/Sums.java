@@ -1,9 +1,6 @@
 package io.coppice.merge.run;
 
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.DecimalType;
-import io.coppice.language.type.DataType.LowCardinalityType;
-import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.PlainType;
 import org.apache.arrow.vector.FieldVector;
 
@@ -38,10 +35,7 @@ interface Sums {
 
   /** Whether ClickHouse sums values of a type. */
   static boolean takes(DataType type) {
-    DataType value = notNull(plain(type));
-    return value instanceof DecimalType
-        || value instanceof PlainType plain
-            && (plain.integer() || plain.floating() || plain == PlainType.BOOL);
+    return type.bare().isNumber();
   }
 
   /** Sums of no groups, for a column. */
@@ -58,7 +52,7 @@ interface Sums {
   }
 
   private static Sums of(DataType type, boolean wide) {
-    DataType value = notNull(plain(type));
+    DataType value = type.bare();
     Sums sums;
     if (value instanceof PlainType plain && plain.floating()) {
       sums = new FloatSums(plain, wide ? PlainType.FLOAT64 : plain);
@@ -66,15 +60,6 @@ interface Sums {
       int width = value.widthBytes();
       sums = width > 8 ? new WideSums(width) : new WholeSums(value, wide);
     }
-    return plain(type) instanceof NullableType ? new NullableSums(sums) : sums;
-  }
-
-  private static DataType plain(DataType type) {
-    DataType storage = type.storage();
-    return storage instanceof LowCardinalityType low ? low.inner() : storage;
-  }
-
-  private static DataType notNull(DataType type) {
-    return type instanceof NullableType nullable ? nullable.inner() : type;
+    return type.storage().nullable() ? new NullableSums(sums) : sums;
   }
 }

@@ -2,7 +2,6 @@ package io.coppice.merge.run;
 
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
 import java.util.Arrays;
@@ -27,11 +26,11 @@ final class WholeSums implements Sums {
    */
   WholeSums(DataType type, boolean wide) {
     int unused = 64 - 8 * type.widthBytes();
-    boolean unsigned = type instanceof PlainType plain && !plain.signed();
+    boolean unsigned = type.isIntegerOrBool() && !type.isSignedInteger();
     this.bits = type == PlainType.BOOL;
-    this.above = wide && !(type instanceof DecimalType) ? 0 : unused;
+    this.above = wide && !type.isDecimal() ? 0 : unused;
     this.mask = unsigned ? -1L >>> unused : -1L;
-    this.stride = type instanceof DecimalType ? 16 : type.widthBytes();
+    this.stride = type.isDecimal() ? 16 : type.widthBytes();
   }
 
   @Override

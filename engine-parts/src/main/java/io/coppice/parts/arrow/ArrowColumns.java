@@ -59,7 +59,7 @@ public final class ArrowColumns {
     // Old writers left a time of day in a Date64; a column of times takes its milliseconds.
     if (arrow.equals(new ArrowType.Date(DateUnit.MILLISECOND))
         && field.getDictionary() == null
-        && wanted.bare() instanceof DateTime64Type) {
+        && wanted.bare().isDateTime64()) {
       return new NullableType(new DateTime64Type(3, Optional.of("UTC")));
     }
     return ArrowMapping.typeOfInput(field);

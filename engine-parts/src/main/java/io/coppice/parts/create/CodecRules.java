@@ -6,13 +6,6 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.Element;
-import io.coppice.language.type.DataType.LowCardinalityType;
-import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.NullableType;
-import io.coppice.language.type.DataType.TupleType;
-import io.coppice.language.type.PlainType;
 import io.coppice.parts.compress.Codec;
 import io.coppice.parts.compress.CodecChain;
 import io.coppice.parts.table.ColumnDefinition;
@@ -57,19 +50,8 @@ final class CodecRules {
 
   private static void check(String codec, DataType given, CodecChain defaultChain, boolean anyUse) {
     DataType type = given.storage();
-    if (type instanceof TupleType tuple) {
-      for (Element element : tuple.elements()) {
-        check(codec, element.type(), defaultChain, anyUse);
-      }
-    } else if (type instanceof MapType map) {
-      check(codec, map.key(), defaultChain, anyUse);
-      check(codec, map.value(), defaultChain, anyUse);
-    } else if (type instanceof ArrayType array) {
-      check(codec, array.element(), defaultChain, anyUse);
-    } else if (type instanceof NullableType nullable) {
-      check(codec, nullable.inner(), defaultChain, anyUse);
-    } else if (type instanceof LowCardinalityType low) {
-      check(codec, low.inner(), defaultChain, anyUse);
+    if (type.isTuple() || !type.children().isEmpty()) {
+      type.children().forEach(child -> check(codec, child, defaultChain, anyUse));
     } else {
       List<Codec> codecs = CodecChain.parse(codec, type, defaultChain).codecs();
       if (!anyUse) {
@@ -91,7 +73,7 @@ final class CodecRules {
         throw useless(codec.text() + " follows a codec that compresses any bytes");
       }
       boolean ofFloats = codec instanceof Codec.Gorilla || codec instanceof Codec.Fpc;
-      if (ofFloats && !(type instanceof PlainType plain && plain.floating())) {
+      if (ofFloats && !type.isFloat()) {
         throw useless(codec.text() + " is for floating point numbers, not for " + type.text());
       }
       boolean subtracts = codec instanceof Codec.Delta || codec instanceof Codec.DoubleDelta;

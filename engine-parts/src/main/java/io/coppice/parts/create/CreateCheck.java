@@ -7,9 +7,6 @@ import io.coppice.language.setting.TableKeys;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.DateTime64Type;
-import io.coppice.language.type.DataType.DateTimeType;
-import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.compress.CodecChain;
 import io.coppice.parts.expression.ColumnExpression;
@@ -296,12 +293,7 @@ public final class CreateCheck {
             rule.expression().text());
       }
       DataType type = compiled.get().type();
-      boolean time =
-          type == PlainType.DATE
-              || type == PlainType.DATE32
-              || type instanceof DateTimeType
-              || type instanceof DateTime64Type;
-      if (!time) {
+      if (!type.isDateOrInstant()) {
         throw EngineException.of(
             ErrorCode.BAD_TTL_EXPRESSION,
             "TTL %s has type %s, expected a date or a time",

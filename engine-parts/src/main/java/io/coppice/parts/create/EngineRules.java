@@ -171,14 +171,7 @@ final class EngineRules {
   }
 
   private static boolean isVersion(DataType type) {
-    return type instanceof PlainType plain
-            && (plain.integer()
-                || plain.floating()
-                || plain == PlainType.BOOL
-                || plain == PlainType.DATE
-                || plain == PlainType.DATE32)
-        || type instanceof DataType.DateTimeType
-        || type instanceof DataType.DateTime64Type;
+    return type.isIntegerOrBool() || type.isFloat() || type.isDateOrInstant();
   }
 
   private static EngineException badType(

@@ -98,19 +98,11 @@ final class IndexArguments {
 
   /** Arrays that functions return have no LowCardinality in ClickHouse; those of a column do. */
   private static boolean hasTokens(DataType given, boolean column) {
-    DataType type = given.storage();
-    if (type instanceof DataType.ArrayType array) {
-      DataType element = array.element().storage();
-      return string(
-          !column && element instanceof DataType.LowCardinalityType low
-              ? low.inner().storage()
-              : element);
+    if (given.storage() instanceof DataType.ArrayType array) {
+      DataType element = array.element();
+      return (column ? element.storage() : element.withoutLowCardinality()).isStringOrFixedString();
     }
-    return string(type instanceof DataType.LowCardinalityType low ? low.inner().storage() : type);
-  }
-
-  private static boolean string(DataType type) {
-    return type == PlainType.STRING || type instanceof DataType.FixedStringType;
+    return given.withoutLowCardinality().isStringOrFixedString();
   }
 
   @FormatMethod

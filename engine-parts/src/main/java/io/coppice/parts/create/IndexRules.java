@@ -34,16 +34,13 @@ final class IndexRules {
   private static boolean hashed(DataType type) {
     DataType value =
         type.bare() instanceof DataType.ArrayType array ? array.element().bare() : type.bare();
-    return !(value instanceof DataType.OpaqueType
-        || value instanceof DataType.AggregateType
-        || value instanceof DataType.DecimalType
-        || value instanceof DataType.TupleType
-        || value instanceof DataType.MapType
-        || value instanceof DataType.ArrayType
-        || value instanceof DataType.Time64Type
-        || value instanceof DataType.IntervalType
-        || value == PlainType.DATE32
-        || value == PlainType.TIME);
+    return switch (value.kind()) {
+      case INT8, INT16, INT32, INT64, INT128, INT256, FLOAT32, FLOAT64, BFLOAT16, BOOL -> true;
+      case UINT8, UINT16, UINT32, UINT64, UINT128, UINT256, ENUM, NOTHING -> true;
+      case STRING, FIXED_STRING, DATE, DATE_TIME, DATE_TIME64, UUID, IPV4, IPV6 -> true;
+      case DECIMAL, DATE32, TIME, TIME64, INTERVAL -> false;
+      case NULLABLE, LOW_CARDINALITY, ARRAY, TUPLE, MAP, ALIAS, AGGREGATE, OPAQUE -> false;
+    };
   }
 
   private static DataType type(
@@ -56,7 +53,7 @@ final class IndexRules {
   private static void refuseUnordered(CreateTable.Index index, ExpressionCompiler compiler) {
     for (Expression element : index.expression().keyElements()) {
       DataType type = type(index, element, compiler);
-      if (TypeRules.unordered(type)) {
+      if (!type.comparable()) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
             "index %s of type minmax: %s has type %s, which has no order",
@@ -70,8 +67,7 @@ final class IndexRules {
   private static void refuseUnhashed(CreateTable.Index index, ExpressionCompiler compiler) {
     for (Expression element : index.expression().keyElements()) {
       DataType type = type(index, element, compiler);
-      if (type.storage() instanceof DataType.ArrayType array
-          && array.element().bare() instanceof DataType.ArrayType) {
+      if (type.storage() instanceof DataType.ArrayType array && array.element().bare().isArray()) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
             "index %s of type bloom_filter: %s has type %s, expected arrays of plain values",

@@ -6,13 +6,9 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.setting.TableKeys;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.LowCardinalityType;
-import io.coppice.language.type.DataType.NullableType;
-import io.coppice.language.type.DataType.OpaqueType;
 import io.coppice.language.type.DataType.SimpleAggregateType;
-import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
+import io.coppice.language.type.TypeKind;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.table.TableDefinition;
@@ -50,7 +46,7 @@ final class KeyRules {
     }
     List<TypedExpression> partition = key("partition key", table.partitionKey());
     for (TypedExpression element : partition) {
-      if (floating(element.type())
+      if (element.type().isFloat()
           && table.settings().profile() == Profile.MODERN
           && !table.settings().allowFloatPartitionKey()) {
         throw EngineException.of(
@@ -66,8 +62,7 @@ final class KeyRules {
   }
 
   private void comparable(String role, Expression element, TypedExpression compiled) {
-    if (compiled.type() instanceof OpaqueType
-        || compiled.type() instanceof DataType.AggregateType
+    if (!compiled.type().comparable()
         || compiled instanceof TypedExpression.ColumnReference c
             && table.column(c.name()).orElseThrow().type() instanceof SimpleAggregateType) {
       throw EngineException.of(
@@ -145,23 +140,8 @@ final class KeyRules {
   }
 
   private static boolean holdsNull(DataType type) {
-    if (type instanceof LowCardinalityType low) {
-      return holdsNull(low.inner());
-    }
-    if (type instanceof ArrayType array) {
-      return holdsNull(array.element());
-    }
-    if (type instanceof TupleType tuple) {
-      return tuple.elements().stream().anyMatch(e -> holdsNull(e.type()));
-    }
-    if (type instanceof DataType.MapType map) {
-      return holdsNull(map.key()) || holdsNull(map.value());
-    }
-    return type instanceof NullableType;
-  }
-
-  private static boolean floating(DataType type) {
-    return type instanceof PlainType plain && plain.floating();
+    return type.kind() != TypeKind.ALIAS
+        && (type.nullable() || type.children().stream().anyMatch(KeyRules::holdsNull));
   }
 
   private Set<String> texts(List<Expression> elements) {

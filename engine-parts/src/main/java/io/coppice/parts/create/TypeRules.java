@@ -5,19 +5,14 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.DataType.FixedStringType;
 import io.coppice.language.type.DataType.LowCardinalityType;
-import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.SimpleAggregateType;
-import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -89,59 +84,27 @@ final class TypeRules {
           MOST_FIXED_STRING_BYTES);
     }
     if (type instanceof LowCardinalityType low
-        && !ChangeKeys.ALLOW_SUSPICIOUS_LOW_CARDINALITY_TYPES.in(settings)) {
-      DataType value = low.inner() instanceof NullableType n ? n.inner() : low.inner();
-      boolean fits =
-          value == PlainType.STRING || value == PlainType.UUID || value instanceof FixedStringType;
-      if (!fits) {
-        throw EngineException.of(
-            ErrorCode.SUSPICIOUS_TYPE_FOR_LOW_CARDINALITY,
-            "%s is slower than %s; use that, or set allow_suspicious_low_cardinality_types = 1",
-            type.text(),
-            low.inner().text());
-      }
+        && !ChangeKeys.ALLOW_SUSPICIOUS_LOW_CARDINALITY_TYPES.in(settings)
+        && !low.bare().isStringOrFixedString()
+        && low.bare() != PlainType.UUID) {
+      throw EngineException.of(
+          ErrorCode.SUSPICIOUS_TYPE_FOR_LOW_CARDINALITY,
+          "%s is slower than %s; use that, or set allow_suspicious_low_cardinality_types = 1",
+          type.text(),
+          low.inner().text());
     }
-    if (type instanceof NullableType nullable && nullable.inner().storage() instanceof TupleType) {
+    if (type.nullable() && type.bare().isTuple()) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_COLUMN,
           "%s: a Tuple is not made Nullable as a whole; make its elements Nullable",
           type.text());
     }
-    for (DataType inner : inner(type)) {
+    for (DataType inner : type.children()) {
       check(inner, settings);
     }
     if (type instanceof SimpleAggregateType simple) {
       simple(simple);
     }
-  }
-
-  /** Whether there are values in a type, at any depth, of which ClickHouse finds no least. */
-  static boolean unordered(DataType type) {
-    return type instanceof DataType.OpaqueType
-        || type instanceof DataType.AggregateType
-        || inner(type).stream().anyMatch(TypeRules::unordered);
-  }
-
-  private static List<DataType> inner(DataType type) {
-    if (type instanceof ArrayType t) {
-      return List.of(t.element());
-    }
-    if (type instanceof NullableType t) {
-      return List.of(t.inner());
-    }
-    if (type instanceof LowCardinalityType t) {
-      return List.of(t.inner());
-    }
-    if (type instanceof MapType t) {
-      return List.of(t.key(), t.value());
-    }
-    if (type instanceof TupleType t) {
-      return t.elements().stream().map(DataType.Element::type).toList();
-    }
-    if (type instanceof DataType.NestedType t) {
-      return t.elements().stream().map(DataType.Element::type).toList();
-    }
-    return type instanceof SimpleAggregateType t ? List.of(t.inner()) : List.of();
   }
 
   private static void simple(SimpleAggregateType type) {
@@ -160,14 +123,12 @@ final class TypeRules {
           given,
           String.join(", ", SIMPLE_FUNCTIONS.stream().sorted().toList()));
     }
-    DataType stored = type.inner() instanceof NullableType n ? n.inner() : type.inner();
+    DataType stored = type.inner().withoutNullable();
     boolean takes =
         switch (function) {
-          case "sum", "sumWithOverflow" -> numeric(stored);
-          case "groupBitAnd", "groupBitOr", "groupBitXor" ->
-              stored instanceof PlainType plain && plain.integer();
-          case "groupArrayArray", "groupArrayLastArray", "groupUniqArrayArray" ->
-              stored instanceof ArrayType;
+          case "sum", "sumWithOverflow" -> stored.isNumber() && stored != PlainType.BOOL;
+          case "groupBitAnd", "groupBitOr", "groupBitXor" -> stored.isInteger();
+          case "groupArrayArray", "groupArrayLastArray", "groupUniqArrayArray" -> stored.isArray();
           default -> true;
         };
     if (!takes) {
@@ -186,11 +147,6 @@ final class TypeRules {
           stored.text(),
           sum(stored).text());
     }
-  }
-
-  private static boolean numeric(DataType type) {
-    return type instanceof PlainType plain && (plain.integer() || plain.floating())
-        || type instanceof DecimalType;
   }
 
   /** The type of the sums of a type. */

@@ -4,8 +4,8 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Gather;
+import io.coppice.parts.column.TypeOperators;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.compress.Decompressor;
 import io.coppice.parts.expression.ExpressionCompiler;
@@ -28,6 +28,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.ZoneId;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -57,6 +58,7 @@ final class KeyCheck implements AutoCloseable {
   private final Consumer<Fault> faults;
   private final List<String> notes = new ArrayList<>();
   private final List<FieldVector> owned = new ArrayList<>();
+  private final Map<DataType, TypeOperators> operators = new IdentityHashMap<>();
 
   private final boolean masked;
   private final List<TypedExpression> sorting;
@@ -376,8 +378,8 @@ final class KeyCheck implements AutoCloseable {
     return vectors;
   }
 
-  private static int compare(FieldVector x, int a, FieldVector y, int b, DataType type) {
-    return io.coppice.parts.write.SortOrder.compareValues(x, a, y, b, type);
+  private int compare(FieldVector x, int a, FieldVector y, int b, DataType type) {
+    return operators.computeIfAbsent(type, TypeOperators::of).compare(x, a, y, b);
   }
 
   private void compareIndex(List<FieldVector> keys, long from, int rows) {
@@ -498,11 +500,7 @@ final class KeyCheck implements AutoCloseable {
   }
 
   private static boolean floating(DataType given) {
-    DataType type = given.storage();
-    if (type instanceof DataType.NullableType n) {
-      return floating(n.inner());
-    }
-    return type instanceof PlainType p && p.floating();
+    return given.storage().withoutNullable().isFloat();
   }
 
   private void compareRange(Range range, FieldVector vector, long from, int rows) {

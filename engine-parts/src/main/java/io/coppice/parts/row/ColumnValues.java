@@ -66,41 +66,31 @@ public abstract class ColumnValues {
   }
 
   private static ColumnValues ofBare(DataType type, ZoneId zone) {
-    if (type instanceof PlainType plain) {
-      return switch (plain) {
-        case INT8, INT16, INT32, INT64, UINT8, UINT16, UINT32, UINT64 -> new IntegerValues(plain);
-        case INT128, INT256, UINT128, UINT256 -> new WideIntegerValues(plain);
-        case FLOAT32, FLOAT64, BFLOAT16 -> new FloatValues(plain);
-        case BOOL -> new BoolValues();
-        case STRING -> new StringValues(Optional.empty());
-        case DATE, DATE32 -> new DateValues(plain);
-        case TIME -> new TimeValues(plain, 0);
-        case UUID -> new UuidValues();
-        case IPV4, IPV6 -> new AddressValues(plain);
-        case NOTHING -> new NothingValues();
-      };
-    } else if (type instanceof DataType.DecimalType decimal) {
-      return new DecimalValues(decimal);
-    } else if (type instanceof DataType.FixedStringType fixed) {
-      return new FixedStringValues(fixed.sizeBytes());
-    } else if (type instanceof DataType.DateTimeType time) {
-      return new DateTimeValues(type, 0, time.zone().map(ZoneId::of).orElse(zone));
-    } else if (type instanceof DataType.DateTime64Type time) {
-      return new DateTimeValues(type, time.scale(), time.zone().map(ZoneId::of).orElse(zone));
-    } else if (type instanceof DataType.Time64Type time) {
-      return new TimeValues(type, time.scale());
-    } else if (type instanceof DataType.EnumType names) {
-      return new EnumValues(names);
-    } else if (type instanceof DataType.ArrayType array) {
-      return new ArrayValues(of(array.element(), zone));
-    } else if (type instanceof DataType.MapType map) {
-      return new MapValues(map, zone);
-    } else if (type instanceof DataType.TupleType tuple) {
-      return new TupleValues(tuple, zone);
-    } else if (type instanceof DataType.AggregateType state) {
-      return new StringValues(StateLayout.of(state));
-    }
-    return new IntegerValues(PlainType.INT64); // an interval
+    return switch (type.kind()) {
+      case INT8, INT16, INT32, INT64, UINT8, UINT16, UINT32, UINT64 ->
+          new IntegerValues((PlainType) type);
+      case INT128, INT256, UINT128, UINT256 -> new WideIntegerValues((PlainType) type);
+      case FLOAT32, FLOAT64, BFLOAT16 -> new FloatValues((PlainType) type);
+      case DECIMAL -> new DecimalValues((DataType.DecimalType) type);
+      case BOOL -> new BoolValues();
+      case STRING -> new StringValues(Optional.empty());
+      case FIXED_STRING -> new FixedStringValues(type.widthBytes());
+      case ENUM -> new EnumValues((DataType.EnumType) type);
+      case DATE, DATE32 -> new DateValues((PlainType) type);
+      case DATE_TIME, DATE_TIME64 ->
+          new DateTimeValues(type, type.scale(), type.zone().map(ZoneId::of).orElse(zone));
+      case TIME, TIME64 -> new TimeValues(type, type.scale());
+      case INTERVAL -> new IntegerValues(PlainType.INT64);
+      case UUID -> new UuidValues();
+      case IPV4, IPV6 -> new AddressValues((PlainType) type);
+      case NOTHING -> new NothingValues();
+      case AGGREGATE -> new StringValues(StateLayout.of((DataType.AggregateType) type));
+      case ARRAY -> new ArrayValues(of(((DataType.ArrayType) type).element(), zone));
+      case MAP -> new MapValues((DataType.MapType) type, zone);
+      case TUPLE -> new TupleValues((DataType.TupleType) type, zone);
+      case NULLABLE, LOW_CARDINALITY, ALIAS -> ofBare(type.bare(), zone);
+      case OPAQUE -> throw new AssertionError("values of " + type.text());
+    };
   }
 
   /** The column's type. */

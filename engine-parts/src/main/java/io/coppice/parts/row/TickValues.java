@@ -20,7 +20,7 @@ abstract class TickValues extends FixedWidthValues {
     BigInteger perSecond = BigInteger.TEN.pow(scale);
     ticksPerSecond = perSecond.longValue();
     nanosPerTick = 1_000_000_000 / ticksPerSecond;
-    mask = type instanceof DataType.DateTimeType ? 0xFFFFFFFFL : -1;
+    mask = type.isDateTime() ? 0xFFFFFFFFL : -1;
     least = clamped(BigInteger.valueOf(firstSecond).multiply(perSecond));
     most = clamped(BigInteger.valueOf(lastSecond + 1).multiply(perSecond).subtract(BigInteger.ONE));
     parser = new TimeParser(type, zone, TimeParser.DayOrder.UNKNOWN, TimeParser.Loss.NONE);

@@ -7,8 +7,6 @@ import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.LowCardinalityType;
-import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
@@ -143,7 +141,7 @@ final class ConditionText {
     this.columns = columns;
     Map<String, DataType> schema = new LinkedHashMap<>(columns);
     for (int i = 0; i < space.size(); i++) {
-      schema.put(KeySpace.name(i), bare(space.types().get(i)));
+      schema.put(KeySpace.name(i), space.types().get(i).bare());
     }
     this.compiler = ExpressionCompiler.of(schema).forKeys();
     this.texts = space.expressions().stream().map(KeyCondition::written).toList();
@@ -227,11 +225,6 @@ final class ConditionText {
       }
     }
     return true;
-  }
-
-  private static DataType bare(DataType type) {
-    DataType plain = type.storage() instanceof LowCardinalityType low ? low.inner() : type;
-    return plain instanceof NullableType nullable ? nullable.inner() : plain;
   }
 
   private Term term(Expression given, boolean negated) {
@@ -400,7 +393,7 @@ final class ConditionText {
     if (side.isPresent()) {
       Optional<TypedExpression> compiled = compiles(side.get().over());
       return compiled
-          .flatMap(c -> range(operator, bare(c.type()), constant))
+          .flatMap(c -> range(operator, c.type().bare(), constant))
           .map(
               range ->
                   new Term(
@@ -467,7 +460,7 @@ final class ConditionText {
               FunctionCall.of(
                   "CAST",
                   constant,
-                  new Literal.StringLiteral(bare(columns.get(column.name())).text())));
+                  new Literal.StringLiteral(columns.get(column.name()).bare().text())));
       // Neighbours may have one result, which is in the range then.
       String on =
           switch (operator) {
@@ -475,7 +468,7 @@ final class ConditionText {
             case "greater" -> "greaterOrEquals";
             default -> operator;
           };
-      Optional<String> range = range(on, bare(compiled.get().type()), applied);
+      Optional<String> range = range(on, compiled.get().type().bare(), applied);
       if (range.isPresent()) {
         return new Term("(" + printed(key) + range.get() + ")", shape(on), key, true);
       }
@@ -635,7 +628,7 @@ final class ConditionText {
     if (side.isEmpty() || prefix.isEmpty() || prefix.get().length == 0) {
       return UNKNOWN;
     }
-    if (bare(space.types().get(side.get().key())) != PlainType.STRING) {
+    if (space.types().get(side.get().key()).bare() != PlainType.STRING) {
       return UNKNOWN;
     }
     byte[] end = prefix.get().clone();

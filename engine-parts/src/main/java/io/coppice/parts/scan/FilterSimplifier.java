@@ -6,11 +6,7 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.DateTimeType;
-import io.coppice.language.type.DataType.EnumType;
 import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
@@ -193,7 +189,7 @@ final class FilterSimplifier {
                 && (list.name().equals("tuple") || list.name().equals("array"))
             ? list.arguments()
             : List.of(right);
-    if (composite(type.get())
+    if (type.get().isContainer()
         && type(right).filter(t -> depth(t) == depth(type.get())).isPresent()) {
       // One member, not a list of them. Only the elements of a tuple are compared one by one.
       return left instanceof FunctionCall tuple
@@ -205,13 +201,10 @@ final class FilterSimplifier {
 
   private static int depth(DataType given) {
     DataType type = given.bare();
-    if (type instanceof TupleType tuple) {
-      return 1 + tuple.elements().stream().mapToInt(e -> depth(e.type())).max().orElse(0);
-    }
-    if (type instanceof MapType map) {
-      return 1 + depth(map.value());
-    }
-    return type instanceof ArrayType array ? 1 + depth(array.element()) : 0;
+    List<DataType> inner = type instanceof MapType map ? List.of(map.value()) : type.children();
+    return type.isContainer()
+        ? 1 + inner.stream().mapToInt(FilterSimplifier::depth).max().orElse(0)
+        : 0;
   }
 
   /** Whether an expression is no constant, is NULL, or equals itself. */
@@ -229,9 +222,7 @@ final class FilterSimplifier {
     boolean same =
         type == PlainType.STRING
             ? member instanceof Literal.StringLiteral
-            : member instanceof Literal.IntegerLiteral
-                && type instanceof PlainType plain
-                && plain.integer();
+            : member instanceof Literal.IntegerLiteral && type.isInteger();
     if (same || isNull(member)) {
       return true;
     }
@@ -349,11 +340,7 @@ final class FilterSimplifier {
         condition(leaf)
             .filter(c -> c.op().startsWith("less") || c.op().startsWith("greater"))
             .filter(c -> c.constants().get(0).bare() instanceof Literal.FloatLiteral)
-            .filter(
-                c ->
-                    type(c.subject())
-                        .filter(t -> t instanceof PlainType plain && plain.integer())
-                        .isPresent());
+            .filter(c -> type(c.subject()).filter(DataType::isInteger).isPresent());
     if (bound.isEmpty()) {
       return leaf;
     }
@@ -390,8 +377,7 @@ final class FilterSimplifier {
     Optional<DataType> type = type(time);
     boolean day = type.filter(t -> t == PlainType.DATE).isPresent();
     boolean utc =
-        type.filter(t -> t instanceof DateTimeType d && d.zone().orElse("UTC").equals("UTC"))
-            .isPresent();
+        type.filter(t -> t.isDateTime() && t.zone().orElse("UTC").equals("UTC")).isPresent();
     BigInteger value = condition.constants().get(0).integerValue().get();
     if (!day && !utc || value.bitLength() > 20) {
       return Optional.empty();
@@ -503,11 +489,7 @@ final class FilterSimplifier {
   }
 
   private static boolean withoutNaN(DataType type) {
-    return !(type instanceof PlainType plain && plain.floating()) && !composite(type);
-  }
-
-  private static boolean composite(DataType type) {
-    return type instanceof ArrayType || type instanceof TupleType || type instanceof MapType;
+    return !type.isFloat() && !type.isContainer();
   }
 
   // Tuples
@@ -670,14 +652,12 @@ final class FilterSimplifier {
   private boolean beyondType(Expression expression) {
     Optional<Condition> condition = condition(expression);
     Optional<DataType> type =
-        condition
-            .flatMap(c -> type(c.subject()))
-            .filter(t -> t instanceof PlainType plain && plain.integer() && t.widthBytes() <= 8);
+        condition.flatMap(c -> type(c.subject())).filter(DataType::isNativeInteger);
     if (type.isEmpty()) {
       return false;
     }
     int bits = 8 * type.get().widthBytes();
-    boolean signed = ((PlainType) type.get()).signed();
+    boolean signed = type.get().isSignedInteger();
     BigInteger range = BigInteger.ONE.shiftLeft(signed ? bits - 1 : bits);
     Expression least = new Literal.IntegerLiteral(signed ? range.negate() : BigInteger.ZERO);
     Expression greatest = new Literal.IntegerLiteral(range.subtract(BigInteger.ONE));
@@ -745,7 +725,7 @@ final class FilterSimplifier {
     }
     List<Expression> result = parts;
     for (Map.Entry<String, Expression> subject : subjects.entrySet()) {
-      Optional<DataType> type = type(subject.getValue()).filter(t -> !composite(t));
+      Optional<DataType> type = type(subject.getValue()).filter(t -> !t.isContainer());
       if (type.isPresent() && result.size() > 1) {
         result = together(result, subject.getKey(), subject.getValue(), type.get());
       }
@@ -775,7 +755,7 @@ final class FilterSimplifier {
   private List<Expression> candidates(
       List<Expression> parts, String text, Condition equality, DataType type) {
     List<Expression> others = new ArrayList<>();
-    boolean floats = type instanceof PlainType plain && plain.floating();
+    boolean floats = type.isFloat();
     for (Expression part : parts) {
       // 0 and -0 are equal and may have other results of a function.
       boolean usable =
@@ -825,7 +805,7 @@ final class FilterSimplifier {
 
   private List<Expression> bounds(
       List<Expression> parts, Expression subject, List<Condition> conditions, DataType type) {
-    if (type instanceof EnumType) {
+    if (type.isEnum()) {
       return parts; // ordered by number or by name, as the constant is
     }
     Optional<Condition> lower = Optional.empty();

@@ -6,7 +6,6 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.ConstantExpressions;
@@ -303,7 +302,7 @@ final class IndexFilter {
 
   /** Whether a FixedString meets a String: it equals all that differ in zero bytes at the end. */
   static boolean equalsManyStrings(DataType constant, DataType column) {
-    return constant.bare() instanceof DataType.FixedStringType && column.bare() == PlainType.STRING;
+    return constant.bare().isFixedString() && column.bare() == PlainType.STRING;
   }
 
   private Converted converted(DataType type, Expression constant) {
@@ -339,14 +338,11 @@ final class IndexFilter {
   }
 
   static boolean floatBesideDecimal(DataType constant, DataType type) {
-    return constant.bare() instanceof PlainType plain
-        && plain.floating()
-        && type.bare() instanceof DecimalType;
+    return constant.bare().isFloat() && type.bare().isDecimal();
   }
 
   static boolean number(DataType type) {
-    return type instanceof DecimalType
-        || type instanceof PlainType plain && (plain.integer() || plain.floating());
+    return type.isNumber() && type != PlainType.BOOL;
   }
 
   private Node in(int at, DataType type, Expression set) {

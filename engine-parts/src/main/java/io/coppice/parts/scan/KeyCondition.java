@@ -7,10 +7,7 @@ import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.LowCardinalityType;
-import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.column.ValueComparator;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Monotonicity;
 import io.coppice.parts.expression.TypedExpression;
@@ -155,15 +152,11 @@ final class KeyCondition {
     this.columns = columns;
     Map<String, DataType> schema = new LinkedHashMap<>(columns);
     for (int i = 0; i < space.size(); i++) {
-      schema.put(KeySpace.name(i), bare(space.types().get(i)));
+      schema.put(KeySpace.name(i), space.types().get(i).withoutLowCardinality());
     }
     this.overKeys = ExpressionCompiler.of(schema).forKeys(); // rand() is another in the filter
     this.texts = space.expressions().stream().map(KeyCondition::written).toList();
     this.root = node(filter);
-  }
-
-  private static DataType bare(DataType type) {
-    return type.storage() instanceof LowCardinalityType low ? low.inner() : type;
   }
 
   /** The text of an expression however it was written: {@code a + 1} is {@code plus(a, 1)}. */
@@ -383,12 +376,8 @@ final class KeyCondition {
    * Whether a string is compared with a number that is not exactly it, which is unlike an order.
    */
   private boolean textBesideNumber(DataType side, Expression constant) {
-    DataType type = bare(side);
-    DataType plain = type instanceof NullableType n ? n.inner() : type;
-    boolean number =
-        plain instanceof DataType.DecimalType
-            || plain instanceof PlainType p && (p.integer() || p.floating());
-    if (!number || constantText(constant).isEmpty()) {
+    DataType plain = side.bare();
+    if (!IndexFilter.number(plain) || constantText(constant).isEmpty()) {
       return false;
     }
     Expression converted =
@@ -438,11 +427,8 @@ final class KeyCondition {
 
   /** Whether a key's values are whole, so that each has a next one. */
   private boolean whole(int key) {
-    DataType type = bare(space.types().get(key));
-    type = type instanceof NullableType n ? n.inner() : type;
-    return type instanceof PlainType p
-            && (p.integer() || p == PlainType.DATE || p == PlainType.DATE32)
-        || type instanceof DataType.DateTimeType;
+    DataType type = space.types().get(key).bare();
+    return type.isInteger() || type.isDateOrDate32() || type.isDateTime();
   }
 
   /**
@@ -455,14 +441,12 @@ final class KeyCondition {
             "CAST",
             FunctionCall.of(
                 function, Identifier.of(KeySpace.name(key)), Literal.IntegerLiteral.of(1)),
-            new Literal.StringLiteral(bare(space.types().get(key)).text()));
+            new Literal.StringLiteral(space.types().get(key).withoutLowCardinality().text()));
     return substitute(side, KeySpace.name(key), moved);
   }
 
   private static boolean floating(DataType given) {
-    DataType type = bare(given);
-    return (type instanceof NullableType n ? n.inner() : type) instanceof PlainType p
-        && p.floating();
+    return given.bare().isFloat();
   }
 
   /**
@@ -470,16 +454,8 @@ final class KeyCondition {
    * and fail comparisons that both keys pass.
    */
   static boolean partlyOrdered(DataType given) {
-    DataType type = given.bare();
-    List<DataType> inner = List.of();
-    if (type instanceof DataType.TupleType tuple) {
-      inner = tuple.elements().stream().map(DataType.Element::type).toList();
-    } else if (type instanceof DataType.ArrayType array) {
-      inner = List.of(array.element());
-    } else if (type instanceof DataType.MapType map) {
-      inner = List.of(map.key(), map.value());
-    }
-    return inner.stream().anyMatch(t -> t.nullable() || floating(t) || partlyOrdered(t));
+    return given.bare().children().stream()
+        .anyMatch(t -> t.nullable() || floating(t) || partlyOrdered(t));
   }
 
   /** The expression with the space's expressions replaced by their names. */
@@ -547,8 +523,7 @@ final class KeyCondition {
         || floating(columns.get(column.name())) && wholeDirection(compiled.get()).isEmpty()) {
       return Optional.empty();
     }
-    DataType type = bare(columns.get(column.name()));
-    DataType plain = type instanceof NullableType n ? n.inner() : type;
+    DataType plain = columns.get(column.name()).bare();
     Expression converted =
         FunctionCall.of("CAST", constant, new Literal.StringLiteral(plain.text()));
     boolean lossless =
@@ -560,10 +535,7 @@ final class KeyCondition {
       return Optional.empty();
     }
     Optional<Boolean> increasing = wholeDirection(compiled.get());
-    if (increasing.isEmpty()
-        && op != Op.EQUAL
-        && op != Op.NOT_EQUAL
-        && plain instanceof DataType.DateTimeType) {
+    if (increasing.isEmpty() && op != Op.EQUAL && op != Op.NOT_EQUAL && plain.isDateTime()) {
       return pastFirstDay(op, column, converted, index, compiled.get());
     }
     boolean strict = increasing.isPresent() && strict(compiled.get());
@@ -635,10 +607,7 @@ final class KeyCondition {
   private static boolean strict(TypedExpression expression) {
     TypedExpression at = expression;
     while (at instanceof TypedExpression.FunctionResult f) {
-      DataType type = bare(f.type());
-      boolean whole =
-          (type instanceof NullableType n ? n.inner() : type) instanceof PlainType p && p.integer();
-      if (!STRICT.contains(f.function()) || !whole) {
+      if (!STRICT.contains(f.function()) || !f.type().bare().isInteger()) {
         return false;
       }
       at = f.variableArgument().orElseThrow();
@@ -745,9 +714,7 @@ final class KeyCondition {
   }
 
   private boolean fixedString(Expression expression) {
-    return compiles(expression)
-        .filter(e -> e.type().bare() instanceof DataType.FixedStringType)
-        .isPresent();
+    return compiles(expression).filter(e -> e.type().bare().isFixedString()).isPresent();
   }
 
   static Expression text(byte[] bytes) {
@@ -759,9 +726,7 @@ final class KeyCondition {
       return UNKNOWN;
     }
     Optional<TypedExpression> compiled = compiles(rewrite(side.bare()));
-    DataType type = compiled.map(c -> bare(c.type())).orElse(PlainType.NOTHING);
-    if (type != PlainType.STRING
-        && !(type instanceof NullableType n && n.inner() == PlainType.STRING)) {
+    if (compiled.filter(c -> c.type().bare() == PlainType.STRING).isEmpty()) {
       return UNKNOWN;
     }
     byte[] end = prefix.get().clone();
@@ -899,8 +864,7 @@ final class KeyCondition {
 
     private boolean same(int key, int a, int b) {
       return a == b
-          || ValueComparator.compare(values.get(key), a, values.get(key), b, space.types().get(key))
-              == 0;
+          || space.operators().get(key).compare(values.get(key), a, values.get(key), b) == 0;
     }
 
     private IndexAnswer askNull(int column, KeyBox box) {

@@ -2,7 +2,7 @@ package io.coppice.parts.scan;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.column.ValueComparator;
+import io.coppice.parts.column.TypeOperators;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.compress.Decompressor;
 import io.coppice.parts.expression.ExpressionCompiler;
@@ -26,12 +26,14 @@ import org.apache.arrow.vector.FieldVector;
  */
 public final class KeyPrefixes implements AutoCloseable {
   private final List<DataType> types;
+  private final List<TypeOperators> operators;
   private final List<Boolean> descending;
   private final List<FieldVector> values = new ArrayList<>();
   private final List<byte[]> encoded = new ArrayList<>();
 
   private KeyPrefixes(TableDefinition table, int elements) {
     this.types = expressions(table).stream().limit(elements).map(TypedExpression::type).toList();
+    this.operators = types.stream().map(TypeOperators::of).toList();
     this.descending = table.descending();
   }
 
@@ -122,8 +124,7 @@ public final class KeyPrefixes implements AutoCloseable {
   /** Compares a row with a row of other vectors of the same elements, in the table's order. */
   public int compare(int row, List<FieldVector> others, int otherRow) {
     for (int i = 0; i < values.size(); i++) {
-      int order =
-          ValueComparator.compare(values.get(i), row, others.get(i), otherRow, types.get(i));
+      int order = operators.get(i).compare(values.get(i), row, others.get(i), otherRow);
       if (order != 0) {
         return descending.get(i) ? -Integer.signum(order) : order;
       }

@@ -2,6 +2,7 @@ package io.coppice.parts.scan;
 
 import io.coppice.language.expression.Expression;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.column.TypeOperators;
 import java.util.List;
 
 /**
@@ -9,12 +10,16 @@ import java.util.List;
  * indexes, a partition's value.
  *
  * @param expressions as the table has them; a filter is searched for their texts
- * @param types of the expressions
+ * @param types of the expressions * @param operators of the types
  * @param descending per expression, whether rows go down
  * @param ends what the ends of an interval are to the values in it
  */
 record KeySpace(
-    List<Expression> expressions, List<DataType> types, List<Boolean> descending, Ends ends) {
+    List<Expression> expressions,
+    List<DataType> types,
+    List<TypeOperators> operators,
+    List<Boolean> descending,
+    Ends ends) {
   /** What the ends of an interval are to the values in it. */
   enum Ends {
     /** Both ends are the one value there is. */
@@ -34,12 +39,16 @@ record KeySpace(
   /** Expressions without an order of rows, or in ascending order. */
   static KeySpace of(List<Expression> expressions, List<DataType> types, Ends ends) {
     return new KeySpace(
-        expressions, types, expressions.stream().map(e -> Boolean.FALSE).toList(), ends);
+        expressions,
+        types,
+        types.stream().map(TypeOperators::of).toList(),
+        expressions.stream().map(e -> Boolean.FALSE).toList(),
+        ends);
   }
 
   /** The same in an order of rows that goes down in some expressions. */
   KeySpace descending(List<Boolean> down) {
-    return new KeySpace(expressions, types, down, ends);
+    return new KeySpace(expressions, types, operators, down, ends);
   }
 
   int size() {

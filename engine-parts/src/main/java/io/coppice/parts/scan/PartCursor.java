@@ -139,7 +139,7 @@ final class PartCursor implements AutoCloseable {
       int at)
       throws IOException {
     int rows = Math.toIntExact(part.granuleStart(to) - part.granuleStart(from));
-    Optional<String> sibling = wanted instanceof ArrayType ? sibling(column) : Optional.empty();
+    Optional<String> sibling = wanted.isArray() ? sibling(column) : Optional.empty();
     if (sibling.isEmpty()) {
       defaults.appendAbsent(vector, at, rows);
       return;
@@ -160,7 +160,7 @@ final class PartCursor implements AutoCloseable {
     return table.flatMap(
         t ->
             part.columns().entrySet().stream()
-                .filter(c -> c.getValue() instanceof ArrayType && part.readable(c.getKey()))
+                .filter(c -> c.getValue().isArray() && part.readable(c.getKey()))
                 .map(Map.Entry::getKey)
                 .filter(name -> Encodings.nestedTable(name).equals(table))
                 .findFirst());

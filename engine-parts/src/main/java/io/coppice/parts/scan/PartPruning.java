@@ -8,8 +8,6 @@ import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.PlainType;
-import io.coppice.parts.column.ValueComparator;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.compress.Decompressor;
 import io.coppice.parts.expression.Aliases;
@@ -241,9 +239,7 @@ final class PartPruning implements Pruning {
 
   /** Whether a type has values that pass neither a condition nor its opposite. */
   private static boolean unordered(DataType type) {
-    return type.nullable()
-        || KeyCondition.partlyOrdered(type)
-        || type.storage() instanceof PlainType plain && plain.floating();
+    return type.nullable() || KeyCondition.partlyOrdered(type) || type.storage().isFloat();
   }
 
   private Optional<ConditionText> text(Expression written, KeySpace space) {
@@ -738,8 +734,10 @@ final class PartPruning implements Pruning {
     }
 
     private boolean same(int column, int a, int b) {
-      return ValueComparator.compare(
-              values.get(column), a, values.get(column), b, primarySpace.types().get(column))
+      return primarySpace
+              .operators()
+              .get(column)
+              .compare(values.get(column), a, values.get(column), b)
           == 0;
     }
   }

@@ -90,20 +90,10 @@ public record PartSummaries(List<FieldVector> vectors, int parts) {
 
   /** Whether the least and the greatest value of a type are what min and max give. */
   private static boolean told(DataType type) {
-    DataType stored = type.storage();
-    boolean plain =
-        stored instanceof PlainType p
-            && !p.floating()
-            && (p.integer()
-                || p == PlainType.STRING
-                || p == PlainType.DATE
-                || p == PlainType.DATE32
-                || p == PlainType.BOOL);
-    return stored.equals(type)
-        && (plain
-            || stored instanceof DataType.DateTimeType
-            || stored instanceof DataType.DateTime64Type
-            || stored instanceof DataType.DecimalType);
+    return type == PlainType.STRING
+        || type.isIntegerOrBool()
+        || type.isDecimal()
+        || type.isDateOrInstant();
   }
 
   private static ExpressionCompiler compiler(TableDefinition table) {

@@ -42,19 +42,19 @@ final class RangeText {
     if (given.isEmpty() || given.get().isNull()) {
       return Optional.empty();
     }
-    boolean integer = type instanceof PlainType plain && plain.integer();
-    boolean signed = !(type instanceof PlainType plain) || !plain.integer() || plain.signed();
+    boolean integer = type.isInteger();
+    boolean signed = !integer || type.isSignedInteger();
     Optional<Double> floating = given.get().floating();
     if (floating.isPresent()) {
       double number = floating.get();
-      if (Double.isNaN(number) || type instanceof DataType.DecimalType) {
+      if (Double.isNaN(number) || type.isDecimal()) {
         return Optional.empty();
       }
       if (integer) {
         return Double.isInfinite(number) ? Optional.empty() : wholeBelow(number, signed);
       }
     }
-    if (integer && ((PlainType) type).widthBytes() <= 8 && given.get().whole().isPresent()) {
+    if (type.isNativeInteger() && given.get().whole().isPresent()) {
       BigInteger number = given.get().whole().get();
       return Optional.of(new RangeText(number.toString(), Optional.of(number), false, signed));
     }
@@ -66,9 +66,7 @@ final class RangeText {
   }
 
   private static boolean signedNumber(DataType type) {
-    return type instanceof PlainType plain && plain.signed()
-        || type == PlainType.DATE32
-        || type instanceof DataType.EnumType;
+    return type.isSignedInteger() || type == PlainType.DATE32 || type.isEnum();
   }
 
   private static Optional<RangeText> wholeBelow(double number, boolean signed) {

@@ -16,7 +16,7 @@ public final class SizeColumns {
   /** The name of a column's sizes; empty if its type has none, or a column has that name. */
   public static Optional<String> name(String column, Map<String, DataType> types) {
     DataType type = types.get(column);
-    boolean list = type instanceof DataType.ArrayType || type instanceof DataType.MapType;
+    boolean list = type != null && (type.isArray() || type.isMap());
     return Optional.of(column + (list ? ".size0" : ".size"))
         .filter(name -> (list || type == PlainType.STRING) && !types.containsKey(name));
   }

@@ -33,41 +33,40 @@ abstract class JsonValues extends ValueText {
    * @param depth levels that the value stands in already
    */
   static JsonValues indented(DataType type, BatchWriter.Options options, String indent, int depth) {
-    DataType storage = type.storage();
-    if (storage instanceof ArrayType array && container(array.element())) {
-      return new Listed(indented(array.element(), options, indent, depth + 1), indent, depth);
-    }
-    if (storage instanceof MapType map) {
-      return new Mapped(
-          ValueText.jsonMapKey(map.key(), options.zone(), options.settings()),
-          indented(map.value(), options, indent, depth + 1),
-          indent,
-          depth);
-    }
-    if (storage instanceof TupleType tuple) {
-      List<JsonValues> elements = new ArrayList<>();
-      List<byte[]> names = new ArrayList<>();
-      boolean named =
-          !tuple.elements().isEmpty()
-              && tuple.elements().get(0).name().isPresent()
-              && options.settings().is(FormatSetting.JSON_NAMED_TUPLES);
-      for (int i = 0; i < tuple.elements().size(); i++) {
-        elements.add(indented(tuple.elements().get(i).type(), options, indent, depth + 1));
-        if (named) {
-          names.add(ValueText.jsonKey(tuple.elementName(i)));
-        }
+    return switch (type.structure()) {
+      case SCALAR, AGGREGATE, NULLABLE, LOW_CARDINALITY, OPAQUE -> plain(type, options);
+      case ALIAS -> indented(type.storage(), options, indent, depth);
+      case ARRAY -> {
+        DataType element = ((ArrayType) type).element();
+        yield element.storage().isContainer()
+            ? new Listed(indented(element, options, indent, depth + 1), indent, depth)
+            : plain(type, options);
       }
-      return new Tupled(elements, names, indent, depth);
-    }
-    return plain(type, options);
+      case MAP ->
+          new Mapped(
+              ValueText.jsonMapKey(((MapType) type).key(), options.zone(), options.settings()),
+              indented(((MapType) type).value(), options, indent, depth + 1),
+              indent,
+              depth);
+      case TUPLE -> tuple((TupleType) type, options, indent, depth);
+    };
   }
 
-  /** Whether values of a type hold others. */
-  static boolean container(DataType type) {
-    DataType storage = type.storage();
-    return storage instanceof ArrayType
-        || storage instanceof MapType
-        || storage instanceof TupleType;
+  private static JsonValues tuple(
+      TupleType tuple, BatchWriter.Options options, String indent, int depth) {
+    List<JsonValues> elements = new ArrayList<>();
+    List<byte[]> names = new ArrayList<>();
+    boolean named =
+        !tuple.elements().isEmpty()
+            && tuple.elements().get(0).name().isPresent()
+            && options.settings().is(FormatSetting.JSON_NAMED_TUPLES);
+    for (int i = 0; i < tuple.elements().size(); i++) {
+      elements.add(indented(tuple.elements().get(i).type(), options, indent, depth + 1));
+      if (named) {
+        names.add(ValueText.jsonKey(tuple.elementName(i)));
+      }
+    }
+    return new Tupled(elements, names, indent, depth);
   }
 
   private static void line(TextBuffer to, String indent, int depth) {

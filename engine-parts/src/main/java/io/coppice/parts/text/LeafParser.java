@@ -6,12 +6,8 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.text.FloatText;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.DateTime64Type;
-import io.coppice.language.type.DataType.DateTimeType;
 import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.DataType.EnumType;
-import io.coppice.language.type.DataType.FixedStringType;
-import io.coppice.language.type.DataType.Time64Type;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.state.StateLayout;
@@ -58,45 +54,32 @@ abstract class LeafParser {
 
   static LeafParser of(DataType type, ZoneId zone, TimeParser.DayOrder order) {
     Supplier<TimeParser> times = () -> new TimeParser(type, zone, order, TimeParser.Loss.NONE);
-    if (type == PlainType.STRING) {
-      return new OfString();
-    }
-    if (type instanceof FixedStringType t) {
-      return new OfFixedString(t.sizeBytes());
-    }
-    if (type instanceof DataType.AggregateType t) {
-      return new OfState(StateLayout.require(t));
-    }
-    if (type instanceof EnumType t) {
-      return new OfEnum(t);
-    }
-    if (type instanceof DecimalType t) {
-      return new OfDecimal(t);
-    }
-    if (type instanceof DateTimeType) {
-      return new OfTime(times.get(), 4, 0, 0xFFFFFFFFL, type);
-    }
-    if (type instanceof DateTime64Type t) {
-      return OfTime.ofSeconds(times.get(), FIRST_SECOND, LAST_SECOND, t.scale(), type);
-    }
-    if (type instanceof Time64Type t) {
-      return OfTime.ofSeconds(times.get(), -MOST_SPAN - 1, MOST_SPAN, t.scale(), type);
-    }
-    if (type instanceof PlainType t) {
-      return switch (t) {
-        case BOOL -> new OfBool();
-        case FLOAT32, FLOAT64, BFLOAT16 -> new OfFloat(t);
-        case DATE -> new OfTime(times.get(), 4, 0, 65_535, type);
-        case DATE32 -> new OfTime(times.get(), 4, -25_567, 120_529, type);
-        case TIME -> new OfTime(times.get(), 4, -MOST_SPAN, MOST_SPAN, type);
-        case UUID -> new OfUuid();
-        case IPV4 -> new OfIpv4();
-        case IPV6 -> new OfIpv6();
-        case INT128, INT256, UINT128, UINT256 -> new OfWideInteger(t);
-        default -> new OfInteger(t.widthBytes(), t.signed(), t.text());
-      };
-    }
-    return new OfInteger(8, true, type.text()); // intervals
+    return switch (type.kind()) {
+      case INT8, INT16, INT32, INT64, INTERVAL ->
+          new OfInteger(type.widthBytes(), true, type.text());
+      case UINT8, UINT16, UINT32, UINT64 -> new OfInteger(type.widthBytes(), false, type.text());
+      case INT128, INT256, UINT128, UINT256 -> new OfWideInteger((PlainType) type);
+      case FLOAT32, FLOAT64, BFLOAT16 -> new OfFloat((PlainType) type);
+      case DECIMAL -> new OfDecimal((DecimalType) type);
+      case BOOL -> new OfBool();
+      case STRING -> new OfString();
+      case FIXED_STRING -> new OfFixedString(type.widthBytes());
+      case ENUM -> new OfEnum((EnumType) type);
+      case AGGREGATE -> new OfState(StateLayout.require((DataType.AggregateType) type));
+      case DATE -> new OfTime(times.get(), 4, 0, 65_535, type);
+      case DATE32 -> new OfTime(times.get(), 4, -25_567, 120_529, type);
+      case DATE_TIME -> new OfTime(times.get(), 4, 0, 0xFFFFFFFFL, type);
+      case DATE_TIME64 ->
+          OfTime.ofSeconds(times.get(), FIRST_SECOND, LAST_SECOND, type.scale(), type);
+      case TIME -> new OfTime(times.get(), 4, -MOST_SPAN, MOST_SPAN, type);
+      case TIME64 -> OfTime.ofSeconds(times.get(), -MOST_SPAN - 1, MOST_SPAN, type.scale(), type);
+      case UUID -> new OfUuid();
+      case IPV4 -> new OfIpv4();
+      case IPV6 -> new OfIpv6();
+      case NOTHING, NULLABLE, LOW_CARDINALITY, ARRAY, TUPLE, MAP, ALIAS, OPAQUE ->
+          throw EngineException.of(
+              ErrorCode.NOT_IMPLEMENTED, "values of type %s are not parsed", type.text());
+    };
   }
 
   private static EngineException wrong(

@@ -2,12 +2,6 @@ package io.coppice.parts.text;
 
 import io.coppice.language.text.FloatText;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.DateTime64Type;
-import io.coppice.language.type.DataType.DateTimeType;
-import io.coppice.language.type.DataType.DecimalType;
-import io.coppice.language.type.DataType.EnumType;
-import io.coppice.language.type.DataType.FixedStringType;
-import io.coppice.language.type.DataType.Time64Type;
 import io.coppice.language.type.PlainType;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
@@ -52,34 +46,16 @@ final class Numbers {
   /** Whether values stand at the right edge of their column. */
   static boolean toTheRight(DataType given) {
     DataType type = given.bare();
-    if (type instanceof PlainType plain) {
-      return switch (plain) {
-        case STRING, UUID, IPV4, IPV6, BOOL, NOTHING -> false;
-        default -> true;
-      };
-    }
-    return type instanceof DateTimeType
-        || type instanceof DateTime64Type
-        || type instanceof Time64Type
-        || type instanceof DecimalType
-        || !(type instanceof FixedStringType || type instanceof EnumType || container(type));
-  }
-
-  private static boolean container(DataType type) {
-    return type instanceof DataType.ArrayType
-        || type instanceof DataType.MapType
-        || type instanceof DataType.TupleType;
+    return counts(type)
+        || type.isDateOrInstant()
+        || type.isTimeOrTime64()
+        || type.isInterval()
+        || type.isAggregate();
   }
 
   /** Whether values are numbers with which one calculates. */
   static boolean counts(DataType given) {
-    DataType type = given.bare();
-    return type instanceof DecimalType
-        || type instanceof PlainType plain
-            && (plain.integer()
-                || plain == PlainType.FLOAT32
-                || plain == PlainType.FLOAT64
-                || plain == PlainType.BFLOAT16);
+    return given.bare().isNumber() && given.bare() != PlainType.BOOL;
   }
 
   /** The tip beside a number whose text this is; empty up to the threshold. */

@@ -2,11 +2,7 @@ package io.coppice.parts.text;
 
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.LowCardinalityType;
-import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.NullableType;
-import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Encoding;
@@ -15,7 +11,6 @@ import io.coppice.parts.column.Vectors;
 import io.coppice.parts.stream.Sink;
 import io.coppice.parts.stream.Source;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.BitVectorHelper;
@@ -41,31 +36,24 @@ abstract class RowBinaryValue implements AutoCloseable {
 
   /** The form of values of a type. */
   static RowBinaryValue of(String column, DataType type, BufferAllocator allocator) {
-    DataType storage = type.storage();
-    if (storage instanceof LowCardinalityType low) {
-      return of(column, low.inner(), allocator);
-    }
-    if (storage instanceof NullableType nullable) {
-      return new OfNullable(nullable, of(column, nullable.inner(), allocator));
-    }
-    if (storage instanceof ArrayType array) {
-      return new OfList(List.of(of(column, array.element(), allocator)), false);
-    }
-    if (storage instanceof MapType map) {
-      return new OfList(
-          List.of(of(column, map.key(), allocator), of(column, map.value(), allocator)), true);
-    }
-    if (storage instanceof TupleType tuple) {
-      List<RowBinaryValue> elements = new ArrayList<>();
-      tuple.elements().forEach(element -> elements.add(of(column, element.type(), allocator)));
-      return new OfTuple(elements);
-    }
-    if (storage == PlainType.NOTHING) {
-      return new OfNothing();
-    }
-    return new OfLeaf(
-        Encodings.of(
-            column, storage, Encodings.Options.of(Encoding.Mode.NATIVE, false), allocator));
+    return switch (type.structure()) {
+      case LOW_CARDINALITY, ALIAS -> of(column, type.withoutLowCardinality(), allocator);
+      case NULLABLE ->
+          new OfNullable((NullableType) type, of(column, type.withoutNullable(), allocator));
+      case ARRAY, MAP -> new OfList(children(column, type, allocator), type.isMap());
+      case TUPLE -> new OfTuple(children(column, type, allocator));
+      case SCALAR, AGGREGATE, OPAQUE ->
+          type == PlainType.NOTHING
+              ? new OfNothing()
+              : new OfLeaf(
+                  Encodings.of(
+                      column, type, Encodings.Options.of(Encoding.Mode.NATIVE, false), allocator));
+    };
+  }
+
+  private static List<RowBinaryValue> children(
+      String column, DataType type, BufferAllocator allocator) {
+    return type.children().stream().map(child -> of(column, child, allocator)).toList();
   }
 
   private static final class OfNothing extends RowBinaryValue {

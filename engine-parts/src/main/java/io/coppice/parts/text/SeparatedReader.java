@@ -376,7 +376,7 @@ final class SeparatedReader implements BatchReader {
     Map<String, Slot> all = new HashMap<>();
     for (int i = 0; i < table.columns().size(); i++) {
       ColumnDefinition column = table.columns().get(i);
-      boolean tuple = column.type().storage() instanceof TupleType;
+      boolean tuple = column.type().storage().isTuple();
       if (tuple && column.stored() && ArrowMapping.readable(column.type())) {
         List<Slot> leaves = new ArrayList<>();
         leaves(i, new int[0], column.name(), column.type(), leaves);
@@ -387,7 +387,7 @@ final class SeparatedReader implements BatchReader {
   }
 
   private void leaves(int column, int[] path, String label, DataType type, List<Slot> to) {
-    boolean spread = !tabs && type.storage() instanceof TupleType;
+    boolean spread = !tabs && type.storage().isTuple();
     if (spread && !((TupleType) type.storage()).elements().isEmpty()) {
       TupleType tuple = (TupleType) type.storage();
       for (int i = 0; i < tuple.elements().size(); i++) {

@@ -71,8 +71,8 @@ final class SeparatedWriter extends RowTextWriter {
   }
 
   private static void spreadTypes(DataType type, List<String> to) {
-    if (type.storage() instanceof TupleType tuple && !tuple.elements().isEmpty()) {
-      tuple.elements().forEach(element -> spreadTypes(element.type(), to));
+    if (type.storage().isTuple() && !type.storage().children().isEmpty()) {
+      type.storage().children().forEach(element -> spreadTypes(element, to));
     } else {
       to.add(type.text());
     }

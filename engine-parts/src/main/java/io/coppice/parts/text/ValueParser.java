@@ -5,10 +5,6 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.LowCardinalityType;
-import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Defaults;
@@ -51,32 +47,24 @@ abstract class ValueParser {
    * @param zone of times that name none
    */
   static ValueParser of(DataType type, ZoneId zone, TimeParser.DayOrder order) {
-    DataType storage = type.storage();
-    if (storage instanceof LowCardinalityType t) {
-      return of(t.inner(), zone, order);
-    }
-    if (storage instanceof NullableType t) {
-      return t.inner() == PlainType.NOTHING
-          ? new OfNothing()
-          : new OfNullable(of(t.inner(), zone, order));
-    }
-    if (storage instanceof ArrayType t) {
-      return new OfList(of(t.element(), zone, order));
-    }
-    if (storage instanceof MapType t) {
-      return new OfMap(of(t.key(), zone, order), of(t.value(), zone, order));
-    }
-    if (storage instanceof TupleType t) {
-      List<ValueParser> elements = new ArrayList<>();
-      for (DataType.Element element : t.elements()) {
-        elements.add(of(element.type(), zone, order));
-      }
-      return new OfTuple(t, elements);
-    }
-    if (storage == PlainType.NOTHING) {
-      return new OfNothing();
-    }
-    return new OfLeaf(storage, LeafParser.of(storage, zone, order));
+    List<ValueParser> children =
+        type.isContainer()
+            ? type.children().stream().map(child -> of(child, zone, order)).toList()
+            : List.of();
+    return switch (type.structure()) {
+      case LOW_CARDINALITY, ALIAS -> of(type.withoutLowCardinality(), zone, order);
+      case NULLABLE ->
+          type.withoutNullable() == PlainType.NOTHING
+              ? new OfNothing()
+              : new OfNullable(of(type.withoutNullable(), zone, order));
+      case ARRAY -> new OfList(children.get(0));
+      case MAP -> new OfMap(children.get(0), children.get(1));
+      case TUPLE -> new OfTuple((TupleType) type, children);
+      case SCALAR, AGGREGATE, OPAQUE ->
+          type == PlainType.NOTHING
+              ? new OfNothing()
+              : new OfLeaf(type, LeafParser.of(type, zone, order));
+    };
   }
 
   /** What reads the values, if they contain no others and are never NULL. */
@@ -102,12 +90,9 @@ abstract class ValueParser {
       this.type = type;
       this.leaf = leaf;
       this.defaults = Defaults.of(type);
-      this.string =
-          type == PlainType.STRING
-              || type instanceof DataType.FixedStringType
-              || type instanceof DataType.AggregateType;
-      this.escapes = string || type instanceof DataType.EnumType;
-      this.whole = type == PlainType.BOOL || type instanceof DataType.EnumType;
+      this.string = type.isStringOrFixedString() || type.isAggregate();
+      this.escapes = string || type.isEnum();
+      this.whole = type == PlainType.BOOL || type.isEnum();
     }
 
     @Override
@@ -140,7 +125,7 @@ abstract class ValueParser {
         leaf.text(in.scratch(), 0, in.scratchSize(), vector, row);
         return;
       }
-      if (string || type instanceof DataType.EnumType) {
+      if (escapes) {
         throw in.error("expected a text in single quotes");
       }
       int from = in.position;

@@ -6,7 +6,6 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.PlainType;
 import java.math.BigDecimal;
 
 /** Numbers among the expressions of VALUES whose digits must not be lost. Stateless. */
@@ -22,11 +21,8 @@ final class ValuesNumbers {
    * @throws EngineException NOT_IMPLEMENTED when the number as written may have had more
    */
   static Expression exact(Expression value, DataType column) {
-    DataType type =
-        column.storage() instanceof DataType.NullableType nullable
-            ? nullable.inner()
-            : column.storage();
-    boolean wide = type instanceof PlainType plain && plain.integer() && plain.widthBytes() > 8;
+    DataType type = column.storage().withoutNullable();
+    boolean wide = type.isWideInteger();
     boolean negated =
         value.bare() instanceof FunctionCall call
             && call.name().equals("negate")
@@ -35,7 +31,7 @@ final class ValuesNumbers {
         negated ? ((FunctionCall) value.bare()).arguments().get(0).bare() : value.bare();
     if (!(bare instanceof Literal.FloatLiteral number)
         || !Double.isFinite(number.value())
-        || !(wide || type instanceof DataType.DecimalType)) {
+        || !(wide || type.isDecimal())) {
       return value;
     }
     BigDecimal digits = new BigDecimal(Double.toString(number.value())).stripTrailingZeros();

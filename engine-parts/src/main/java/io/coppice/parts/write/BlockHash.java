@@ -5,11 +5,7 @@ import io.coppice.base.hash.Hash128;
 import io.coppice.base.hash.SipHash;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.Element;
-import io.coppice.language.type.DataType.LowCardinalityType;
 import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.NullableType;
-import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Encoding;
 import io.coppice.parts.column.Encodings;
@@ -22,7 +18,6 @@ import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VarCharVector;
 import org.apache.arrow.vector.complex.ListVector;
-import org.apache.arrow.vector.complex.StructVector;
 
 /**
  * The hash by which ClickHouse 26.7 knows the rows of an INSERT again: SipHash over the columns of
@@ -52,40 +47,46 @@ final class BlockHash {
     return block.hash.hash128();
   }
 
-  private void add(FieldVector vector, DataType given, int from, int to) throws IOException {
-    DataType type = given.storage();
-    if (type instanceof NullableType nullable) {
-      add(vector, nullable.inner(), from, to);
-      for (int row = from; row < to; row++) {
-        hash.updateU8(vector.isNull(row) ? 1 : 0);
-      }
-    } else if (type instanceof LowCardinalityType low) {
-      addLowCardinality(vector, low.inner(), from, to);
-    } else if (type instanceof MapType map) {
-      ListVector list = (ListVector) vector;
-      StructVector entries = (StructVector) list.getDataVector();
-      List<FieldVector> both = entries.getChildrenFromFields();
-      int start = from == to ? 0 : list.getElementStartIndex(from);
-      int end = from == to ? 0 : list.getElementEndIndex(to - 1);
-      add(both.get(0), map.key(), start, end);
-      add(both.get(1), map.value(), start, end);
-      addEnds(list, from, to);
-    } else if (type instanceof ArrayType array) {
-      ListVector list = (ListVector) vector;
-      int start = from == to ? 0 : list.getElementStartIndex(from);
-      int end = from == to ? 0 : list.getElementEndIndex(to - 1);
-      add(list.getDataVector(), array.element(), start, end);
-      addEnds(list, from, to);
-    } else if (type instanceof TupleType tuple) {
-      List<FieldVector> children = ((StructVector) vector).getChildrenFromFields();
-      int i = 0;
-      for (Element element : tuple.elements()) {
-        add(children.get(i++), element.type(), from, to);
-      }
-    } else if (type == PlainType.STRING) {
-      addStrings(vector, from, to);
-    } else {
-      addPlain(vector, type, from, to);
+  private interface Step {
+    void run() throws IOException;
+  }
+
+  private void add(FieldVector vector, DataType type, int from, int to) throws IOException {
+    Step step =
+        switch (type.structure()) {
+          case ALIAS -> () -> add(vector, type.storage(), from, to);
+          case NULLABLE -> () -> addNullable(vector, type.withoutNullable(), from, to);
+          case LOW_CARDINALITY -> () -> addLowCardinality(vector, type, from, to);
+          case ARRAY -> () -> addLists((ListVector) vector, ((ArrayType) type).element(), from, to);
+          case MAP -> () -> addLists((ListVector) vector, ((MapType) type).entry(), from, to);
+          case TUPLE -> () -> addTuples(vector, type.children(), from, to);
+          case SCALAR, AGGREGATE, OPAQUE ->
+              type == PlainType.STRING
+                  ? () -> addStrings(vector, from, to)
+                  : () -> addPlain(vector, type, from, to);
+        };
+    step.run();
+  }
+
+  private void addNullable(FieldVector vector, DataType inner, int from, int to)
+      throws IOException {
+    add(vector, inner, from, to);
+    for (int row = from; row < to; row++) {
+      hash.updateU8(vector.isNull(row) ? 1 : 0);
+    }
+  }
+
+  private void addLists(ListVector list, DataType element, int from, int to) throws IOException {
+    int start = from == to ? 0 : list.getElementStartIndex(from);
+    int end = from == to ? 0 : list.getElementEndIndex(to - 1);
+    add(list.getDataVector(), element, start, end);
+    addEnds(list, from, to);
+  }
+
+  private void addTuples(FieldVector struct, List<DataType> elements, int from, int to)
+      throws IOException {
+    for (int i = 0; i < elements.size(); i++) {
+      add(struct.getChildrenFromFields().get(i), elements.get(i), from, to);
     }
   }
 
@@ -109,17 +110,18 @@ final class BlockHash {
     }
   }
 
-  private void addLowCardinality(FieldVector vector, DataType inner, int from, int to)
+  private void addLowCardinality(FieldVector vector, DataType type, int from, int to)
       throws IOException {
-    DataType plain = inner instanceof NullableType nullable ? nullable.inner() : inner;
+    DataType plain = type.bare();
+    boolean nullable = type.nullable();
     for (int row = from; row < to; row++) {
-      if (inner instanceof NullableType) {
+      if (nullable) {
         hash.updateU8(vector.isNull(row) ? 1 : 0);
         if (vector.isNull(row)) {
           continue;
         }
       }
-      if (plain.storage() == PlainType.STRING) {
+      if (plain == PlainType.STRING) {
         byte[] bytes = ((VarCharVector) vector).get(row);
         hash.updateU64(bytes.length + 1L).update(bytes).updateU8(0);
       } else {

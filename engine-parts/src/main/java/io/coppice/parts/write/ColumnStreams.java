@@ -1,9 +1,6 @@
 package io.coppice.parts.write;
 
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.TupleType;
 import io.coppice.parts.column.Encoding.Substream;
 import io.coppice.parts.compress.CodecChain;
 import io.coppice.parts.table.ColumnDefinition;
@@ -33,14 +30,6 @@ final class ColumnStreams {
   /** A type that the column's codecs are known to take: that of its first values. */
   private static DataType firstValue(DataType given) {
     DataType type = given.bare();
-    if (type instanceof ArrayType array) {
-      return firstValue(array.element());
-    }
-    if (type instanceof MapType map) {
-      return firstValue(map.key());
-    }
-    return type instanceof TupleType tuple && !tuple.elements().isEmpty()
-        ? firstValue(tuple.elements().get(0).type())
-        : type;
+    return type.children().isEmpty() ? type : firstValue(type.children().get(0));
   }
 }

@@ -283,11 +283,11 @@ final class InputColumns {
   private Optional<ListVector> sibling(
       ColumnDefinition column, Map<String, FieldVector> present, Set<String> given) {
     Optional<String> nested = Encodings.nestedTable(column.name());
-    if (nested.isEmpty() || !(column.type() instanceof ArrayType)) {
+    if (nested.isEmpty() || !column.type().isArray()) {
       return Optional.empty();
     }
     for (ColumnDefinition other : table.columns()) {
-      if (other.type() instanceof ArrayType
+      if (other.type().isArray()
           && Encodings.nestedTable(other.name()).equals(nested)
           && given.contains(other.name())
           && present.get(other.name()) instanceof ListVector list) {

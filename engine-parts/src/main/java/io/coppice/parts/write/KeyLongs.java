@@ -1,13 +1,7 @@
 package io.coppice.parts.write;
 
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.FixedStringType;
-import io.coppice.language.type.DataType.LowCardinalityType;
-import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.NullableType;
-import io.coppice.language.type.DataType.TupleType;
-import io.coppice.language.type.PlainType;
+import io.coppice.parts.column.TypeOperators;
 import org.apache.arrow.vector.FieldVector;
 
 /**
@@ -24,44 +18,32 @@ public record KeyLongs(long[] values, boolean exact) {
    *
    * @param descending whether greater values come first, and so have the lesser longs
    */
-  public static KeyLongs of(FieldVector vector, DataType given, int rows, boolean descending) {
-    DataType type = given.storage();
-    if (type instanceof LowCardinalityType t) {
-      return of(vector, t.inner(), rows, descending);
-    }
-    DataType inner = type instanceof NullableType n ? n.inner().storage() : type;
-    long[] values;
-    boolean exact;
-    if (inner instanceof TupleType || inner instanceof ArrayType || inner instanceof MapType) {
-      values = new long[rows];
-      exact = false;
-    } else if (inner == PlainType.STRING
-        || inner == PlainType.IPV6
-        || inner instanceof FixedStringType) {
-      values = SortOrder.prefixes(vector, rows, false);
-      exact = false;
-    } else if (inner.widthBytes() > 8) {
-      values = new long[rows];
-      exact = false;
-    } else {
-      values = new long[rows];
-      SortOrder.readLongs(vector, inner, values);
-      exact = type.equals(inner) || inner.widthBytes() < 8;
-    }
-    if (!type.equals(inner)) {
+  public static KeyLongs of(FieldVector vector, DataType type, int rows, boolean descending) {
+    TypeOperators operators = TypeOperators.of(type);
+    KeyLongs keys =
+        switch (operators.representation()) {
+          case SIGNED, UNSIGNED, BIT ->
+              new KeyLongs(
+                  operators.sortKeys(vector, rows),
+                  !operators.nullable() || operators.widthBytes() < 8);
+          // NaN has the same long as NULL.
+          case FLOAT -> new KeyLongs(operators.sortKeys(vector, rows), !operators.nullable());
+          case BYTES -> new KeyLongs(SortOrder.prefixes(vector, rows, false), false);
+          case WIDE_SIGNED, WIDE_UNSIGNED, LIST, TUPLE, NONE -> new KeyLongs(new long[rows], false);
+        };
+    long[] values = keys.values;
+    if (operators.nullable()) {
       for (int row = 0; row < rows; row++) {
         if (vector.isNull(row)) {
-          values[row] = Long.MAX_VALUE; // behind all values
+          values[row] = Long.MAX_VALUE; // after all values
         }
       }
-      // A NaN is the greatest long as well.
-      exact &= !(inner instanceof PlainType p && p.floating());
     }
     if (descending) {
       for (int row = 0; row < rows; row++) {
         values[row] = ~values[row];
       }
     }
-    return new KeyLongs(values, exact);
+    return keys;
   }
 }

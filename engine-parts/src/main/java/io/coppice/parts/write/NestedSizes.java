@@ -2,7 +2,6 @@ package io.coppice.parts.write;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.parts.column.Encodings;
 import io.coppice.parts.table.ColumnDefinition;
 import java.util.LinkedHashMap;
@@ -24,8 +23,7 @@ public final class NestedSizes {
     Map<String, Integer> first = new LinkedHashMap<>();
     for (int i = 0; i < columns.size(); i++) {
       int at = i;
-      if (!(stored.get(i) instanceof ListVector list)
-          || !(columns.get(i).type() instanceof ArrayType)) {
+      if (!(stored.get(i) instanceof ListVector list) || !columns.get(i).type().isArray()) {
         continue;
       }
       Optional<String> nested = Encodings.nestedTable(columns.get(i).name());

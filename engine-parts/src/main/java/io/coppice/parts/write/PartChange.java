@@ -3,7 +3,6 @@ package io.coppice.parts.write;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.parts.expression.ColumnExpression;
 import io.coppice.parts.expression.ExpressionCompiler;
@@ -173,7 +172,7 @@ public record PartChange(
   }
 
   private static boolean nested(String table, String name, Column column) {
-    return name.startsWith(table + ".") && column.stored() instanceof ArrayType;
+    return name.startsWith(table + ".") && column.stored().isArray();
   }
 
   /** Columns of the new part whose values are others than before, or that it does not hold. */

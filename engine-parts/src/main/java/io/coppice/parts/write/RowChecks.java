@@ -73,7 +73,7 @@ final class RowChecks {
   }
 
   private static boolean truth(DataType type) {
-    DataType bare = type instanceof DataType.NullableType nullable ? nullable.inner() : type;
+    DataType bare = type.withoutNullable();
     return bare == PlainType.UINT8 || bare == PlainType.BOOL;
   }
 

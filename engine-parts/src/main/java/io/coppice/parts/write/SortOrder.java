@@ -2,14 +2,8 @@ package io.coppice.parts.write;
 
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.DecimalType;
-import io.coppice.language.type.DataType.FixedStringType;
-import io.coppice.language.type.DataType.LowCardinalityType;
-import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.NullableType;
-import io.coppice.language.type.DataType.TupleType;
-import io.coppice.language.type.PlainType;
+import io.coppice.parts.column.TypeOperators;
+import io.coppice.parts.column.TypeOperators.Representation;
 import io.coppice.parts.column.ValueComparator;
 import io.coppice.parts.column.Vectors;
 import java.util.ArrayList;
@@ -19,7 +13,6 @@ import java.util.Optional;
 import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.NullVector;
-import org.apache.arrow.vector.complex.StructVector;
 
 /**
  * The order of rows by a sorting key: stable, as ClickHouse orders an inserted block. NULL and NaN
@@ -69,7 +62,7 @@ public final class SortOrder {
   public static Optional<int[]> permutation(List<Key> keys, int rows) {
     List<Level> levels = new ArrayList<>();
     for (Key key : keys) {
-      addLevels(key.vector(), key.type(), rows, key.descending(), levels);
+      levels.addAll(levels(key.vector(), TypeOperators.of(key.type()), rows, key.descending()));
     }
     SortOrder order = new SortOrder(levels, rows);
     if (order.sorted()) {
@@ -95,9 +88,8 @@ public final class SortOrder {
     }
     Candidates candidates = new Candidates(rows, (int) limit);
     for (Key key : keys) {
-      List<Level> levels = new ArrayList<>();
-      addLevels(key.vector(), key.type(), rows, key.descending(), levels);
-      for (Level level : levels) {
+      for (Level level :
+          levels(key.vector(), TypeOperators.of(key.type()), rows, key.descending())) {
         if (!(level instanceof Longs longs) || !candidates.narrow(longs.values())) {
           return candidates.found();
         }
@@ -196,87 +188,78 @@ public final class SortOrder {
     System.arraycopy(spareRows, a, order, out, left - a);
   }
 
-  private static void addLevels(
-      FieldVector vector, DataType given, int rows, boolean descending, List<Level> to) {
-    DataType type = given.storage();
+  private static List<Level> levels(
+      FieldVector vector, TypeOperators type, int rows, boolean descending) {
     if (vector instanceof NullVector) {
-      return; // all rows are NULL
+      return List.of(); // all rows are NULL
     }
-    if (type instanceof LowCardinalityType t) {
-      addLevels(vector, t.inner(), rows, descending, to);
-      return;
-    }
-    if (type instanceof NullableType t) {
+    List<Level> levels = new ArrayList<>();
+    if (type.nullable() && vector.getNullCount() > 0) {
       long[] flags = new long[rows];
-      if (vector.getNullCount() > 0) {
-        for (int row = 0; row < rows; row++) {
-          flags[row] = vector.isNull(row) ? 1 : 0;
-        }
-        addLongs(flags, descending, to);
+      for (int row = 0; row < rows; row++) {
+        flags[row] = vector.isNull(row) ? 1 : 0;
       }
-      addLevels(vector, t.inner(), rows, descending, to);
-      return;
+      levels.add(longs(flags, descending));
     }
-    if (type instanceof TupleType t) {
-      List<FieldVector> children = ((StructVector) vector).getChildrenFromFields();
-      for (int i = 0; i < children.size(); i++) {
-        addLevels(children.get(i), t.elements().get(i).type(), rows, descending, to);
-      }
-      return;
-    }
-    if (type instanceof ArrayType || type instanceof MapType) {
-      to.add(
-          descending
-              ? (a, b) -> compareValues(vector, b, vector, a, type)
-              : (a, b) -> compareValues(vector, a, vector, b, type));
-      return;
-    }
-    if (type == PlainType.STRING || type instanceof FixedStringType || type == PlainType.IPV6) {
-      boolean whole = longest(vector, rows) < 8;
-      addLongs(prefixes(vector, rows, whole), descending, to);
-      if (whole) {
-        return;
-      }
-      to.add(
-          descending
-              ? (a, b) -> ValueComparator.compareBytes(vector, b, vector, a)
-              : (a, b) -> ValueComparator.compareBytes(vector, a, vector, b));
-      return;
-    }
-    int width = type.widthBytes();
-    if (width > 8) {
-      boolean signed =
-          type == PlainType.INT128 || type == PlainType.INT256 || type instanceof DecimalType;
-      int stride = ((BaseFixedWidthVector) vector).getTypeWidth();
-      long data = Vectors.data(vector);
-      for (int word = width / 8 - 1; word >= 0; word--) {
-        long flip = signed && word == width / 8 - 1 ? 0 : Long.MIN_VALUE;
-        long[] words = new long[rows];
-        for (int row = 0; row < rows; row++) {
-          words[row] = Memory.getLong(data + (long) row * stride + word * 8L) ^ flip;
-        }
-        zeroNulls(vector, words);
-        addLongs(words, descending, to);
-      }
-      return;
-    }
-    long[] values = new long[rows];
-    readLongs(vector, type, values);
-    zeroNulls(vector, values);
-    addLongs(values, descending, to);
+    Level compared =
+        descending
+            ? (a, b) -> type.compare(vector, b, vector, a)
+            : (a, b) -> type.compare(vector, a, vector, b);
+    levels.addAll(
+        switch (type.representation()) {
+          case SIGNED, UNSIGNED, BIT, FLOAT ->
+              List.of(longs(zeroNulls(vector, type.sortKeys(vector, rows)), descending));
+          case WIDE_SIGNED, WIDE_UNSIGNED -> words(vector, type, rows, descending);
+          case BYTES -> {
+            boolean whole = longest(vector, rows) < 8;
+            Level prefixes = longs(prefixes(vector, rows, whole), descending);
+            yield whole ? List.of(prefixes) : List.of(prefixes, compared);
+          }
+          case TUPLE -> elements(vector, type, rows, descending);
+          case LIST, NONE -> List.of(compared);
+        });
+    return levels;
   }
 
-  private static void addLongs(long[] values, boolean descending, List<Level> to) {
+  private static List<Level> elements(
+      FieldVector tuples, TypeOperators type, int rows, boolean descending) {
+    List<Level> levels = new ArrayList<>();
+    List<FieldVector> children = tuples.getChildrenFromFields();
+    for (int i = 0; i < children.size(); i++) {
+      levels.addAll(levels(children.get(i), type.children().get(i), rows, descending));
+    }
+    return levels;
+  }
+
+  /** The 64-bit words of wide integers, the highest first. */
+  private static List<Level> words(
+      FieldVector vector, TypeOperators type, int rows, boolean descending) {
+    List<Level> levels = new ArrayList<>();
+    boolean signed = type.representation() == Representation.WIDE_SIGNED;
+    int stride = ((BaseFixedWidthVector) vector).getTypeWidth();
+    long data = Vectors.data(vector);
+    for (int at = type.widthBytes() - 8; at >= 0; at -= 8) {
+      long flip = signed && levels.isEmpty() ? 0 : Long.MIN_VALUE;
+      long[] words = new long[rows];
+      for (int row = 0; row < rows; row++) {
+        words[row] = Memory.getLong(data + (long) row * stride + at) ^ flip;
+      }
+      levels.add(longs(zeroNulls(vector, words), descending));
+    }
+    return levels;
+  }
+
+  private static Level longs(long[] values, boolean descending) {
     if (descending) {
       for (int i = 0; i < values.length; i++) {
         values[i] = ~values[i];
       }
     }
-    to.add(new Longs(values));
+    return new Longs(values);
   }
 
   /** What lies under a NULL is anything; rows that are NULL are equal to each other. */
-  static void zeroNulls(FieldVector vector, long[] values) {
+  private static long[] zeroNulls(FieldVector vector, long[] values) {
     if (vector.getField().isNullable() && vector.getNullCount() > 0) {
       for (int row = 0; row < values.length; row++) {
         if (vector.isNull(row)) {
@@ -284,25 +267,7 @@ public final class SortOrder {
         }
       }
     }
-  }
-
-  static void readLongs(FieldVector vector, DataType type, long[] values) {
-    long data = Vectors.data(vector);
-    if (type == PlainType.INT64 || type == PlainType.UINT64) {
-      long flip = type == PlainType.UINT64 ? Long.MIN_VALUE : 0;
-      for (int row = 0; row < values.length; row++) {
-        values[row] = Memory.getLong(data + row * 8L) ^ flip;
-      }
-    } else if (type == PlainType.INT32 || type == PlainType.UINT32) {
-      long mask = type == PlainType.UINT32 ? 0xFFFFFFFFL : -1;
-      for (int row = 0; row < values.length; row++) {
-        values[row] = Memory.getInt(data + row * 4L) & mask;
-      }
-    } else {
-      for (int row = 0; row < values.length; row++) {
-        values[row] = ValueComparator.orderedLong(vector, row, type);
-      }
-    }
+    return values;
   }
 
   private static int longest(FieldVector vector, int rows) {
@@ -348,7 +313,7 @@ public final class SortOrder {
     return prefixes;
   }
 
-  /** Compares a value of one vector with a value of another of the same type. */
+  /** Compares two values of one type. A loop should resolve {@link TypeOperators} once instead. */
   public static int compareValues(FieldVector x, int a, FieldVector y, int b, DataType given) {
     return ValueComparator.compare(x, a, y, b, given);
   }

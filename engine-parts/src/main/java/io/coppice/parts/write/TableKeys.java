@@ -4,7 +4,6 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.ColumnExpression;
 import io.coppice.parts.expression.ExpressionCompiler;
@@ -96,8 +95,7 @@ public final class TableKeys {
     }
     for (Key key : partition) {
       DataType type = key.expression().type();
-      if (type instanceof PlainType p
-          && p.floating()
+      if (type.isFloat()
           && !table.settings().allowFloatPartitionKey()
           && table.settings().profile() == Profile.MODERN) {
         throw EngineException.of(

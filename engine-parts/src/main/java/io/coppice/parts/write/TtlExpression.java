@@ -4,8 +4,6 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DateTime64Type;
-import io.coppice.language.type.DataType.DateTimeType;
-import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
@@ -51,10 +49,7 @@ public final class TtlExpression {
   public static TtlExpression of(TableDefinition table, TtlRule rule, ExpressionCompiler compiler) {
     TypedExpression time = compiler.compile(rule.expression());
     DataType type = time.type();
-    if (type != PlainType.DATE
-        && type != PlainType.DATE32
-        && !(type instanceof DateTimeType)
-        && !(type instanceof DateTime64Type)) {
+    if (!type.isDateOrInstant()) {
       throw EngineException.of(
           ErrorCode.BAD_TTL_EXPRESSION,
           "table %s: TTL %s has type %s, expected a date or a time",

@@ -5,8 +5,6 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.DateTime64Type;
-import io.coppice.language.type.DataType.DateTimeType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
@@ -47,7 +45,8 @@ final class WideTimes {
 
   private static Expression widened(Expression given, ExpressionCompiler compiler) {
     Expression expression = given.bare();
-    if (expression instanceof Expression.Lambda || !time(compiler.typeOf(expression))) {
+    if (expression instanceof Expression.Lambda
+        || !compiler.typeOf(expression).bare().isDateOrInstant()) {
       return expression;
     }
     if (expression instanceof FunctionCall call) {
@@ -84,20 +83,12 @@ final class WideTimes {
     // Other functions with a narrow result would cut a wide argument: only the order of magnitude
     // matters here, so the argument stands for them.
     DataType result = compiler.typeOf(same).bare();
-    boolean narrow = result == PlainType.DATE || result instanceof DateTimeType;
+    boolean narrow = result == PlainType.DATE || result.isDateTime();
     return narrow
             && !arguments.isEmpty()
             && !(arguments.get(0) instanceof Expression.Lambda)
-            && time(compiler.typeOf(arguments.get(0)))
+            && compiler.typeOf(arguments.get(0)).bare().isDateOrInstant()
         ? arguments.get(0)
         : same;
-  }
-
-  private static boolean time(DataType given) {
-    DataType type = given.bare();
-    return type == PlainType.DATE
-        || type == PlainType.DATE32
-        || type instanceof DateTimeType
-        || type instanceof DateTime64Type;
   }
 }

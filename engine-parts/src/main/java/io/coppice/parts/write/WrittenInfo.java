@@ -1,10 +1,7 @@
 package io.coppice.parts.write;
 
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.EnumType;
-import io.coppice.language.type.DataType.FixedStringType;
 import io.coppice.language.type.DataType.TupleType;
-import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Encodings;
 import io.coppice.parts.column.SparseChoice;
@@ -117,8 +114,8 @@ final class WrittenInfo {
   /** What is said of a column that nothing is known of. */
   static SerializationFile.Info unknown(DataType type) {
     Optional<List<SerializationFile.Info>> elements = Optional.empty();
-    if (type.storage() instanceof TupleType tuple) {
-      elements = Optional.of(tuple.elements().stream().map(e -> unknown(e.type())).toList());
+    if (type.storage().isTuple()) {
+      elements = Optional.of(type.storage().children().stream().map(WrittenInfo::unknown).toList());
     }
     return new SerializationFile.Info(SerializationFile.Kind.DEFAULT, 0, 0, false, elements);
   }
@@ -127,15 +124,11 @@ final class WrittenInfo {
   private static boolean defaultsStay(DataType stored, DataType wanted) {
     return stored.equals(wanted)
         || number(stored) && number(wanted)
-        || bytes(stored) && bytes(wanted);
-  }
-
-  private static boolean bytes(DataType type) {
-    return type == PlainType.STRING || type instanceof FixedStringType;
+        || stored.isStringOrFixedString() && wanted.isStringOrFixedString();
   }
 
   private static boolean number(DataType type) {
-    return Defaults.maySparse(type) && !bytes(type) && !(type instanceof EnumType);
+    return Defaults.maySparse(type) && !type.isStringOrFixedString() && !type.isEnum();
   }
 
   private static Encodings.Kind kind(SerializationFile.Info info) {

@@ -49,7 +49,7 @@ final class Grouping {
   /** The name of a key that is a LowCardinality column, if nothing else needs its values. */
   Optional<String> dictionaryColumn(int key) {
     if (!(keys.get(key) instanceof TypedExpression.ColumnReference column)
-        || !(column.declaredType().storage() instanceof DataType.LowCardinalityType)) {
+        || !column.declaredType().storage().isLowCardinality()) {
       return Optional.empty();
     }
     long users =

@@ -2,15 +2,13 @@ package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.PlainType;
-import io.coppice.parts.column.ValueComparator;
+import io.coppice.parts.column.TypeOperators;
+import io.coppice.parts.column.TypeOperators.Representation;
 import io.coppice.parts.column.Vectors;
 import java.util.List;
 import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.BaseVariableWidthVector;
-import org.apache.arrow.vector.BitVector;
 import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.FloatingPointVector;
 import org.apache.arrow.vector.NullVector;
 
 /**
@@ -44,7 +42,7 @@ final class KeyColumn {
   }
 
   private final FieldVector vector;
-  private final DataType type;
+  private final TypeOperators type;
   private final Kind kind;
   private final boolean nullable;
   private final boolean signed;
@@ -63,11 +61,11 @@ final class KeyColumn {
   private final long mask;
   private final long flip;
 
-  private KeyColumn(FieldVector vector, DataType type, boolean nullable, SortKey key) {
+  private KeyColumn(FieldVector vector, TypeOperators type, SortKey key) {
     this.vector = vector;
     this.type = type;
-    this.kind = kind(vector, type);
-    this.nullable = nullable;
+    this.kind = kind(type);
+    this.nullable = type.nullable();
     this.direction = key.descending() ? -1 : 0;
     this.nullWord = key.nullsFirst() ? Long.MIN_VALUE : Long.MAX_VALUE;
     this.validity =
@@ -76,47 +74,34 @@ final class KeyColumn {
     this.offsets = vector instanceof BaseVariableWidthVector ? Vectors.offsets(vector) : 0;
     this.stride = vector instanceof BaseFixedWidthVector fixed ? fixed.getTypeWidth() : 0;
     this.signed =
-        !(type instanceof PlainType plain && plain.integer() && !plain.signed()
-            || type == PlainType.IPV4
-            || type == PlainType.UUID
-            || type instanceof DataType.DateTimeType);
+        type.representation() != Representation.UNSIGNED
+            && type.representation() != Representation.WIDE_UNSIGNED;
     this.mask = signed || stride >= 8 ? -1 : (1L << stride * 8) - 1;
     this.flip = direction ^ (!signed && stride >= 8 ? Long.MIN_VALUE : 0);
   }
 
-  private static Kind kind(FieldVector vector, DataType type) {
-    if (vector instanceof BaseVariableWidthVector
-        || type instanceof DataType.FixedStringType
-        || type == PlainType.IPV6) {
-      return Kind.BYTES;
-    }
-    if (!(vector instanceof BaseFixedWidthVector)) {
-      return Kind.NESTED;
-    }
-    if (vector instanceof BitVector
-        || vector instanceof FloatingPointVector
-        || type == PlainType.BFLOAT16) {
-      return Kind.NUMBER;
-    }
-    return type.widthBytes() > 8 ? Kind.WIDE : Kind.INTEGER;
+  private static Kind kind(TypeOperators type) {
+    return switch (type.representation()) {
+      case SIGNED, UNSIGNED -> Kind.INTEGER;
+      case BIT, FLOAT -> Kind.NUMBER;
+      case WIDE_SIGNED, WIDE_UNSIGNED -> Kind.WIDE;
+      case BYTES -> Kind.BYTES;
+      case LIST, TUPLE, NONE -> Kind.NESTED;
+    };
   }
 
   /** Adds the keys that a vector stands for: one, or one for each element of a tuple. */
-  static void add(FieldVector vector, DataType given, SortKey key, List<KeyColumn> to) {
-    DataType type = given.storage();
-    type = type instanceof DataType.LowCardinalityType low ? low.inner().storage() : type;
-    if (vector instanceof NullVector) {
-      return; // all rows are NULL
-    }
-    if (type instanceof DataType.TupleType tuple) {
+  static void add(FieldVector vector, DataType type, SortKey key, List<KeyColumn> to) {
+    add(vector, TypeOperators.of(type), key, to);
+  }
 
-      for (int i = 0; i < tuple.elements().size(); i++) {
-        add(vector.getChildrenFromFields().get(i), tuple.elements().get(i).type(), key, to);
+  private static void add(FieldVector vector, TypeOperators type, SortKey key, List<KeyColumn> to) {
+    if (type.representation() == Representation.TUPLE && !type.nullable()) {
+      for (int i = 0; i < type.children().size(); i++) {
+        add(vector.getChildrenFromFields().get(i), type.children().get(i), key, to);
       }
-    } else if (type instanceof DataType.NullableType nullable) {
-      to.add(new KeyColumn(vector, nullable.inner().storage(), true, key));
-    } else {
-      to.add(new KeyColumn(vector, type, false, key));
+    } else if (!(vector instanceof NullVector)) { // NULL in every row orders nothing
+      to.add(new KeyColumn(vector, type, key));
     }
   }
 
@@ -157,7 +142,7 @@ final class KeyColumn {
     if (kind == Kind.WIDE) {
       return saturated(row) ^ direction;
     }
-    long number = ValueComparator.orderedLong(vector, row, type);
+    long number = type.sortKey(vector, row);
     // NaN stands next to NULL in either direction.
     return number == Long.MAX_VALUE ? nullWord ^ 1 : number ^ direction;
   }
@@ -292,11 +277,8 @@ final class KeyColumn {
     if (kind == Kind.INTEGER || kind == Kind.NUMBER) {
       return Long.compare(word(0, row), other.word(0, otherRow));
     }
-    int compared =
-        kind == Kind.BYTES
-            ? ValueComparator.compareBytes(vector, row, other.vector, otherRow)
-            : ValueComparator.compare(
-                vector, row, other.vector, otherRow, type, Long.signum(nullWord ^ direction));
+    int missing = Long.signum(nullWord ^ direction);
+    int compared = type.compare(vector, row, other.vector, otherRow, missing, missing);
     return direction == 0 ? compared : -compared;
   }
 }

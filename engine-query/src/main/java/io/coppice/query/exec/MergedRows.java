@@ -4,10 +4,10 @@ import io.coppice.base.error.Closing;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.column.Gather;
+import io.coppice.parts.column.TypeOperators;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.PartStreams;
-import io.coppice.parts.write.SortOrder;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,6 +43,7 @@ public final class MergedRows implements Rows {
   private final PartStreams parts;
   private final List<OutputColumn> columns;
   private final List<SortKey> keys;
+  private final List<TypeOperators> keyOperators;
   private final KeyOrder order;
   private final boolean sorting;
   private final long wanted;
@@ -119,6 +120,8 @@ public final class MergedRows implements Rows {
     this.parts = parts;
     this.columns = List.copyOf(columns);
     this.keys = List.copyOf(keys);
+    this.keyOperators =
+        keys.stream().map(key -> TypeOperators.of(columns.get(key.column()).type())).toList();
     this.order = order;
     this.sorting = order.reversed() || order.elements() < keys.size();
     this.wanted = wanted;
@@ -287,12 +290,9 @@ public final class MergedRows implements Rows {
     for (int i = 0; i < order.elements(); i++) {
       SortKey key = keys.get(i);
       int compared =
-          SortOrder.compareValues(
-              a.vectors.get(key.column()),
-              rowA,
-              b.vectors.get(key.column()),
-              rowB,
-              columns.get(key.column()).type());
+          keyOperators
+              .get(i)
+              .compare(a.vectors.get(key.column()), rowA, b.vectors.get(key.column()), rowB);
       if (compared != 0) {
         return key.descending() ? -compared : compared;
       }
@@ -311,8 +311,7 @@ public final class MergedRows implements Rows {
       SortKey key = keys.get(i);
       FieldVector last = held.get(key.column());
       FieldVector vector = cursor.vectors.get(key.column());
-      if (SortOrder.compareValues(last, rows - 1, vector, row, columns.get(key.column()).type())
-          != 0) {
+      if (keyOperators.get(i).compare(last, rows - 1, vector, row) != 0) {
         return false;
       }
     }

@@ -186,7 +186,7 @@ public final class PlanTexts {
   private String stored(Expression side, Expression element) {
     try {
       DataType type = compiler.typeOf(side);
-      boolean converts = !(type instanceof DataType.TupleType);
+      boolean converts = !type.isTuple();
       Expression value =
           converts
               ? FunctionCall.of("CAST", element, new Literal.StringLiteral(type.text()))

@@ -164,7 +164,7 @@ public record JoinCondition(
 
   /** A String equals a FixedString whatever zero bytes it ends with. */
   private static Expression unpadded(Expression side, DataType type, DataType other) {
-    return type.bare() == PlainType.STRING && other.bare() instanceof DataType.FixedStringType
+    return type.bare() == PlainType.STRING && other.bare().isFixedString()
         ? FunctionCall.of("reinterpretAsString", side)
         : side;
   }
@@ -207,13 +207,6 @@ public record JoinCondition(
     if (type instanceof DataType.LowCardinalityType low) {
       return new DataType.LowCardinalityType(nullable(low.inner()));
     }
-    DataType stored = type.storage();
-    boolean cannot =
-        type.nullable()
-            || stored instanceof DataType.ArrayType
-            || stored instanceof DataType.TupleType
-            || stored instanceof DataType.MapType
-            || stored instanceof DataType.AggregateType;
-    return cannot ? type : new DataType.NullableType(type.bare());
+    return type.canBecomeNullable() ? new DataType.NullableType(type.bare()) : type;
   }
 }

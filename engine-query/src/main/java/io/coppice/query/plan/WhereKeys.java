@@ -6,7 +6,6 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
-import io.coppice.parts.expression.LeafTypes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -56,27 +55,21 @@ final class WhereKeys {
 
   private boolean differsAsKey(Expression side) {
     DataType type = compiler.typeOf(side).bare();
-    return type instanceof DataType.TupleType || LeafTypes.any(type, WhereKeys::floating);
-  }
-
-  private static boolean floating(DataType type) {
-    return type instanceof PlainType plain && plain.floating();
+    return type.isTuple() || type.contains(DataType::isFloat);
   }
 
   private void addKeys(String function, Expression left, Expression right) {
     DataType a = compiler.typeOf(left).bare();
     DataType b = compiler.typeOf(right).bare();
-    if (a instanceof DataType.TupleType tuple
-        && b instanceof DataType.TupleType other
-        && tuple.elements().size() == other.elements().size()) {
-      for (int i = 1; i <= tuple.elements().size(); i++) {
+    if (a.isTuple() && b.isTuple() && a.children().size() == b.children().size()) {
+      for (int i = 1; i <= a.children().size(); i++) {
         Expression place = Literal.IntegerLiteral.of(i);
         addKeys(
             function,
             FunctionCall.of("tupleElement", left, place),
             FunctionCall.of("tupleElement", right, place));
       }
-    } else if (!LeafTypes.any(a, WhereKeys::floating) && !LeafTypes.any(b, WhereKeys::floating)) {
+    } else if (!a.contains(DataType::isFloat) && !b.contains(DataType::isFloat)) {
       forJoin.add(FunctionCall.of(function, left, right));
     } else if (function.equals("equals") && number(a) && number(b)) {
       forJoin.add(FunctionCall.of(function, positiveZero(left), positiveZero(right)));
@@ -84,8 +77,7 @@ final class WhereKeys {
   }
 
   private static boolean number(DataType type) {
-    return type instanceof DataType.DecimalType
-        || (type instanceof PlainType plain && (plain.floating() || plain.integer()));
+    return type.isNumber() && type != PlainType.BOOL;
   }
 
   /** -0 plus 0 is 0. */

@@ -8,7 +8,6 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.DateTime64Type;
 import io.coppice.language.type.DataType.DateTimeType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Encoding.Mode;
@@ -314,8 +313,8 @@ final class PartTables {
   private static void extremes(At at, LoadedPart part, SystemRow row) throws IOException {
     for (ColumnDefinition column : at.definition().storedColumns()) {
       boolean date = column.type() == PlainType.DATE;
-      boolean fine = column.type() instanceof DateTime64Type;
-      boolean time = fine || column.type() instanceof DateTimeType;
+      boolean fine = column.type().isDateTime64();
+      boolean time = fine || column.type().isDateTime();
       String file = MinMaxFile.name(column.name());
       if ((!date && !time) || !part.files().containsKey(file)) {
         continue;
@@ -325,7 +324,7 @@ final class PartTables {
         FieldVector vector = vectors.get(0);
         MinMaxFile.read(part.readAll(file, MinMaxFile.LIMIT_BYTES), file, column.type(), vector);
         if (fine) {
-          long unit = (long) Math.pow(10, ((DateTime64Type) column.type()).scale());
+          long unit = (long) Math.pow(10, column.type().scale());
           row.time("min_time", seconds(vector, 0, unit) * 1000);
           row.time("max_time", seconds(vector, 1, unit) * 1000);
           continue;

@@ -15,12 +15,7 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.DateTime64Type;
-import io.coppice.language.type.DataType.DateTimeType;
 import io.coppice.language.type.DataType.DecimalType;
-import io.coppice.language.type.DataType.FixedStringType;
-import io.coppice.language.type.DataType.NullableType;
-import io.coppice.language.type.PlainType;
 import io.coppice.parts.inspect.PartSizes;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
@@ -310,18 +305,16 @@ final class SchemaTables {
   private static void described(SystemRow row, String name, DataType type) {
     row.set("name", name);
     row.set("type", type.text());
-    DataType bare = type instanceof NullableType nullable ? nullable.inner() : type;
-    if (bare instanceof FixedStringType fixed) {
-      row.set("character_octet_length", fixed.sizeBytes());
+    DataType bare = type.withoutNullable();
+    if (bare.isFixedString()) {
+      row.set("character_octet_length", bare.widthBytes());
     } else if (bare instanceof DecimalType decimal) {
       row.set("numeric_precision", decimal.precision());
       row.set("numeric_precision_radix", 10);
       row.set("numeric_scale", decimal.scale());
-    } else if (bare instanceof DateTime64Type time) {
-      row.set("datetime_precision", time.scale());
-    } else if (bare instanceof DateTimeType || bare == PlainType.DATE || bare == PlainType.DATE32) {
-      row.set("datetime_precision", 0);
-    } else if (bare instanceof PlainType plain && (plain.integer() || plain == PlainType.BOOL)) {
+    } else if (bare.isDateOrInstant()) {
+      row.set("datetime_precision", bare.scale());
+    } else if (bare.isIntegerOrBool()) {
       row.set("numeric_precision", bare.widthBytes() * 8);
       row.set("numeric_precision_radix", 2);
       row.set("numeric_scale", 0);

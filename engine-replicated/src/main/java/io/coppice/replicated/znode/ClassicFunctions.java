@@ -98,33 +98,21 @@ public final class ClassicFunctions {
   }
 
   private static char letter(DataType type) {
-    if (type instanceof PlainType plain) {
-      return switch (plain) {
-        case UINT8, BOOL -> 'b';
-        case UINT16, UINT32, UINT64 -> 'n';
-        case INT8, INT16, INT32, INT64 -> 'i';
-        case FLOAT32, FLOAT64 -> 'f';
-        case STRING -> 's';
-        case DATE -> 'd';
-        case UUID -> 'u';
-        default -> 'o';
-      };
-    }
-    if (type instanceof DataType.DecimalType) {
-      return 'm';
-    }
-    if (type instanceof DataType.EnumType) {
-      return 'e';
-    }
-    if (type instanceof DataType.FixedStringType) {
-      return 'x';
-    }
-    if (type instanceof DataType.DateTimeType) {
-      return 't';
-    }
-    if (type instanceof DataType.ArrayType array) {
-      return array.element() == PlainType.STRING ? 'A' : 'a';
-    }
-    return type instanceof DataType.TupleType ? 'p' : 'o';
+    return switch (type.kind()) {
+      case UINT8, BOOL -> 'b';
+      case UINT16, UINT32, UINT64 -> 'n';
+      case INT8, INT16, INT32, INT64 -> 'i';
+      case FLOAT32, FLOAT64 -> 'f';
+      case DECIMAL -> 'm';
+      case STRING -> 's';
+      case FIXED_STRING -> 'x';
+      case ENUM -> 'e';
+      case DATE -> 'd';
+      case DATE_TIME -> 't';
+      case UUID -> 'u';
+      case ARRAY -> ((DataType.ArrayType) type).element() == PlainType.STRING ? 'A' : 'a';
+      case TUPLE -> 'p';
+      default -> 'o'; // 18.16.1 gets no new types
+    };
   }
 }

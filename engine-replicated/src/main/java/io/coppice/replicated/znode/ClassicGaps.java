@@ -144,35 +144,32 @@ public final class ClassicGaps {
 
   /** LowCardinality is experimental there: by default a replica with it cannot be created. */
   private void type(DataType type, boolean outermost, String where) {
-    if (type instanceof DataType.NullableType nullable) {
-      type(nullable.inner(), false, where);
-    } else if (type instanceof DataType.ArrayType array) {
-      type(array.element(), false, where);
-    } else if (type instanceof DataType.TupleType tuple && !tuple.elements().isEmpty()) {
-      for (DataType.Element element : tuple.elements()) {
-        addIf(element.name().isPresent() && !outermost, "named tuples inside other types", where);
-        type(element.type(), false, where);
-      }
-    } else if (type instanceof DataType.AggregateType state
-        && AGGREGATES.contains(state.function())
-        && state.version() == 0
-        && state.arguments().stream().allMatch(ClassicGaps::plain)) {
-      state.arguments().forEach(argument -> type(argument, false, where));
-    } else {
-      addIf(
-          !plain(type)
-              && !(type instanceof DataType.FixedStringType)
-              && !(type instanceof DataType.EnumType)
-              && !(type instanceof DataType.DecimalType decimal
-                  && decimal.precision() <= MAX_DECIMAL_DIGITS),
-          "the type " + type.text(),
-          where);
+    boolean known =
+        switch (type.kind()) {
+          case NULLABLE, ARRAY, FIXED_STRING, ENUM -> true;
+          case TUPLE -> !type.children().isEmpty();
+          case DECIMAL -> ((DataType.DecimalType) type).precision() <= MAX_DECIMAL_DIGITS;
+          case AGGREGATE -> knownState((DataType.AggregateType) type);
+          default -> plain(type); // 18.16.1 gets no new types
+        };
+    addIf(!known, "the type " + type.text(), where);
+    List<DataType> children = known ? type.children() : List.of();
+    for (int i = 0; i < children.size(); i++) {
+      boolean named =
+          type instanceof DataType.TupleType tuple && tuple.elements().get(i).name().isPresent();
+      addIf(named && !outermost, "named tuples inside other types", where);
+      type(children.get(i), false, where);
     }
   }
 
+  private static boolean knownState(DataType.AggregateType state) {
+    return AGGREGATES.contains(state.function())
+        && state.version() == 0
+        && state.arguments().stream().allMatch(ClassicGaps::plain);
+  }
+
   private static boolean plain(DataType type) {
-    return (type instanceof PlainType plain && PLAIN_TYPES.contains(plain))
-        || type instanceof DataType.DateTimeType;
+    return (type instanceof PlainType plain && PLAIN_TYPES.contains(plain)) || type.isDateTime();
   }
 
   private void expression(Expression expression, Map<String, DataType> types, String where) {

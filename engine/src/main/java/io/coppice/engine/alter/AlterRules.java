@@ -15,7 +15,6 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.language.text.Identifiers;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.EnumType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.create.CreateCheck;
 import io.coppice.parts.table.ArrowMapping;
@@ -376,7 +375,7 @@ final class AlterRules {
     boolean namesOther =
         partition.contains(name)
             && !dictionary
-            && !(from instanceof EnumType && ArrowMapping.sameBytes(from, to));
+            && !(from.isEnum() && ArrowMapping.sameBytes(from, to));
     if (readsOther || namesOther) {
       later(
           forbidden(
@@ -405,11 +404,11 @@ final class AlterRules {
 
   /** Whether versions might come in another order: only numbers of one kind may become wider. */
   private static boolean narrower(DataType from, DataType to) {
-    if (from instanceof PlainType a && to instanceof PlainType b) {
-      return !a.integer()
-          || !b.integer()
-          || a.signed() != b.signed()
-          || a.widthBytes() > b.widthBytes();
+    if (from instanceof PlainType && to instanceof PlainType) {
+      return !from.isInteger()
+          || !to.isInteger()
+          || from.isSignedInteger() != to.isSignedInteger()
+          || from.widthBytes() > to.widthBytes();
     }
     return !from.getClass().equals(to.getClass());
   }

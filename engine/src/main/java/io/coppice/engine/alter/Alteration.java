@@ -124,7 +124,7 @@ public record Alteration(CreateTable create, List<Command> mutation) {
                 .allMatch(
                     column ->
                         gone.contains(column.getKey())
-                            || column.getValue() instanceof DataType.ArrayType
+                            || column.getValue().isArray()
                                 && gone.stream()
                                     .anyMatch(n -> column.getKey().startsWith(n + ".")));
     if (empties) {

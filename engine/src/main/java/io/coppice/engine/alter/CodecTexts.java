@@ -5,10 +5,6 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.Definition;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.NullableType;
-import io.coppice.language.type.DataType.TupleType;
 import io.coppice.parts.compress.CodecChain;
 import java.util.List;
 import java.util.Optional;
@@ -72,17 +68,7 @@ public final class CodecTexts {
 
   private static Stream<DataType> values(DataType given) {
     DataType type = given.storage();
-    if (type instanceof NullableType nullable) {
-      return values(nullable.inner());
-    }
-    if (type instanceof ArrayType array) {
-      return values(array.element());
-    }
-    if (type instanceof TupleType tuple) {
-      return tuple.elements().stream().flatMap(element -> values(element.type()));
-    }
-    return type instanceof MapType map
-        ? Stream.concat(values(map.key()), values(map.value()))
-        : Stream.of(type);
+    boolean leaf = type.isLowCardinality() || !type.isTuple() && type.children().isEmpty();
+    return leaf ? Stream.of(type) : type.children().stream().flatMap(CodecTexts::values);
   }
 }

@@ -4,7 +4,7 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.CreateTable;
-import io.coppice.language.type.DataType.ArrayType;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.table.TableDependencies;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -90,7 +90,8 @@ final class Draft {
 
   /** Whether a column is of the Nested {@code table}. */
   static boolean nested(String table, Column column) {
-    return column.name().startsWith(table + ".") && column.type().orElse(null) instanceof ArrayType;
+    return column.name().startsWith(table + ".")
+        && column.type().filter(DataType::isArray).isPresent();
   }
 
   boolean hasNested(String table) {

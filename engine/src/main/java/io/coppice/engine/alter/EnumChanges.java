@@ -3,9 +3,7 @@ package io.coppice.engine.alter;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.EnumType;
-import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.TupleType;
 import java.util.HashMap;
 import java.util.List;
@@ -41,8 +39,8 @@ public final class EnumChanges {
         }
       }
     }
-    List<DataType> before = elements(from);
-    List<DataType> after = elements(to);
+    List<DataType> before = from.children();
+    List<DataType> after = to.children();
     for (int i = 0; i < Math.min(before.size(), after.size()); i++) {
       check(column, before.get(i), after.get(counterpart(from, to, i)));
     }
@@ -50,8 +48,7 @@ public final class EnumChanges {
 
   /** Whether there is an Enum in a type. */
   public static boolean holdsEnum(DataType type) {
-    return type.bare() instanceof EnumType
-        || elements(type.bare()).stream().anyMatch(EnumChanges::holdsEnum);
+    return type.contains(DataType::isEnum);
   }
 
   /** Named tuples are converted by name, all else by position. */
@@ -65,17 +62,5 @@ public final class EnumChanges {
       }
     }
     return position;
-  }
-
-  private static List<DataType> elements(DataType type) {
-    if (type instanceof ArrayType array) {
-      return List.of(array.element());
-    }
-    if (type instanceof MapType map) {
-      return List.of(map.key(), map.value());
-    }
-    return type instanceof TupleType tuple
-        ? tuple.elements().stream().map(DataType.Element::type).toList()
-        : List.of();
   }
 }

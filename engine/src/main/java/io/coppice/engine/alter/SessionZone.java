@@ -13,11 +13,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.DateTime64Type;
 import io.coppice.language.type.DataType.DateTimeType;
-import io.coppice.language.type.DataType.LowCardinalityType;
 import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.NullableType;
-import io.coppice.language.type.DataType.SimpleAggregateType;
-import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Aliases;
 import io.coppice.parts.expression.ConstantText;
@@ -104,7 +100,7 @@ public final class SessionZone {
         return name;
       }
       DataType type = typeOf(name).bare();
-      return type instanceof DateTimeType || type instanceof DateTime64Type
+      return type.isInstant()
           ? FunctionCall.of("toTimeZone", name, zoneText())
           : cast(name, zoned(typeOf(name)));
     }
@@ -306,32 +302,12 @@ public final class SessionZone {
 
   /** A type with the zones of its times replaced, at any depth. */
   static DataType mapZones(DataType type, UnaryOperator<Optional<String>> zones) {
-    if (type instanceof DateTimeType time) {
-      return new DateTimeType(zones.apply(time.zone()));
-    }
-    if (type instanceof DateTime64Type time) {
-      return new DateTime64Type(time.scale(), zones.apply(time.zone()));
-    }
-    if (type instanceof NullableType nullable) {
-      return new NullableType(mapZones(nullable.inner(), zones));
-    }
-    if (type instanceof LowCardinalityType low) {
-      return new LowCardinalityType(mapZones(low.inner(), zones));
-    }
-    if (type instanceof ArrayType array) {
-      return new ArrayType(mapZones(array.element(), zones));
-    }
-    if (type instanceof MapType map) {
-      return new MapType(mapZones(map.key(), zones), mapZones(map.value(), zones));
-    }
-    if (type instanceof TupleType tuple) {
-      return new TupleType(
-          tuple.elements().stream()
-              .map(e -> new DataType.Element(e.name(), mapZones(e.type(), zones)))
-              .toList());
-    }
-    return type instanceof SimpleAggregateType simple
-        ? new SimpleAggregateType(simple.function(), mapZones(simple.inner(), zones))
-        : type;
+    return type.rewrite(
+        part ->
+            part.isDateTime()
+                ? new DateTimeType(zones.apply(part.zone()))
+                : part.isDateTime64()
+                    ? new DateTime64Type(part.scale(), zones.apply(part.zone()))
+                    : part);
   }
 }

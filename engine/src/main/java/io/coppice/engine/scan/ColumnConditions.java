@@ -193,7 +193,7 @@ final class ColumnConditions {
   }
 
   Condition like(String pattern, boolean negated) {
-    if (type != PlainType.STRING && !(type instanceof DataType.EnumType)) {
+    if (type != PlainType.STRING && !type.isEnum()) {
       return Condition.UNUSED;
     }
     Expression text = type == PlainType.STRING ? column : FunctionCall.of("toString", column);
@@ -203,7 +203,7 @@ final class ColumnConditions {
 
   /** Empty if the column's type is not compared here. */
   private Optional<Expression> literal(Object value) {
-    if (type == PlainType.STRING || type instanceof DataType.FixedStringType) {
+    if (type.isStringOrFixedString()) {
       byte[] bytes = bytes(value);
       // ClickHouse pads a shorter string before it compares; other engines do not.
       return type == PlainType.STRING || bytes.length == type.widthBytes()
@@ -245,12 +245,7 @@ final class ColumnConditions {
 
   /** The zone of a column of timestamps. */
   private Optional<ZoneId> zone() {
-    if (type instanceof DataType.DateTimeType time) {
-      return Optional.of(ZoneId.of(time.zone().orElse("UTC")));
-    }
-    return type instanceof DataType.DateTime64Type time
-        ? Optional.of(ZoneId.of(time.zone().orElse("UTC")))
-        : Optional.empty();
+    return type.isInstant() ? Optional.of(ZoneId.of(type.zone().orElse("UTC"))) : Optional.empty();
   }
 
   private BigDecimal measure(Object value) {

@@ -64,16 +64,11 @@ final class ExportReader extends ArrowReader {
       return Optional.empty();
     }
     DataType type = ArrowMapping.typeOf(field).bare();
-    if (type instanceof DataType.DateTimeType time) {
-      return Optional.of(new ArrowType.Timestamp(TimeUnit.SECOND, time.zone().orElse("UTC")));
-    }
-    if (type instanceof DataType.DateTime64Type time) {
+    if (type.isInstant()) {
       return Optional.of(
-          new ArrowType.Timestamp(UNITS.get((time.scale() + 2) / 3), time.zone().orElse("UTC")));
+          new ArrowType.Timestamp(UNITS.get((type.scale() + 2) / 3), type.zone().orElse("UTC")));
     }
-    return type instanceof DataType.EnumType
-        ? Optional.of(ArrowType.Utf8.INSTANCE)
-        : Optional.empty();
+    return type.isEnum() ? Optional.of(ArrowType.Utf8.INSTANCE) : Optional.empty();
   }
 
   @Override
@@ -116,8 +111,7 @@ final class ExportReader extends ArrowReader {
     if (type instanceof DataType.EnumType entries) {
       entries.entries().forEach(one -> names.put((long) one.value(), ByteText.bytes(one.name())));
     }
-    long factor =
-        type instanceof DataType.DateTime64Type time ? (time.scale() % 3 == 1 ? 100 : 10) : 1;
+    long factor = type.isDateTime64() ? (type.scale() % 3 == 1 ? 100 : 10) : 1;
     for (int row = 0; row < from.getValueCount(); row++) {
       if (from.isNull(row)) {
         continue;

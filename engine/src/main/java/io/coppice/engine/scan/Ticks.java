@@ -4,7 +4,6 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.PlainType;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.Instant;
@@ -36,26 +35,21 @@ record Ticks(
 
   /** Empty for the other types. */
   static Optional<Ticks> of(DataType type) {
-    if (type instanceof DataType.DecimalType decimal) {
-      return Optional.of(decimal(decimal));
-    }
-    if (type instanceof DataType.DateTimeType) {
-      return Optional.of(instants(0, 0, 0xffff_ffffL, true, "DateTime('UTC')"));
-    }
-    if (type instanceof DataType.DateTime64Type time) {
-      long last =
-          time.scale() == 9 ? Long.MAX_VALUE / 1_000_000_000 : LAST_DAY.toEpochDay() * 86_400;
-      String name = "DateTime64(" + time.scale() + ", 'UTC')";
-      return Optional.of(
-          instants(time.scale(), FIRST_DAY.toEpochDay() * 86_400, last, false, name));
-    }
-    if (type == PlainType.DATE) {
-      return Optional.of(days(0, 0xffff, true, type));
-    }
-    if (type == PlainType.DATE32) {
-      return Optional.of(days(FIRST_DAY.toEpochDay(), LAST_DAY.toEpochDay(), false, type));
-    }
-    return type.text().matches("U?Int\\d+") ? Optional.of(integer(type)) : Optional.empty();
+    return switch (type.kind()) {
+      case DECIMAL -> Optional.of(decimal((DataType.DecimalType) type));
+      case DATE_TIME -> Optional.of(instants(0, 0, 0xffff_ffffL, true, "DateTime('UTC')"));
+      case DATE_TIME64 -> {
+        long last =
+            type.scale() == 9 ? Long.MAX_VALUE / 1_000_000_000 : LAST_DAY.toEpochDay() * 86_400;
+        String name = "DateTime64(" + type.scale() + ", 'UTC')";
+        yield Optional.of(
+            instants(type.scale(), FIRST_DAY.toEpochDay() * 86_400, last, false, name));
+      }
+      case DATE -> Optional.of(days(0, 0xffff, true, type));
+      case DATE32 -> Optional.of(days(FIRST_DAY.toEpochDay(), LAST_DAY.toEpochDay(), false, type));
+      // A filter on any other type is left to the caller.
+      default -> type.isInteger() ? Optional.of(integer(type)) : Optional.empty();
+    };
   }
 
   private static Ticks integer(DataType type) {
