@@ -10,7 +10,10 @@ import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Appender;
 import io.coppice.engine.Engine;
 import io.coppice.fixtures.EdgeValues;
+import io.coppice.fixtures.TypeSample;
+import io.coppice.language.parse.Parser;
 import io.coppice.language.text.ByteText;
+import io.coppice.language.type.TypeKind;
 import io.coppice.parts.row.RowCursor;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -151,6 +154,44 @@ class SparkTypesTest {
       }
     }
     assertThat(count).isEqualTo(ROWS);
+  }
+
+  /** Spark's part of {@code TypeContractTest}, which shows that no table takes the two kinds. */
+  @Test
+  void everyKindOfTypeComesBack() throws IOException {
+    List<TypeSample> samples =
+        TypeSample.all().stream()
+            .filter(
+                sample ->
+                    !Parser.type(sample.type())
+                        .contains(
+                            part ->
+                                part.kind() == TypeKind.NOTHING || part.kind() == TypeKind.OPAQUE))
+            .toList();
+    String shape = TypeSample.table(samples) + " ENGINE = MergeTree ORDER BY id";
+    try (Engine engine = Sql.open(directory)) {
+      Sql.run(
+          engine,
+          "SET allow_suspicious_low_cardinality_types = 1",
+          "CREATE TABLE kinds" + shape,
+          "CREATE TABLE kinds_back" + shape);
+      try (Appender appender = engine.table("kinds").appender()) {
+        TypeSample.rows(samples).forEach(appender::append);
+      }
+    }
+    writer(read(directory, "kinds").repartition(1), "kinds_back").save(directory.toString());
+    int count = 0;
+    try (Engine engine = Sql.open(directory);
+        RowCursor rows = RowCursor.of(engine.table("kinds_back").scan().open(engine.allocator()))) {
+      for (; rows.next(); count++) {
+        for (int i = 0; i < samples.size(); i++) {
+          assertThat(TypeSample.comparable(rows.get(i + 1)))
+              .as("%s", samples.get(i))
+              .isEqualTo(TypeSample.comparable(samples.get(i).column().get((int) rows.getLong(0))));
+        }
+      }
+    }
+    assertThat(count).isEqualTo(TypeSample.ROWS);
   }
 
   @Test

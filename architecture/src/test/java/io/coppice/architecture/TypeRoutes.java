@@ -1,0 +1,304 @@
+package io.coppice.architecture;
+
+import static io.coppice.fixtures.TypeSample.ROWS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.calcite.CoppiceSchema;
+import io.coppice.engine.Appender;
+import io.coppice.engine.Durability;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.fixtures.TypeSample;
+import io.coppice.parts.row.RowCursor;
+import io.coppice.parts.text.BatchWriter;
+import io.coppice.parts.text.DataFormat;
+import io.coppice.query.QueryResult;
+import io.coppice.query.Session;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.calcite.jdbc.CalciteConnection;
+
+/**
+ * The routes of {@link TypeContractTest}. Each takes samples through one part of the engine, and
+ * returns a column of Java values for each sample.
+ */
+final class TypeRoutes implements AutoCloseable {
+  private static final String UNSORTED = "MergeTree ORDER BY tuple()";
+
+  private final Engine engine;
+  private final Session session;
+  private final Map<List<TypeSample>, String> sources = new HashMap<>();
+  private int tableCount;
+
+  TypeRoutes(Path directory) {
+    engine =
+        Engine.open(
+            EngineConfig.at(directory).withDurability(Durability.FAST).withBackgroundThreads(0));
+    session = new Session(engine);
+  }
+
+  private static String definition(String name, List<TypeSample> samples, String engine) {
+    return "CREATE TABLE " + name + TypeSample.table(samples) + " ENGINE = " + engine;
+  }
+
+  private String create(List<TypeSample> samples, String clause) throws IOException {
+    String name = "t" + tableCount++;
+    session.execute("SET allow_suspicious_low_cardinality_types = 1").close();
+    session.execute(definition(name, samples, clause)).close();
+    return name;
+  }
+
+  private String append(String table, List<Object[]> rows) {
+    try (Appender appender = engine.table(table).appender()) {
+      rows.forEach(appender::append);
+    }
+    return table;
+  }
+
+  /** A table that holds the samples out of order. */
+  private String source(List<TypeSample> samples) throws IOException {
+    if (!sources.containsKey(samples)) {
+      sources.put(samples, append(create(samples, UNSORTED), TypeSample.rows(samples)));
+    }
+    return sources.get(samples);
+  }
+
+  private List<List<?>> query(String sql) throws IOException {
+    try (QueryResult result = session.execute(sql);
+        RowCursor cursor = result.rows()) {
+      List<List<Object>> columns = columns(cursor.names().size());
+      while (cursor.next()) {
+        for (int i = 0; i < columns.size(); i++) {
+          columns.get(i).add(cursor.get(i));
+        }
+      }
+      return List.copyOf(columns);
+    }
+  }
+
+  private static List<List<Object>> columns(int count) {
+    return IntStream.range(0, count).<List<Object>>mapToObj(i -> new ArrayList<>()).toList();
+  }
+
+  private List<List<?>> read(String table) throws IOException {
+    return query("SELECT * EXCEPT id FROM " + table + " ORDER BY id");
+  }
+
+  List<List<?>> stored(List<TypeSample> samples, String partType) throws IOException {
+    String settings = partType.equals("Wide") ? " SETTINGS min_bytes_for_wide_part = 0" : "";
+    String table = append(create(samples, UNSORTED + settings), TypeSample.rows(samples));
+    assertThat(query("SELECT part_type FROM system.parts WHERE table = '" + table + "'"))
+        .isEqualTo(List.of(List.of(partType)));
+    return read(table);
+  }
+
+  /** Inserts the rows as two parts, and merges those. */
+  private String merge(List<TypeSample> samples, String clause) throws IOException {
+    String table = create(samples, clause);
+    append(table, TypeSample.rows(samples).subList(0, ROWS / 2));
+    append(table, TypeSample.rows(samples).subList(ROWS / 2, ROWS));
+    session.execute("OPTIMIZE TABLE " + table + " FINAL").close();
+    assertThat(engine.table(table).parts()).hasSize(1);
+    return table;
+  }
+
+  List<List<?>> merged(List<TypeSample> samples) throws IOException {
+    return read(
+        merge(
+            samples,
+            "MergeTree ORDER BY id SETTINGS min_rows_for_wide_part = 5, min_bytes_for_wide_part = 0"));
+  }
+
+  List<List<?>> keyed(List<TypeSample> samples) throws IOException {
+    List<List<?>> columns = new ArrayList<>();
+    for (TypeSample sample : samples) {
+      String clause =
+          "MergeTree ORDER BY c0 SETTINGS allow_nullable_key = 1, index_granularity = 3";
+      String table = merge(List.of(sample), clause);
+      columns.addAll(query("SELECT c0 FROM " + table + " ORDER BY _part_offset"));
+    }
+    return columns;
+  }
+
+  List<List<?>> sorted(List<TypeSample> samples) throws IOException {
+    List<List<?>> columns = new ArrayList<>();
+    String table = source(samples);
+    for (int i = 0; i < samples.size(); i++) {
+      columns.addAll(query("SELECT c%d FROM %s ORDER BY 1".formatted(i, table)));
+    }
+    return columns;
+  }
+
+  List<List<?>> grouped(List<TypeSample> samples) throws IOException {
+    List<List<?>> columns = new ArrayList<>();
+    String table = source(samples);
+    for (int i = 0; i < samples.size(); i++) {
+      List<List<?>> groups =
+          query(
+              "SELECT c%d, toInt32(count()) FROM %s GROUP BY 1 ORDER BY min(id)"
+                  .formatted(i, table));
+      assertThat(groups.get(0)).as("%s", samples.get(i)).hasSameSizeAs(samples.get(i).values());
+      List<Object> values = new ArrayList<>();
+      for (int group = 0; group < groups.get(0).size(); group++) {
+        values.addAll(
+            Collections.nCopies((Integer) groups.get(1).get(group), groups.get(0).get(group)));
+      }
+      columns.add(values);
+    }
+    return columns;
+  }
+
+  List<List<?>> arrow(List<TypeSample> samples) throws IOException {
+    String copy = create(samples, UNSORTED);
+    try (QueryResult result = session.execute("SELECT * FROM " + source(samples))) {
+      while (result.next()) {
+        engine.table(copy).insert(result.batch());
+      }
+    }
+    return read(copy);
+  }
+
+  /** JSON has no NaN or infinity, unless they are quoted. */
+  private QueryResult select(List<TypeSample> samples, String rest) throws IOException {
+    return session.execute(
+        "SELECT * FROM "
+            + source(samples)
+            + rest
+            + " SETTINGS output_format_json_quote_denormals = 1");
+  }
+
+  private byte[] write(DataFormat format, QueryResult result, VectorSchemaRoot batch)
+      throws IOException {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    BatchWriter.Options options = new BatchWriter.Options(result.zone(), result.formats(), false);
+    try (BatchWriter writer =
+        BatchWriter.open(format, out, batch.getSchema(), options, engine.allocator())) {
+      writer.write(batch);
+    }
+    return out.toByteArray();
+  }
+
+  List<List<?>> formatted(List<TypeSample> samples, DataFormat format) throws IOException {
+    String copy = create(samples, UNSORTED);
+    try (QueryResult result = select(samples, "")) {
+      return copy(result, format, copy);
+    }
+  }
+
+  List<List<?>> nothing(DataFormat format) throws IOException {
+    String copy = "t" + tableCount++;
+
+    session
+        .execute(
+            "CREATE TABLE "
+                + copy
+                + " (id Int32, a Nullable(Int8), b Array(Int8)) ENGINE = "
+                + UNSORTED)
+        .close();
+    try (QueryResult result =
+        session.execute(
+            "SELECT toInt32(0) AS id, NULL AS a, [] AS b GROUP BY a, b ORDER BY a, b")) {
+      return copy(result, format, copy);
+    }
+  }
+
+  private List<List<?>> copy(QueryResult result, DataFormat format, String table)
+      throws IOException {
+    while (result.next()) {
+      byte[] bytes = write(format, result, result.batch());
+      session
+          .execute("INSERT INTO " + table + " FORMAT " + format, new ByteArrayInputStream(bytes))
+          .close();
+    }
+    return read(table);
+  }
+
+  /** The output for the least value alone, and that for the greatest. */
+  List<List<String>> printed(List<TypeSample> samples, DataFormat format) throws IOException {
+    List<List<String>> columns = new ArrayList<>();
+    samples.forEach(sample -> columns.add(new ArrayList<>()));
+    for (int id : List.of(0, ROWS - 1)) {
+      try (QueryResult result = select(samples, " WHERE id = " + id)) {
+        assertThat(result.next()).isTrue();
+        for (int i = 0; i < samples.size(); i++) {
+          byte[] bytes =
+              write(format, result, VectorSchemaRoot.of(result.batch().getVector(i + 1)));
+          columns.get(i).add(new String(bytes, StandardCharsets.ISO_8859_1));
+        }
+      }
+    }
+    return columns;
+  }
+
+  List<List<?>> jdbc(List<TypeSample> samples) throws SQLException {
+    try (Connection connection = DriverManager.getConnection("jdbc:coppice:");
+        Statement statement = connection.createStatement()) {
+      statement.execute("SET allow_suspicious_low_cardinality_types = 1");
+      statement.execute(definition("t", samples, UNSORTED));
+      try (PreparedStatement insert =
+          connection.prepareStatement(
+              "INSERT INTO t VALUES (?" + ", ?".repeat(samples.size()) + ")")) {
+        for (Object[] row : TypeSample.rows(samples)) {
+          for (int i = 0; i < row.length; i++) {
+            insert.setObject(i + 1, row[i]);
+          }
+          insert.addBatch();
+        }
+        insert.executeBatch();
+      }
+      List<List<Object>> columns = columns(samples.size());
+      try (ResultSet rows = statement.executeQuery("SELECT * EXCEPT id FROM t ORDER BY id")) {
+        while (rows.next()) {
+          for (int i = 0; i < columns.size(); i++) {
+            columns.get(i).add(rows.getObject(i + 1, javaClass(samples.get(i))));
+          }
+        }
+      }
+      return List.copyOf(columns);
+    }
+  }
+
+  private static Class<?> javaClass(TypeSample sample) {
+    Object value = sample.values().get(0);
+    return value instanceof List<?>
+        ? List.class
+        : value instanceof Map<?, ?> ? Map.class : value.getClass();
+  }
+
+  List<List<?>> calcite(List<TypeSample> samples) throws IOException, SQLException {
+    String source = source(samples);
+    String copy = create(samples, UNSORTED);
+    try (Connection connection = DriverManager.getConnection("jdbc:calcite-coppice:");
+        Statement statement = connection.createStatement()) {
+      connection
+          .unwrap(CalciteConnection.class)
+          .getRootSchema()
+          .add("db", CoppiceSchema.of(engine, "default"));
+      // The filter is not pushed down, so the values pass through Calcite's own rows.
+      statement.executeUpdate(
+          "INSERT INTO db.%s SELECT * FROM db.%s WHERE MOD(id, 99) < 98".formatted(copy, source));
+    }
+    return read(copy);
+  }
+
+  @Override
+  public void close() {
+    engine.close();
+  }
+}
