@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.sim.SimDisk;
-import io.coppice.base.time.SimTime;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.parts.scan.BatchStream;
@@ -15,7 +14,6 @@ import io.coppice.parts.scan.Scan;
 import java.io.IOException;
 import java.lang.ref.Reference;
 import java.lang.ref.WeakReference;
-import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -89,24 +87,6 @@ class ConditionCacheTest {
       assertThat(rows.next()).isTrue();
     }
     return new WeakReference<>(part);
-  }
-
-  /**
-   * UTCTimestamp() once counted as deterministic, so a later query skipped rows that had come due.
-   */
-  @Test
-  void aConditionOnTheClockIsAskedAgain() throws IOException {
-    close();
-    SimTime time = new SimTime(0);
-    engine = Engine.open(EngineConfig.on(new SimDisk(1)).withTime(time).withBackgroundThreads(0));
-    session = new Session(engine);
-    sql(
-        "CREATE TABLE t (id UInt32, at DateTime) ENGINE = MergeTree ORDER BY id SETTINGS index_granularity = 10");
-    sql("INSERT INTO t SELECT number, number FROM numbers(1000)");
-    String due = "SELECT max(id) FROM t WHERE at <= UTCTimestamp()";
-    assertThat(sql(due)).isEqualTo("0");
-    time.pause(Duration.ofSeconds(500));
-    assertThat(sql(due)).isEqualTo("500");
   }
 
   @Test

@@ -25,13 +25,17 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs the example and the signatures of each function beside ClickHouse 26.7. */
 @Tag("peer")
 class FunctionDeclarationsPeerTest {
-  /** The calls that differ, as regular expressions. The reference names each difference. */
+  /** The calls that differ, as regular expressions. */
   private static final List<String> KNOWN =
       List.of(
           // ClickHouse computes the value that happens to lie under NULL; here that is 0.
           "(gcd|lcm)\\(.*NULL.*",
           "moduloLegacy\\(\\w+, if.*",
           "assumeNotNull\\(.*",
+          // ClickHouse also computes the empty string of a dictionary, and fails.
+          "(IPv[46]StringToNum|isIPAddressInRange)\\(toLowCardinality.*",
+          // ClickHouse gives a LowCardinality(Time).
+          "toTime(OrNull|OrZero)?\\(toLowCardinality.*",
           // The last digit; MathPeerTest bounds it.
           "(sinh|cosh)\\(.*",
           // ClickHouse refuses NULL; here it gives an empty array.
@@ -86,11 +90,18 @@ class FunctionDeclarationsPeerTest {
         List<Call> forms = new ArrayList<>(List.of(plain));
         IntStream.of(DeclaredCalls.scalarColumns(plain))
             .forEach(i -> forms.add(DeclaredCalls.withNulls(plain, i)));
+        IntStream.of(DeclaredCalls.scalarColumns(plain))
+            .filter(i -> plain.arguments().get(i).kind().orElseThrow().type().equals("String"))
+            .forEach(
+                i ->
+                    forms.add(
+                        plain.with(i, "toLowCardinality(" + plain.arguments().get(i).sql() + ")")));
         for (Call call : forms) {
           String query = DeclaredCalls.query(function, call, true);
           if (!function.deterministic()) {
             query = "SELECT count(), any(toTypeName(v)) FROM (" + query + ")";
           }
+
           String ours = calls.answer(query);
           String theirs = theirs(query, "TSV");
           boolean bothRefuse =

@@ -39,75 +39,83 @@ final class HashFunctions {
         "cityHash64(String) | (UInt64)",
         "CityHash 1.0.2 of any values.",
         "cityHash64('a') => 2603192927274642682",
-        hash(PlainType.UINT64, CityHash::cityHash64, city(), true));
+        call -> resolve(call, PlainType.UINT64, CityHash::cityHash64, city(), true));
     family.add(
         "farmHash64(String) | (UInt64)",
         "FarmHash of any values.",
         "farmHash64('a') => 12917804110809363939",
-        hash(PlainType.UINT64, FarmHash::farmHash64, city(), true));
+        call -> resolve(call, PlainType.UINT64, FarmHash::farmHash64, city(), true));
     family.add(
         "metroHash64(String) | (UInt64)",
         "MetroHash of any values.",
         "metroHash64('a') => 6759146875928959315",
-        hash(PlainType.UINT64, MetroHash::metroHash64, city(), true));
+        call -> resolve(call, PlainType.UINT64, MetroHash::metroHash64, city(), true));
     family.add(
         "sipHash64(String) | (UInt64)",
         "SipHash-2-4 of any values.",
         "sipHash64('a') => 10863254463029944905",
-        hash(PlainType.UINT64, SipHash::hash64, sip(), false));
+        call -> resolve(call, PlainType.UINT64, SipHash::hash64, sip(), false));
     family.add(
         "halfMD5(String) | (UInt64)",
         "The first 8 bytes of MD5 as a big-endian number.",
         "halfMD5('a') => 919145239626757800",
-        hash(PlainType.UINT64, HalfMd5::halfMd5, HalfMd5::combine, false));
+        call -> resolve(call, PlainType.UINT64, HalfMd5::halfMd5, HalfMd5::combine, false));
     family.add(
         "xxHash64(String) | (UInt64)",
         "XXH64 of any values.",
         "xxHash64('a') => 15154266338359012955",
-        hash(PlainType.UINT64, XxHash::xxHash64, XxHash::combine64, false));
+        call -> resolve(call, PlainType.UINT64, XxHash::xxHash64, XxHash::combine64, false));
     family.add(
         "xxh3(String) | (UInt64)",
         "XXH3 of any values, in 64 bits.",
         "xxh3('a') => 16629034431890738719",
-        hash(PlainType.UINT64, XxHash::xxh3, XxHash::combine64, false));
+        call -> resolve(call, PlainType.UINT64, XxHash::xxh3, XxHash::combine64, false));
     family.add(
         "xxHash32(String) | (UInt64)",
         "XXH32 of any values.",
         "xxHash32('a') => 1426945110",
-        hash(
-            PlainType.UINT32,
-            (b, o, n) -> XxHash.xxHash32(b, o, n) & 0xffffffffL,
-            (x, y) -> XxHash.combine32((int) x, (int) y) & 0xffffffffL,
-            false));
-    Combine combine32 = (x, y) -> IntHash.combine32((int) x, (int) y) & 0xffffffffL;
+        call ->
+            resolve(
+                call,
+                PlainType.UINT32,
+                (b, o, n) -> XxHash.xxHash32(b, o, n) & 0xffffffffL,
+                (x, y) -> XxHash.combine32((int) x, (int) y) & 0xffffffffL,
+                false));
+
     family.add(
         "murmurHash2_32(String) | (UInt64)",
         "MurmurHash2 in 32 bits.",
         "murmurHash2_32('a') => 2456313694",
-        hash(
-            PlainType.UINT32,
-            (b, o, n) -> MurmurHash.murmurHash2x32(b, o, n) & 0xffffffffL,
-            combine32,
-            false));
+        call ->
+            resolve(
+                call,
+                PlainType.UINT32,
+                (b, o, n) -> MurmurHash.murmurHash2x32(b, o, n) & 0xffffffffL,
+                HashFunctions::combine32,
+                false));
     family.add(
         "murmurHash2_64(String) | (UInt64)",
         "MurmurHash2 in 64 bits.",
         "murmurHash2_64('a') => 510903276987443985",
-        hash(PlainType.UINT64, MurmurHash::murmurHash2x64, IntHash::combine64, false));
+        call ->
+            resolve(call, PlainType.UINT64, MurmurHash::murmurHash2x64, IntHash::combine64, false));
     family.add(
         "murmurHash3_32(String) | (UInt64)",
         "MurmurHash3 in 32 bits.",
         "murmurHash3_32('a') => 1009084850",
-        hash(
-            PlainType.UINT32,
-            (b, o, n) -> MurmurHash.murmurHash3x32(b, o, n) & 0xffffffffL,
-            combine32,
-            false));
+        call ->
+            resolve(
+                call,
+                PlainType.UINT32,
+                (b, o, n) -> MurmurHash.murmurHash3x32(b, o, n) & 0xffffffffL,
+                HashFunctions::combine32,
+                false));
     family.add(
         "murmurHash3_64(String) | (UInt64)",
         "MurmurHash3 in 64 bits.",
         "murmurHash3_64('a') => 7196874446409822675",
-        hash(PlainType.UINT64, MurmurHash::murmurHash3x64, IntHash::combine64, false));
+        call ->
+            resolve(call, PlainType.UINT64, MurmurHash::murmurHash3x64, IntHash::combine64, false));
     family.add(
         "sipHash128(String)",
         "SipHash of one value, in 16 bytes.",
@@ -132,6 +140,10 @@ final class HashFunctions {
         HashFunctions::javaHash);
   }
 
+  private static long combine32(long x, long y) {
+    return IntHash.combine32((int) x, (int) y) & 0xffffffffL;
+  }
+
   private static Combine city() {
     return CityHash::hash128to64;
   }
@@ -145,10 +157,6 @@ final class HashFunctions {
       }
       return SipHash.hash64(both, 0, 16);
     };
-  }
-
-  private static Function hash(PlainType result, Hash64 hash, Combine combine, boolean intHash) {
-    return call -> resolve(call, result, hash, combine, intHash);
   }
 
   private static Resolved resolve(

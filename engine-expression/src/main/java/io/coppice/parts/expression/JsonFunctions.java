@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.DROPS_LOW_CARDINALITY;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -31,79 +32,80 @@ final class JsonFunctions {
   }
 
   static void register(Family family) {
-    family.add(
+    Family json = family.with(DROPS_LOW_CARDINALITY);
+    json.add(
         "isValidJSON(json)",
         "Whether a string is JSON.",
         "isValidJSON('{') => 0",
         JsonFunctions::isValid);
-    family.add(
+    json.add(
         "JSONHas(json, 'id')",
         "Whether there is a value at a path of keys and positions.",
         "JSONHas('{\"a\":1}', 'a') => 1",
         number(PlainType.UINT8, node -> node.kind() == Kind.MISSING ? 0 : 1));
-    family.add(
+    json.add(
         "JSONLength(json, 'tags')",
         "The size of the array or object at a path.",
         "JSONLength('{\"a\":[1,2]}', 'a') => 2",
         number(PlainType.UINT64, node -> node.children().size()));
-    family.add(
+    json.add(
         "JSONType(json, 'id')",
         "The type of the value at a path.",
         "JSONType('{\"a\":[1]}', 'a') => 'Array'",
         number(KINDS, node -> node.kind().number));
-    family.add(
+    json.add(
         "JSONExtractBool(json, 'ok')",
         "The boolean at a path.",
         "JSONExtractBool('[true]', 1) => 1",
         number(PlainType.UINT8, JsonFunctions::truth));
-    family.add(
+    json.add(
         "JSONExtractInt(json, 'id')",
         "The Int64 at a path.",
         "JSONExtractInt('{\"a\":-1}', 'a') => -1",
         call -> numbers(call, PlainType.INT64));
-    family.add(
+    json.add(
         "JSONExtractUInt(json, 'id')",
         "The UInt64 at a path.",
         "JSONExtractUInt('{\"a\":1}', 'a') => 1",
         call -> numbers(call, PlainType.UINT64));
-    family.add(
+    json.add(
         "JSONExtractFloat(json, 'price')",
         "The Float64 at a path.",
         "JSONExtractFloat('{\"a\":1.5}', 'a') => 1.5",
         call -> numbers(call, PlainType.FLOAT64));
-    family.add(
+    json.add(
         "JSONExtractString(json, 'name') | (json, 'tags', 2)",
         "The string at a path.",
         "JSONExtractString('{\"a\":\"b\"}', 'a') => 'b'",
         call -> typed(call, 0, PlainType.STRING));
-    family.add(
+    json.add(
         "JSONExtract(json, 'tags', const 'Array(String)')",
         "The value at a path, in a named type.",
         "JSONExtract('{\"a\":[1]}', 'a', 'Array(UInt8)') => [1]",
         call -> typed(call, 1, namedType(call)),
         ZONE);
-    family.add(
+    json.add(
         "JSONExtractRaw(json, 'tags')",
         "The JSON text at a path.",
         "JSONExtractRaw('{\"a\":[1]}', 'a') => '[1]'",
         call -> along(call, 0, PlainType.STRING, JsonFunctions::raw));
-    family.add(
+    json.add(
         "JSONExtractArrayRaw(json, 'tags')",
         "The JSON text of each element of an array.",
         "JSONExtractArrayRaw('[1,[2]]') => ['1','[2]']",
         call -> along(call, 0, TEXTS, JsonFunctions::rawElements));
-    family.add(
+    json.add(
         "JSONExtractKeys(json)",
         "The keys of an object.",
         "JSONExtractKeys('{\"a\":1}') => ['a']",
         call -> along(call, 0, TEXTS, JsonFunctions::keys));
-    family.add(
+    json.add(
         "JSONExtractKeysAndValues(json, const 'String')",
         "The members of an object whose values fit a named type.",
         "JSONExtractKeysAndValues('{\"a\":1}', 'UInt8') => [('a',1)]",
         JsonFunctions::typedPairs,
         ZONE);
-    family.add(
+    json.add(
         "JSONExtractKeysAndValuesRaw(json)",
         "The keys of an object with the JSON text of their values.",
         "JSONExtractKeysAndValuesRaw('{\"a\":[1]}') => [('a','[1]')]",

@@ -41,6 +41,17 @@ final class LambdaFunctions {
     }
   }
 
+  /** Refuses a call without a lambda. */
+  static final Function NEEDS_LAMBDA =
+      call -> {
+        throw EngineException.of(
+            call.count() < 2
+                ? ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH
+                : ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
+            "function %s: its first argument must be a lambda, as x -> x > 1",
+            call.name());
+      };
+
   private LambdaFunctions() {}
 
   static void register(Family family) {
@@ -111,20 +122,11 @@ final class LambdaFunctions {
   }
 
   private static Function needingLambda(Shape shape) {
-    return new HigherOrder(shape, LambdaFunctions::missingLambda);
+    return new HigherOrder(shape, NEEDS_LAMBDA);
   }
 
   private static Function optionalLambda(Shape shape) {
     return new HigherOrder(shape, call -> plain(call, shape));
-  }
-
-  static Resolved missingLambda(Call call) {
-    throw EngineException.of(
-        call.count() < 2
-            ? ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH
-            : ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-        "function %s: its first argument must be a lambda, as x -> x > 1",
-        call.name());
   }
 
   /** Without a lambda, the elements themselves are the results. */

@@ -95,7 +95,7 @@ final class LambdaRewrites {
           return rewrite.of(
               lambda, FunctionCall.of("mapKeys", map), FunctionCall.of("mapValues", map));
         },
-        LambdaFunctions::missingLambda);
+        LambdaFunctions.NEEDS_LAMBDA);
   }
 
   private static Expression filter(Lambda lambda, Expression keys, Expression values) {
