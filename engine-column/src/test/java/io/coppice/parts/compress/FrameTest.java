@@ -56,9 +56,8 @@ class FrameTest {
     allocator.close();
   }
 
-  private static Random random(String test) {
-    long seed = Seeds.seed();
-    return new Random(seed);
+  private static Random random() {
+    return new Random(Seeds.seed());
   }
 
   private static List<CodecChain> chains() {
@@ -145,7 +144,7 @@ class FrameTest {
 
   @Test
   void everyChainGivesBackWhatItWasGiven() {
-    Random random = random("everyChainGivesBackWhatItWasGiven");
+    Random random = random();
     int count = 0;
     for (CodecChain chain : chains()) {
       for (int size : new int[] {0, 1, 3, 7, 8, 9, 64, 511, 512, 520, random.nextInt(20000)}) {
@@ -228,7 +227,7 @@ class FrameTest {
   /** Whoever can write a file can also write its checksum. */
   @Test
   void damageUnderARightChecksumNeverReachesForeignMemory() throws IOException {
-    Random random = random("damageUnderARightChecksumNeverReachesForeignMemory");
+    Random random = random();
     Hash128Slot slot = new Hash128Slot();
     int refused = 0;
     int opened = 0;
@@ -317,7 +316,7 @@ class FrameTest {
 
   @Test
   void withoutNativeLibrariesTheSameIsReadAndWritten() {
-    Random random = random("withoutNativeLibrariesTheSameIsReadAndWritten");
+    Random random = random();
     try (ZstdContexts inJava = new ZstdContexts(false);
         ZstdContexts mayBeNative = new ZstdContexts()) {
       Lz4 lz4InJava = new Lz4(false);
@@ -352,7 +351,7 @@ class FrameTest {
 
   @Test
   void aFileOfSeveralFramesIsOneContent() {
-    byte[] content = data(random("aFileOfSeveralFramesIsOneContent"), 100_000);
+    byte[] content = data(random(), 100_000);
     byte[] file = compressor.compressAll(CodecChain.ZSTD_3, content, 65536);
     assertThat(decompressor.decompressAll(file, 0, "primary.cidx", 1 << 20)).isEqualTo(content);
     assertThatThrownBy(() -> decompressor.decompressAll(file, 0, "primary.cidx", 99_999))
