@@ -25,11 +25,11 @@ final class Comparisons {
     if (na || nb) {
       return na == nb ? 0 : na ? missing : -missing;
     }
-    DataType inner = type.bare();
+
     if (a instanceof Values.Longs x && b instanceof Values.Longs y) {
       long left = x.values[x.at(i)];
       long right = y.values[y.at(j)];
-      return inner == PlainType.UINT64
+      return (left ^ right) < 0 && is(type, PlainType.UINT64)
           ? Long.compareUnsigned(left, right)
           : Long.compare(left, right);
     }
@@ -43,14 +43,14 @@ final class Comparisons {
       return x.values[x.at(i)].compareTo(y.values[y.at(j)]);
     }
     if (a instanceof Values.Strings x && b instanceof Values.Strings y) {
-      if (inner == PlainType.UUID) {
+      if (x.length(i) == 16 && is(type, PlainType.UUID)) {
         return compareUuids(x, i, y, j);
       }
       return Integer.signum(
           Arrays.compareUnsigned(x.bytes, x.from(i), x.to(i), y.bytes, y.from(j), y.to(j)));
     }
     if (a instanceof Values.Tuples x && b instanceof Values.Tuples y) {
-      TupleType tuple = (TupleType) inner;
+      TupleType tuple = (TupleType) type.bare();
       for (int k = 0; k < tuple.elements().size(); k++) {
         int order =
             compare(
@@ -67,7 +67,7 @@ final class Comparisons {
       return 0;
     }
     if (a instanceof Values.Lists x && b instanceof Values.Lists y) {
-      DataType element = LeafTypes.element(inner);
+      DataType element = LeafTypes.element(type.bare());
       int ia = x.offsets[x.at(i)];
       int ib = y.offsets[y.at(j)];
       int ea = x.offsets[x.at(i) + 1];
@@ -81,6 +81,11 @@ final class Comparisons {
       return Integer.compare(ea - ia, eb - ib);
     }
     return 0;
+  }
+
+  /** Called for single rows, so it unwraps only a type that may need it. */
+  private static boolean is(DataType type, PlainType wanted) {
+    return (type instanceof PlainType ? type : type.bare()) == wanted;
   }
 
   /** As numbers of 128 bits, little-endian: the second half of the text first. */
