@@ -160,7 +160,7 @@ public sealed interface DataType
   }
 
   default boolean isIntegerOrBool() {
-    return isInteger() || kind() == TypeKind.BOOL;
+    return isInteger() || this == PlainType.BOOL;
   }
 
   /** Whether this is an integer of 8 to 64 bits. Bool is not. */
@@ -184,7 +184,7 @@ public sealed interface DataType
   }
 
   default boolean isDecimal() {
-    return kind() == TypeKind.DECIMAL;
+    return this instanceof DecimalType;
   }
 
   /** Whether this is an integer, Bool, a floating-point number or a Decimal. */
@@ -193,24 +193,24 @@ public sealed interface DataType
   }
 
   default boolean isFixedString() {
-    return kind() == TypeKind.FIXED_STRING;
+    return this instanceof FixedStringType;
   }
 
   default boolean isStringOrFixedString() {
-    return kind() == TypeKind.STRING || isFixedString();
+    return this == PlainType.STRING || isFixedString();
   }
 
   default boolean isDateOrDate32() {
-    return kind() == TypeKind.DATE || kind() == TypeKind.DATE32;
+    return this == PlainType.DATE || this == PlainType.DATE32;
   }
 
   /** Whether this is DateTime. DateTime64 is not. */
   default boolean isDateTime() {
-    return kind() == TypeKind.DATE_TIME;
+    return this instanceof DateTimeType;
   }
 
   default boolean isDateTime64() {
-    return kind() == TypeKind.DATE_TIME64;
+    return this instanceof DateTime64Type;
   }
 
   /** Whether this is DateTime or DateTime64. */
