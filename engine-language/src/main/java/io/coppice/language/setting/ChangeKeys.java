@@ -1,6 +1,5 @@
 package io.coppice.language.setting;
 
-
 /** The query settings of CREATE, ALTER, UPDATE, DELETE and OPTIMIZE. */
 public final class ChangeKeys {
   static final SettingTopic KEYS = new SettingTopic("Definitions, mutations and OPTIMIZE");

@@ -1,6 +1,5 @@
 package io.coppice.language.setting;
 
-
 /** The table settings of merges and TTL. */
 public final class MergeKeys {
   static final SettingTopic KEYS = new SettingTopic("Merges");

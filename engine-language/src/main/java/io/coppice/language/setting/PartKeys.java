@@ -1,6 +1,5 @@
 package io.coppice.language.setting;
 
-
 /** The table settings that decide the form of a part. */
 public final class PartKeys {
   static final SettingTopic KEYS = new SettingTopic("Parts");
