@@ -48,6 +48,17 @@ class TypeContractTest {
               ErrorCode.NOT_IMPLEMENTED,
               holds(TypeKind.OPAQUE)));
 
+  private static final List<Exemption> NO_KEYS =
+      List.of(
+          refused(
+              "states have no order",
+              ErrorCode.DATA_TYPE_CANNOT_BE_USED_IN_KEY,
+              holds(TypeKind.AGGREGATE)),
+          refused(
+              "a merge changes the values",
+              ErrorCode.DATA_TYPE_CANNOT_BE_USED_IN_KEY,
+              sample -> type(sample) instanceof DataType.SimpleAggregateType));
+
   private static final List<TypeSample> STORED = without(SAMPLES, UNSTORED);
 
   /** Such a byte is a lone surrogate in a Java string. The sample of states has one too. */
@@ -169,7 +180,6 @@ class TypeContractTest {
   @Test
   void aSortingKeyFollowsTheOrderOfTheValues() {
 
-    ErrorCode code = ErrorCode.DATA_TYPE_CANNOT_BE_USED_IN_KEY;
     // Each sample needs a table of its own, so most of those in a Tuple or Map are left out.
     List<TypeSample> samples =
         STORED.stream()
@@ -178,15 +188,17 @@ class TypeContractTest {
                     !type(sample).isTuple() && !type(sample).isMap()
                         || samples(type(sample).kind()).contains(sample))
             .toList();
-    check(
-        samples,
-        routes::keyed,
-        List.of(
-            refused("states have no order", code, holds(TypeKind.AGGREGATE)),
-            refused(
-                "a merge changes the values",
-                code,
-                sample -> type(sample) instanceof DataType.SimpleAggregateType)));
+    check(samples, routes::keyed, NO_KEYS);
+  }
+
+  @Test
+  void partitionKeysAndSkipIndexesTakeTheValues() {
+    check(STORED, routes::partitioned, NO_KEYS);
+  }
+
+  @Test
+  void anAggregateFunctionKeepsTheValues() {
+    check(routes::collected);
   }
 
   @Test

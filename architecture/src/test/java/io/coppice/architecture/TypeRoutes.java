@@ -136,6 +136,37 @@ final class TypeRoutes implements AutoCloseable {
     return columns;
   }
 
+  /** All samples together are the partition key, and the expression of two skip indexes. */
+  List<List<?>> partitioned(List<TypeSample> samples) throws IOException {
+    String key = numbered("c%d", 0, samples.size());
+    String table =
+        create(
+            samples,
+            "MergeTree PARTITION BY ("
+                + key
+                + ") ORDER BY id SETTINGS allow_nullable_key = 1, allow_floating_point_partition_key = 1");
+    session
+        .execute(
+            "ALTER TABLE %s ADD INDEX s (%s) TYPE set(0), ADD INDEX m (%s) TYPE minmax"
+                .formatted(table, key, key))
+        .close();
+    append(table, TypeSample.rows(samples));
+    assertThat(query("CHECK TABLE " + table).get(1).toString()).matches("\\[1(, 1)+]");
+    return read(table);
+  }
+
+  /** Through the state of an aggregate function. */
+  List<List<?>> collected(List<TypeSample> samples) throws IOException {
+    return query(
+        "SELECT %s FROM (SELECT arrayJoin(groupArray(tuple(*))) AS r FROM %s) ORDER BY r.1"
+            .formatted(numbered("r.%d", 2, samples.size()), source(samples)));
+  }
+
+  private static String numbered(String name, int first, int count) {
+    return String.join(
+        ", ", IntStream.range(first, first + count).mapToObj(name::formatted).toList());
+  }
+
   List<List<?>> sorted(List<TypeSample> samples) throws IOException {
     List<List<?>> columns = new ArrayList<>();
     String table = source(samples);

@@ -48,6 +48,10 @@ import org.apache.arrow.vector.complex.ListVector;
  * <p>Thread-safe; borrows the vectors.
  */
 public final class PartitionId {
+  private static final int ARRAY_TAG = 17;
+  private static final int TUPLE_TAG = 18;
+  private static final int MAP_TAG = 26;
+
   /** The id in tables without a partition key. */
   public static final String ALL = "all";
 
@@ -98,7 +102,7 @@ public final class PartitionId {
     return hash.hash128().memoryHex();
   }
 
-  /** Tag of a type with one, when its values have a fixed width. */
+  /** The tag that is hashed before a value; -1 where {@link Value#update} has its own. */
   private static int tag(DataType type) {
     return switch (type.kind()) {
       case UINT8, UINT16, UINT32, UINT64, BOOL, DATE, DATE_TIME -> 1;
@@ -118,7 +122,10 @@ public final class PartitionId {
       case UINT256 -> 24;
       case INT256 -> 25;
       case IPV4 -> 30;
-      case STRING, NOTHING, ARRAY, TUPLE, MAP -> -1;
+      case ARRAY -> ARRAY_TAG;
+      case TUPLE -> TUPLE_TAG;
+      case MAP -> MAP_TAG;
+      case STRING, NOTHING -> -1;
       case NULLABLE, LOW_CARDINALITY, ALIAS -> tag(type.bare());
       case AGGREGATE, OPAQUE ->
           throw EngineException.of(
@@ -192,10 +199,10 @@ public final class PartitionId {
         int size = strings.getValueLength(row);
         hash.updateU8(16).updateU64(size);
         hash.update(strings.getDataBuffer().memoryAddress() + strings.getStartOffset(row), size);
-      } else if (type.isArray() || type.isMap()) {
+      } else if (tag == ARRAY_TAG || tag == MAP_TAG) {
         updateList((ListVector) vector, row);
-      } else if (type.isTuple()) {
-        hash.updateU8(classic ? 17 : 18).updateU64(inner.size());
+      } else if (tag == TUPLE_TAG) {
+        hash.updateU8(classic ? ARRAY_TAG : TUPLE_TAG).updateU64(inner.size());
         for (Value element : inner) {
           element.update(row);
         }
@@ -207,11 +214,10 @@ public final class PartitionId {
     private void updateList(ListVector list, int row) {
       int from = list.getElementStartIndex(row);
       int to = list.getElementEndIndex(row);
-      boolean map = type.isMap();
-      hash.updateU8(map ? 26 : 17).updateU64(to - from);
+      hash.updateU8(tag).updateU64(to - from);
       for (int i = from; i < to; i++) {
-        if (map) {
-          hash.updateU8(18).updateU64(2);
+        if (tag == MAP_TAG) {
+          hash.updateU8(TUPLE_TAG).updateU64(2);
         }
         for (Value element : inner) {
           element.update(i);

@@ -5,12 +5,12 @@ import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.LeafTypes;
 import io.coppice.parts.state.StateLayout;
 import java.util.List;
 import org.apache.arrow.vector.BaseFixedWidthVector;
@@ -94,7 +94,7 @@ final class ArrayElement {
       return;
     }
     int size = from.count("bytes of an element", from.remaining());
-    DataType element = element(type).withoutLowCardinality();
+    DataType element = LeafTypes.element(type).withoutLowCardinality();
     memory.clear();
     memory.u64(size / element.widthBytes()).bytes(from.bytes(size), 0, size);
     take(type, new ByteReader(memory.array(), 0, memory.size(), "an element", 0), vector, row);
@@ -141,7 +141,7 @@ final class ArrayElement {
       int end = Memory.getInt(Vectors.offsets(vector) + row * 4L + 4);
       to.u64(end - begin);
       for (int i = begin; i < end; i++) {
-        put(element(type), list.getDataVector(), i, to);
+        put(LeafTypes.element(type), list.getDataVector(), i, to);
       }
     } else {
       List<FieldVector> children = vector.getChildrenFromFields();
@@ -149,15 +149,6 @@ final class ArrayElement {
         put(((TupleType) type).elements().get(i).type(), children.get(i), row, to);
       }
     }
-  }
-
-  private static DataType element(DataType type) {
-    return type instanceof ArrayType array
-        ? array.element()
-        : new TupleType(
-            List.of(
-                new DataType.Element(java.util.Optional.empty(), ((MapType) type).key()),
-                new DataType.Element(java.util.Optional.empty(), ((MapType) type).value())));
   }
 
   private static void take(DataType given, ByteReader from, FieldVector vector, int row) {
@@ -190,7 +181,7 @@ final class ArrayElement {
       }
       int begin = row == 0 ? 0 : Memory.getInt(Vectors.offsets(vector) + row * 4L);
       for (int i = 0; i < count; i++) {
-        take(element(type), from, list.getDataVector(), begin + i);
+        take(LeafTypes.element(type), from, list.getDataVector(), begin + i);
       }
       Memory.putInt(Vectors.offsets(vector) + row * 4L, begin);
       Memory.putInt(Vectors.offsets(vector) + row * 4L + 4, begin + (int) count);

@@ -111,9 +111,10 @@ public final class ExactConversion {
       } catch (RefusedValue e) {
         throw e.inList(row -> row >= rows ? Integer.MAX_VALUE : list.getElementStartIndex(row));
       }
-    } else if (type instanceof TupleType tuple) {
-      for (int i = 0; i < tuple.elements().size(); i++) {
-        requireStorable(vector.getChildrenFromFields().get(i), tuple.elements().get(i).type());
+    } else if (type.isContainer()) {
+      List<DataType> children = type.children();
+      for (int i = 0; i < children.size(); i++) {
+        requireStorable(vector.getChildrenFromFields().get(i), children.get(i));
       }
     } else if (type == PlainType.DATE) {
       long data = Vectors.data(vector);

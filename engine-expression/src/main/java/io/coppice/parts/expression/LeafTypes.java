@@ -35,7 +35,12 @@ public final class LeafTypes {
   }
 
   /** The type of the elements of an array, or of the entries of a map. */
-  static DataType element(DataType list) {
-    return list instanceof MapType map ? Families.pair(map) : ((ArrayType) list).element();
+  public static DataType element(DataType list) {
+    return switch (list.structure()) {
+      case ARRAY -> ((ArrayType) list).element();
+      case MAP -> ((MapType) list).entry();
+      case SCALAR, AGGREGATE, NULLABLE, LOW_CARDINALITY, TUPLE, ALIAS, OPAQUE ->
+          throw new AssertionError(list.text() + " is not a list");
+    };
   }
 }
