@@ -182,10 +182,10 @@ public final class TypeOperators {
 
   private int compareTuples(
       StructVector x, int a, StructVector y, int b, int nullSign, int nanSign) {
+    List<FieldVector> left = x.getChildrenFromFields();
+    List<FieldVector> right = y.getChildrenFromFields();
     for (int i = 0; i < children.size(); i++) {
-      FieldVector left = (FieldVector) x.getChildByOrdinal(i);
-      FieldVector right = (FieldVector) y.getChildByOrdinal(i);
-      int order = children.get(i).compare(left, a, right, b, nullSign, nanSign);
+      int order = children.get(i).compare(left.get(i), a, right.get(i), b, nullSign, nanSign);
       if (order != 0) {
         return order;
       }
