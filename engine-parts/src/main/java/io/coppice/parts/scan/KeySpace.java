@@ -10,7 +10,8 @@ import java.util.List;
  * indexes, a partition's value.
  *
  * @param expressions as the table has them; a filter is searched for their texts
- * @param types of the expressions * @param operators of the types
+ * @param types of the expressions
+ * @param operators of the types
  * @param descending per expression, whether rows go down
  * @param ends what the ends of an interval are to the values in it
  */
