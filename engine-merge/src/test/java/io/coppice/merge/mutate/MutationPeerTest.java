@@ -20,6 +20,7 @@ import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.format.ChecksumsFile;
 import io.coppice.parts.format.SerializationFile;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.nativeformat.NativeWriter;
@@ -35,11 +36,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
@@ -70,6 +74,7 @@ class MutationPeerTest {
 
   private final List<String> problems = new ArrayList<>();
   private int equal;
+  private int damagedByTheEngine;
   private int number;
 
   @Test
@@ -200,6 +205,40 @@ class MutationPeerTest {
 
   @Test
   void mutationsOfRandomTablesHaveTheBytesOfTheEngine() throws Exception {
+    compareRandomTables(LongStream.range(SEED, SEED + TABLES).toArray());
+    assertThat(equal).isGreaterThan(TABLES * 2);
+  }
+
+  @Tag("kept")
+  @Test
+  void theEngineStillForgetsTheChecksumsOfIndexesWhenItUpdatesAMap() throws Exception {
+    compareRandomTables(10005, 10007);
+    assertThat(damagedByTheEngine).as("if this is 0, remove lacksChecksumsOfIndexes").isEqualTo(2);
+  }
+
+  /**
+   * A known fault of 26.7: after an UPDATE of a Map, checksums.txt can lack the files of skip
+   * indexes, and the part fails CHECK TABLE. All else must be equal.
+   */
+  private static boolean lacksChecksumsOfIndexes(Path theirs, Path ours) throws IOException {
+    List<String> differences = PartFiles.differences(theirs, ours);
+    if (differences.size() != 1 || !differences.get(0).startsWith("checksums.txt differs")) {
+      return false;
+    }
+    Map<String, ChecksumsFile.Entry> expected = checksums(theirs);
+    Map<String, ChecksumsFile.Entry> found = checksums(ours);
+    return found
+            .keySet()
+            .removeIf(file -> file.startsWith("skp_idx") && !expected.containsKey(file))
+        && found.equals(expected);
+  }
+
+  private static Map<String, ChecksumsFile.Entry> checksums(Path part) throws IOException {
+    Path file = part.resolve(ChecksumsFile.NAME);
+    return new TreeMap<>(ChecksumsFile.read(Files.readAllBytes(file), file.toString()).files());
+  }
+
+  private void compareRandomTables(long... seeds) throws Exception {
     try (BufferAllocator allocator = new RootAllocator();
         ChdbPeer peer = start()) {
       peer.run(RandomSchemas.sessionSettings());
@@ -207,8 +246,7 @@ class MutationPeerTest {
           "SET input_format_parallel_parsing = 0, max_partitions_per_insert_block = 0,"
               + " max_insert_block_size = 10000000, min_insert_block_size_rows = 0,"
               + " min_insert_block_size_bytes = 0");
-      for (long i = 0; i < TABLES; i++) {
-        long seed = SEED + i;
+      for (long seed : seeds) {
         RandomTables.Table table = new RandomTables(seed, Golden.Engine.V26_7).next(MOST_COLUMNS);
         String sql = table.createSql("d.t");
         String create =
@@ -241,9 +279,10 @@ class MutationPeerTest {
         }
       }
     }
-    System.out.printf("seed %d, %d tables: %d mutations with equal bytes%n", SEED, TABLES, equal);
+    System.out.printf(
+        "%d tables: %d mutations with equal bytes; 26.7 damaged %d tables%n",
+        seeds.length, equal, damagedByTheEngine);
     assertThat(problems).as("%d problems".formatted(problems.size())).isEmpty();
-    assertThat(equal).isGreaterThan(TABLES * 2);
   }
 
   /**
@@ -328,6 +367,7 @@ class MutationPeerTest {
               "SELECT max(block_numbers.number[1]) FROM system.mutations WHERE database = 'd' AND"
                   + " table = 't'");
       List<PartName> after = new ArrayList<>();
+      boolean damaged = false;
       List<String> differences = new ArrayList<>();
       for (PartName part : parts) {
         PartName name =
@@ -344,7 +384,9 @@ class MutationPeerTest {
           continue;
         }
         after.add(name);
-        if (Files.exists(theirs.resolve(name.text()))) {
+        if (lacksChecksumsOfIndexes(theirs.resolve(name.text()), ours.resolve(name.text()))) {
+          damaged = true;
+        } else if (Files.exists(theirs.resolve(name.text()))) {
           for (String line :
               PartFiles.differences(theirs.resolve(name.text()), ours.resolve(name.text()))) {
             differences.add(name.text() + "/" + line);
@@ -359,6 +401,10 @@ class MutationPeerTest {
       }
       if (!differences.isEmpty()) {
         problems.add(label + "\n    " + command + "\n    " + String.join("\n    ", differences));
+        return;
+      }
+      if (damaged) {
+        damagedByTheEngine++;
         return;
       }
       equal++;

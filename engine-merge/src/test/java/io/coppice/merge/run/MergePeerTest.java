@@ -15,13 +15,21 @@ import io.coppice.fixtures.peer.PeerException;
 import io.coppice.parts.format.SerializationFile;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.nativeformat.NativeWriter;
+import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.LoadedPart;
+import io.coppice.parts.scan.Scan;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableSettings.Profile;
+import io.coppice.parts.text.BatchWriter;
+import io.coppice.parts.text.DataFormat;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -51,6 +59,7 @@ class MergePeerTest {
   private int vertical;
   private int compact;
   private int packedByTheEngine;
+  private int sizedByTheEngine;
 
   @Test
   void partsMergedHaveTheBytesOfTheEngine() throws Exception {
@@ -66,7 +75,7 @@ class MergePeerTest {
   }
 
   /**
-   * The known difference: in a vertical merge, ClickHouse packs an index over a key column into
+   * A known difference: in a vertical merge, ClickHouse packs an index over a key column into
    * skp_idx.packed, and Coppice gives it files of its own. All other files must be equal.
    */
   private static boolean isOnlyPackedOtherwise(
@@ -79,6 +88,57 @@ class MergePeerTest {
                 line ->
                     line.matches(
                         "only ours: skp_idx_.*|checksums\\.txt differs .*|.*skp_idx\\.packed.*"));
+  }
+
+  @Tag("kept")
+  @Test
+  void theEngineStillCountsEightMoreBytesForAFixedStringColumn() throws Exception {
+    compare(10031, 1);
+    assertThat(sizedByTheEngine).as("if this is 0, remove isSizedWithFixedStrings").isEqualTo(1);
+  }
+
+  /**
+   * A known difference: ClickHouse counts 8 more bytes for each FixedString column of a block.
+   * Where that changes a quotient, a granule ends earlier. The rows must be equal.
+   */
+  private static boolean isSizedWithFixedStrings(
+      String create, Path theirs, Path ours, String name, BufferAllocator allocator)
+      throws IOException {
+    LoadedPart expected = open(theirs, name, allocator);
+    LoadedPart found = open(ours, name, allocator);
+    return create.contains("FixedString")
+        && IntStream.range(0, Math.min(expected.granuleCount(), found.granuleCount()))
+                .map(granule -> expected.rowsIn(granule) - found.rowsIn(granule))
+                .filter(difference -> difference != 0)
+                .findFirst()
+                .orElse(0)
+            < 0
+        && Arrays.equals(rows(create, expected, allocator), rows(create, found, allocator));
+  }
+
+  private static byte[] rows(String create, LoadedPart part, BufferAllocator allocator)
+      throws IOException {
+    TableDefinition table = TableDefinition.parse(create, Profile.MODERN).existing();
+    List<String> columns = List.copyOf(part.columns().keySet());
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    try (BatchStream batches =
+        Scan.of(List.of(part)).table(table).columns(columns).open(allocator)) {
+      while (batches.next()) {
+        try (BatchWriter writer =
+            BatchWriter.open(
+                DataFormat.TSV, out, batches.batch().getSchema(), ZoneOffset.UTC, allocator)) {
+          writer.write(batches.batch());
+        }
+      }
+    }
+    assertThat(out.size()).isPositive();
+    return out.toByteArray();
+  }
+
+  private static LoadedPart open(Path table, String name, BufferAllocator allocator)
+      throws IOException {
+    return LoadedPart.open(
+        new LocalDisk(table.resolve(name)), name, LoadedPart.Hints.NONE, allocator);
   }
 
   private void compare(long firstSeed, int tables) throws Exception {
@@ -227,6 +287,7 @@ class MergePeerTest {
     boolean wasVertical = false;
     boolean wasCompact = false;
     boolean packedOtherwise = false;
+    boolean sizedOtherwise = false;
     for (List<PartName> sources : partitions.values()) {
       sources.sort(java.util.Comparator.comparingLong(PartName::minBlock));
       Merges.Result result = Merges.merge(create, new LocalDisk(ours), sources, allocator);
@@ -238,6 +299,9 @@ class MergePeerTest {
             PartFiles.differences(theirs.resolve(result.name()), ours.resolve(result.name()));
         if (isOnlyPackedOtherwise(create, result, lines)) {
           packedOtherwise = true;
+        } else if (!lines.isEmpty()
+            && isSizedWithFixedStrings(create, theirs, ours, result.name(), allocator)) {
+          sizedOtherwise = true;
         } else {
           lines.forEach(line -> differences.add(result.name() + "/" + line));
         }
@@ -252,6 +316,8 @@ class MergePeerTest {
     }
     if (differences.isEmpty() && packedOtherwise) {
       packedByTheEngine++;
+    } else if (differences.isEmpty() && sizedOtherwise) {
+      sizedByTheEngine++;
     } else if (differences.isEmpty()) {
       merged++;
       vertical += wasVertical ? 1 : 0;
@@ -264,8 +330,7 @@ class MergePeerTest {
   /** What a part looks like, for the message of a failure. */
   private static String explain(Path table, String name, BufferAllocator allocator)
       throws IOException {
-    LoadedPart part =
-        LoadedPart.open(new LocalDisk(table.resolve(name)), name, LoadedPart.Hints.NONE, allocator);
+    LoadedPart part = open(table, name, allocator);
     return name
         + ": granules "
         + IntStream.range(0, Math.min(50, part.granuleCount())).mapToObj(part::rowsIn).toList()

@@ -296,8 +296,8 @@ class RandomSchemaPeerTest {
 
   /**
    * A known difference: 26.7 counts the values of computed keys and indexes in the size of an
-   * inserted block. So its granules can have fewer rows, and its part can be Wide where ours is
-   * not.
+   * inserted block, and 8 more bytes for a FixedString column. So its granules can have fewer rows,
+   * and its part can be Wide where ours is not.
    */
   private static boolean isSizedWithComputedColumns(
       Case one, Path table, String name, BufferAllocator allocator) throws IOException {
@@ -308,7 +308,7 @@ class RandomSchemaPeerTest {
             .anyMatch(expression -> !(expression instanceof Expression.Identifier));
     LoadedPart theirs = Rows.parts(table, List.of(name), one.table(), allocator).get(0);
     LoadedPart ours = Rows.parts(one.ours(), List.of(name), one.table(), allocator).get(0);
-    return computes
+    return (computes || one.random().createSql("d.t").contains("FixedString"))
         && one.table().settings().adaptive()
         && (theirs.compact() == ours.compact()
             ? theirs.rowsIn(0) < ours.rowsIn(0)
