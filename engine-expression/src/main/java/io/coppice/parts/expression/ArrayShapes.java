@@ -197,7 +197,7 @@ final class ArrayShapes {
       if (!(call.type(i) instanceof MapType map)) {
         throw Families.illegal(call, i);
       }
-      arrays.add(new Argument(new ArrayType(Families.pair(map)), Optional.empty()));
+      arrays.add(new Argument(new ArrayType(map.entry()), Optional.empty()));
     }
     Resolved joined =
         FunctionRegistry.instance().resolve("arrayConcat", arrays, call.defaultZone());

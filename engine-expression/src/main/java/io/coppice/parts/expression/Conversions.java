@@ -239,8 +239,7 @@ final class Conversions {
   private static Values toMap(Values values, DataType from, MapType to, Call call) {
     if (from instanceof MapType map) {
       Values.Lists lists = (Values.Lists) values;
-      Values pairs =
-          tuples((Values.Tuples) lists.elements, Families.pair(map), Families.pair(to), call);
+      Values pairs = tuples((Values.Tuples) lists.elements, map.entry(), to.entry(), call);
       return new Values.Lists(lists.offsets, pairs, values.constant(), values.nulls());
     }
     if (isPair(from)) {

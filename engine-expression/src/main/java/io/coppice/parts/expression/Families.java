@@ -2,24 +2,12 @@ package io.coppice.parts.expression;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.language.type.DataType.Element;
-import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.TupleType;
 import io.coppice.parts.expression.Function.Call;
-import java.util.List;
 import java.util.Optional;
 
 /** What the function families share. */
 final class Families {
   private Families() {}
-
-  /** A map's entries as a tuple. */
-  static TupleType pair(MapType map) {
-    return new TupleType(
-        List.of(
-            new Element(Optional.of("keys"), map.key()),
-            new Element(Optional.of("values"), map.value())));
-  }
 
   /** Refuses a wrong number of arguments. */
   static void count(Call call, int least, int most) {
