@@ -93,6 +93,16 @@ public final class ArrowMapping {
     };
   }
 
+  /** The type of the data vector of a list: the elements of an array, or the entries of a map. */
+  public static DataType listElement(DataType list) {
+    return switch (list.structure()) {
+      case ARRAY -> ((ArrayType) list).element();
+      case MAP -> ((MapType) list).entry();
+      case SCALAR, AGGREGATE, NULLABLE, LOW_CARDINALITY, TUPLE, ALIAS, OPAQUE ->
+          throw new IllegalArgumentException(list.text() + " is not a list");
+    };
+  }
+
   /** Arrow's maps have no keys that may be null, not even those of a map of nothing. */
   private static Field required(Field field) {
     FieldType type = new FieldType(false, field.getType(), null, field.getMetadata());

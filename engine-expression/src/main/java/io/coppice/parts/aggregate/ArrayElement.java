@@ -10,8 +10,8 @@ import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Vectors;
-import io.coppice.parts.expression.LeafTypes;
 import io.coppice.parts.state.StateLayout;
+import io.coppice.parts.table.ArrowMapping;
 import java.util.List;
 import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.BaseVariableWidthVector;
@@ -94,7 +94,7 @@ final class ArrayElement {
       return;
     }
     int size = from.count("bytes of an element", from.remaining());
-    DataType element = LeafTypes.element(type).withoutLowCardinality();
+    DataType element = ArrowMapping.listElement(type).withoutLowCardinality();
     memory.clear();
     memory.u64(size / element.widthBytes()).bytes(from.bytes(size), 0, size);
     take(type, new ByteReader(memory.array(), 0, memory.size(), "an element", 0), vector, row);
@@ -141,7 +141,7 @@ final class ArrayElement {
       int end = Memory.getInt(Vectors.offsets(vector) + row * 4L + 4);
       to.u64(end - begin);
       for (int i = begin; i < end; i++) {
-        put(LeafTypes.element(type), list.getDataVector(), i, to);
+        put(ArrowMapping.listElement(type), list.getDataVector(), i, to);
       }
     } else {
       List<FieldVector> children = vector.getChildrenFromFields();
@@ -181,7 +181,7 @@ final class ArrayElement {
       }
       int begin = row == 0 ? 0 : Memory.getInt(Vectors.offsets(vector) + row * 4L);
       for (int i = 0; i < count; i++) {
-        take(LeafTypes.element(type), from, list.getDataVector(), begin + i);
+        take(ArrowMapping.listElement(type), from, list.getDataVector(), begin + i);
       }
       Memory.putInt(Vectors.offsets(vector) + row * 4L, begin);
       Memory.putInt(Vectors.offsets(vector) + row * 4L + 4, begin + (int) count);

@@ -1,8 +1,7 @@
 package io.coppice.parts.expression;
 
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.MapType;
+import io.coppice.parts.table.ArrowMapping;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
@@ -35,12 +34,7 @@ public final class LeafTypes {
   }
 
   /** The type of the elements of an array, or of the entries of a map. */
-  public static DataType element(DataType list) {
-    return switch (list.structure()) {
-      case ARRAY -> ((ArrayType) list).element();
-      case MAP -> ((MapType) list).entry();
-      case SCALAR, AGGREGATE, NULLABLE, LOW_CARDINALITY, TUPLE, ALIAS, OPAQUE ->
-          throw new AssertionError(list.text() + " is not a list");
-    };
+  static DataType element(DataType list) {
+    return ArrowMapping.listElement(list);
   }
 }
