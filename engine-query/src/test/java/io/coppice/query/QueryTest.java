@@ -124,6 +124,7 @@ class QueryTest {
     {"SELECT id FROM t WHERE d NOT IN (SELECT d FROM t WHERE id > 1)", "1"},
     {"SELECT id FROM t WHERE id > (SELECT avg(id) FROM t) ORDER BY id", "4\n5"},
     {"SELECT (SELECT max(id) FROM t) + 1, (SELECT id FROM t WHERE 0)", "6\t\\N"},
+    {"SELECT finalizeAggregation((SELECT maxState(id) FROM t))", "5"},
     {"SELECT toTypeName((SELECT 1))", "Nullable(UInt8)"},
     {"SELECT count() FROM t WHERE exists(SELECT 1 FROM t WHERE id = 77)", "0"},
     {"SELECT sum(x) FROM (SELECT id * 2 AS x FROM t WHERE k = 1)", "8"},
