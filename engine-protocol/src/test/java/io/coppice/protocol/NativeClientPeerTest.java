@@ -11,6 +11,7 @@ import io.coppice.fixtures.RandomSchemas;
 import io.coppice.fixtures.peer.ChdbServerPeer;
 import io.coppice.fixtures.peer.ClickHousePeer;
 import io.coppice.language.statement.TableName;
+import io.coppice.parts.table.ArrowMapping;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
+import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -36,6 +38,7 @@ class NativeClientPeerTest {
   @TempDir static Path directory;
   private static ClickHousePeer classic;
   private static ChdbServerPeer modern;
+  private static int tableCount;
   private final BufferAllocator allocator = new RootAllocator();
 
   @BeforeAll
@@ -104,8 +107,41 @@ class NativeClientPeerTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void randomRowsComeBackAsTheyWereSent(boolean old) throws IOException {
-    long seed = Seeds.seed();
-    System.out.println("seed " + seed);
+    sendRandomRows(old, Seeds.seed());
+  }
+
+  @Test
+  void aTableWithOnlyEmptyArraysOfLowCardinalityGetsOtherRowsFor18() throws IOException {
+    sendRandomRows(true, 617382580);
+  }
+
+  /**
+   * For arrays of LowCardinality that are all empty, 18.16.1 sends a dictionary that its own reader
+   * does not expect. So it gets other rows.
+   */
+  private VectorSchemaRoot rows(boolean old, long seed, RandomSchemas.Table table) {
+    for (long next = seed; ; next++) {
+      VectorSchemaRoot rows = new RandomData(next).batch(table.columns(), 300, allocator);
+      if (!old
+          || rows.getFieldVectors().stream()
+              .noneMatch(NativeClientPeerTest::hasEmptyLowCardinality)) {
+        return rows;
+      }
+      rows.close();
+    }
+  }
+
+  private static boolean hasEmptyLowCardinality(FieldVector vector) {
+    return ArrowMapping.typeOf(vector.getField()).text().contains("LowCardinality")
+        && hasEmptyChild(vector);
+  }
+
+  private static boolean hasEmptyChild(FieldVector vector) {
+    return vector.getChildrenFromFields().stream()
+        .anyMatch(child -> child.getValueCount() == 0 || hasEmptyChild(child));
+  }
+
+  private void sendRandomRows(boolean old, long seed) throws IOException {
     RandomSchemas schemas =
         RandomSchemas.of(seed, old ? Golden.Engine.V18_16_1 : Golden.Engine.V26_7);
     try (NativeClient client = connect(old, Revision.CURRENT)) {
@@ -122,13 +158,12 @@ class NativeClientPeerTest {
                 .filter(one -> !old || !one.createSql("t").contains("Array(Tuple("))
                 .findFirst()
                 .orElseThrow();
-        String name = "random" + i;
+        String name = "random" + tableCount++;
         client.execute(
             QueryPacket.of(table.createSql(name).replaceFirst("(?s)ENGINE.*", "ENGINE = Memory")));
         WireSettings codec =
             WireSettings.of(Map.of("network_compression_method", i % 2 == 0 ? "lz4" : "zstd"));
-        try (VectorSchemaRoot sent =
-            new RandomData(seed + i).batch(table.columns(), 300, allocator)) {
+        try (VectorSchemaRoot sent = rows(old, seed + i, table)) {
           try (RemoteInsert insert =
               client.insert(
                   QueryPacket.of("INSERT INTO " + name + " VALUES").withSettings(codec))) {
