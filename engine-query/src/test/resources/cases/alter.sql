@@ -262,3 +262,10 @@ SELECT p FROM t;
 -- expect:
 -- 1	2
 -- ('',1,2)
+
+-- case optimize_all_partitions: OPTIMIZE refuses PARTITION ALL
+CREATE TABLE t (k Int8) ENGINE = MergeTree PARTITION BY k ORDER BY k;
+INSERT INTO t VALUES (1), (2);
+OPTIMIZE TABLE t PARTITION ALL FINAL;
+-- expect:
+-- error 344

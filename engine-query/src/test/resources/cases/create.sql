@@ -116,3 +116,10 @@ CREATE TABLE u (a Int8, c Array(BFloat16), INDEX i c TYPE bloom_filter) ENGINE =
 -- error 36
 -- error 36
 -- error 36
+
+-- case database_comment: SHOW CREATE DATABASE has the comment
+CREATE DATABASE commented COMMENT 'hello';
+SHOW CREATE DATABASE commented;
+DROP DATABASE commented;
+-- expect:
+-- CREATE DATABASE commented\nENGINE = Atomic\nCOMMENT \'hello\'

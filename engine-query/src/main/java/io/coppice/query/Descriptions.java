@@ -91,6 +91,14 @@ final class Descriptions {
       case CREATE_DATABASE -> {
         String database = show.name().orElseThrow().table();
         requireDatabase(database);
+        String comment =
+            context.engine().databaseEntries().stream()
+                .filter(entry -> entry.name().equals(database))
+                .flatMap(entry -> entry.comment().stream())
+                .filter(text -> !text.isEmpty())
+                .map(text -> "\nCOMMENT " + Identifiers.quoteString(text))
+                .findFirst()
+                .orElse("");
         yield FixedRows.texts(
             List.of("statement"),
             List.of(
@@ -98,7 +106,8 @@ final class Descriptions {
                     "CREATE DATABASE "
                         + Identifiers.backQuoteIfNeeded(database)
                         + "\nENGINE = "
-                        + (database.equals(SystemTables.DATABASE) ? "Memory" : "Atomic"))),
+                        + (database.equals(SystemTables.DATABASE) ? "Memory" : "Atomic")
+                        + comment)),
             context.allocator());
       }
       case COLUMNS -> columns(show);

@@ -52,8 +52,8 @@ final class Explanations {
           yield FixedRows.counts(ESTIMATE, 2, tables, context.allocator());
         }
       }
-      case AST -> throw refused("EXPLAIN AST; EXPLAIN SYNTAX prints the query");
-      case PIPELINE -> throw refused("EXPLAIN PIPELINE; EXPLAIN prints the steps");
+      case AST -> throw refused("EXPLAIN AST (use EXPLAIN SYNTAX)");
+      case PIPELINE -> throw refused("EXPLAIN PIPELINE (use EXPLAIN)");
     };
   }
 

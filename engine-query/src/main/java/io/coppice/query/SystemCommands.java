@@ -90,8 +90,7 @@ final class SystemCommands {
     if (!ALREADY_TRUE.contains(command)) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "SYSTEM %s is not supported; there are STOP MERGES, START MERGES, FLUSH LOGS,"
-              + " FLUSH ASYNC INSERT QUEUE, CLEAR MARK CACHE and those about replicas",
+          "SYSTEM %s is not supported; docs/reference/statements.md lists the commands",
           command);
     }
   }

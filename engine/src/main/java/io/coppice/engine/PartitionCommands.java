@@ -590,7 +590,7 @@ final class PartitionCommands {
     if (partition instanceof PartitionId.All) {
       throw EngineException.of(
           ErrorCode.SUPPORT_IS_DISABLED,
-          "%s PARTITION ALL is not possible, only DROP, DETACH and ATTACH",
+          "%s does not take PARTITION ALL; name one partition",
           what);
     }
   }

@@ -52,7 +52,7 @@ public final class PartitionIds {
     return part -> each.stream().anyMatch(one -> one.test(part));
   }
 
-  /** The id of a partition that is not ALL. */
+  /** The id of one partition. ALL and the name of a part are refused. */
   public static String id(TableDefinition table, PartitionId partition, BufferAllocator allocator) {
     if (partition instanceof PartitionId.Id id) {
       if (!id.id().matches("[A-Za-z0-9-]+")) {
@@ -61,7 +61,13 @@ public final class PartitionIds {
       }
       return id.id();
     }
-    Expression value = ((PartitionId.Value) partition).value();
+    if (!(partition instanceof PartitionId.Value given)) {
+      throw EngineException.of(
+          ErrorCode.SUPPORT_IS_DISABLED,
+          "this statement does not take %s; name one partition",
+          partition.text());
+    }
+    Expression value = given.value();
     List<Expression> elements = value.keyElements();
     List<DataType> types = types(table);
     if (table.oldSyntax()) {
