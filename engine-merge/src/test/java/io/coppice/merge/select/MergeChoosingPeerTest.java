@@ -71,7 +71,17 @@ class MergeChoosingPeerTest {
    */
   @Test
   void optimizeMergesWhatWeChoose() {
-    Random random = new Random(SEED);
+    compareOptimize(SEED);
+  }
+
+  @Test
+  @Tag("kept")
+  void equalMergesInTwoPartitionsAreBothRight() {
+    compareOptimize(20_000);
+  }
+
+  private static void compareOptimize(long seed) {
+    Random random = new Random(seed);
     int merges = 0;
     for (int round = 0; round < 40; round++) {
       Map<String, Literal> settings = randomSettings(random);
@@ -306,15 +316,38 @@ class MergeChoosingPeerTest {
       Set<PartName> made = new TreeSet<>(PeerParts.byName(PeerParts.all(peer, table)).keySet());
       made.removeAll(PeerParts.byName(before).keySet());
       assertThat(made).as("merges of one OPTIMIZE of %s", table).hasSizeLessThanOrEqualTo(1);
+      Optional<PartName> theirs = made.stream().findFirst();
       assertThat(ours)
-          .as("seed %d: OPTIMIZE of %s %s with parts %s", SEED, table, settings, before)
-          .contains(made.stream().findFirst());
+          .as(
+              "seed %d: OPTIMIZE of %s %s with parts %s made %s",
+              SEED, table, settings, before, made)
+          .anyMatch(
+              one ->
+                  one.equals(theirs)
+                      || (one.isPresent()
+                          && theirs.isPresent()
+                          && tie(one.get(), theirs.get(), before)));
       if (made.isEmpty()) {
         break;
       }
       merges++;
     }
     return merges;
+  }
+
+  /**
+   * Whether two merges in different partitions have sources of the same sizes. 26.7 then takes
+   * either.
+   */
+  private static boolean tie(PartName a, PartName b, List<Written> parts) {
+    return !a.partition().equals(b.partition()) && sizes(a, parts).equals(sizes(b, parts));
+  }
+
+  private static List<Long> sizes(PartName result, List<Written> parts) {
+    return parts.stream()
+        .filter(part -> part.active() && result.covers(part.name()))
+        .map(Written::sizeBytes)
+        .toList();
   }
 
   private static MergeChooser chooser(Map<String, Literal> settings) {
