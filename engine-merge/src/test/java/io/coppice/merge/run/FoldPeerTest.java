@@ -136,7 +136,10 @@ class FoldPeerTest {
         List<Column> columns = columns(seed, random);
         if (engine.startsWith("Summing")) {
           // The engine sums Bool to bytes such as 2, which are neither true nor false.
-          columns.removeIf(c -> c.type().equals("Bool"));
+          columns.removeIf(c -> c.type().matches("(LowCardinality\\(|Nullable\\()*Bool\\)*"));
+          // A sum of infinities is a negative NaN, which only the engine's dictionaries make
+          // positive.
+          columns.removeIf(c -> c.type().matches("LowCardinality\\((Nullable\\()?B?Float.*"));
         }
         String create = create(columns, engine, random);
         String label = "seed %d: %s".formatted(seed, create);
