@@ -95,6 +95,16 @@ enum Difference {
               && c.mixed()
               && Set.of(Way.IN_LIST, Way.IN_SUBQUERY, Way.MAP_KEY).contains(c.way())),
 
+  /** 26.7 wraps the number of another Enum to look up a map's key, so it finds 300 under 44. */
+  ENUM_KEY_WRAPS(
+      c ->
+          c.way() == Way.MAP_KEY
+              && c.mixed()
+              && c.a().kind() == Kind.ENUM
+              && c.b().kind() == Kind.ENUM
+              && !c.ours.refused()
+              && !c.theirs.refused()),
+
   /** 26.7's has() compares containers of different types by their stored bytes. */
   HAS_OF_CONTAINERS(
       c -> c.wrong() && c.way() == Way.HAS && c.mixed() && !c.check.round().shape().scalar()),
@@ -147,12 +157,13 @@ enum Difference {
               && c.way().name().startsWith("JOIN")),
 
   /**
-   * 26.7's primary index loses rows where the key is a container and the constant has another type.
+   * 26.7's primary index loses rows where the key is a container and the constant has another type,
+   * or the key holds a NULL.
    */
   INDEX_OF_CONTAINERS(
       c ->
           c.wrong()
-              && c.mixed()
+              && (c.mixed() || c.check.round().shape().takesNull())
               && c.way() == Way.SCALAR_SUBQUERY
               && !c.check.round().shape().scalar()),
 
