@@ -31,6 +31,7 @@ final class RowSources implements AutoCloseable {
   private final String path;
   private final WritableFile file;
   private final ByteBuffer buffer = ByteBuffer.allocate(1 << 16);
+  private long sizeBytes;
   private boolean deleted;
 
   RowSources(Disk disk, String path) throws IOException {
@@ -60,6 +61,7 @@ final class RowSources implements AutoCloseable {
 
   private void drain() throws IOException {
     buffer.flip();
+    sizeBytes += buffer.remaining();
     file.write(buffer);
     buffer.clear();
   }
@@ -72,7 +74,8 @@ final class RowSources implements AutoCloseable {
 
   /** Reads them from the start; the caller closes the result. */
   Reader read() throws IOException {
-    return new Reader(disk.open(path));
+    ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(BUFFER_BYTES, sizeBytes));
+    return new Reader(disk.open(path), bytes);
   }
 
   @Override
@@ -90,9 +93,9 @@ final class RowSources implements AutoCloseable {
     private final ByteBuffer bytes;
     private long offset;
 
-    private Reader(ReadableFile file) throws IOException {
+    private Reader(ReadableFile file, ByteBuffer bytes) {
       this.file = file;
-      this.bytes = ByteBuffer.allocate((int) Math.min(BUFFER_BYTES, file.sizeBytes()));
+      this.bytes = bytes;
     }
 
     /** The next buffer of bytes; with nothing remaining at the end. */

@@ -200,15 +200,18 @@ class MergeTaskTest {
     int failures = 0;
     for (long operation = 0; ; operation++) {
       FaultyDisk disk = new FaultyDisk(inner).failAt(operation);
+      TrackingDisk tracking = new TrackingDisk(disk);
       boolean failed = false;
       try (BufferAllocator allocator = new RootAllocator()) {
-        try (MergeTask task = open(create, disk, names, allocator)) {
+        try (MergeTask task = open(create, tracking, names, allocator)) {
           while (task.advance()) {}
         } catch (IOException | EngineException e) {
           failed = true;
         }
         assertThat(allocator.getAllocatedMemory()).as("operation %d", operation).isZero();
       }
+      tracking
+          .checkNothingOpen(); // the row sources once stayed open if their size could not be read
       boolean reached = disk.operationCount() > operation;
       if (directories(inner).contains("tmp_merge_all_1_3_1")) {
         // The failure was that of removing the directory, which the caller is told of.
