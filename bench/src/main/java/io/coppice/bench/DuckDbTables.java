@@ -95,6 +95,7 @@ final class DuckDbTables implements AutoCloseable {
   static String dialect(String sql) {
     return sql.replaceAll("toDate\\(('[^']*')\\)", "DATE $1")
         .replace("countIf(", "count_if(")
+        .replace("argMax(", "arg_max(")
         .replace("\\\\", "\\")
         .replace("replaceRegexpOne(", "regexp_replace(")
         .replace("match(", "regexp_matches(")

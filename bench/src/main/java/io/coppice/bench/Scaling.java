@@ -1,6 +1,6 @@
 package io.coppice.bench;
 
-import io.coppice.bench.Visits.Query;
+import io.coppice.bench.Workload.Query;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
@@ -80,7 +80,7 @@ public final class Scaling {
         loading(rows).forEach(peer::run);
       }
       List<double[]> all = new ArrayList<>();
-      for (Query query : Visits.queries()) {
+      for (Query query : Visits.workload(rows).queries()) {
         if (only.contains(Integer.toString(query.number()))) {
           all.add(measure(query.sql(), whole, other, tenth, peer));
           print(query.number() + " " + query.name(), all.get(all.size() - 1));
@@ -100,9 +100,10 @@ public final class Scaling {
   }
 
   private static List<String> loading(long count) throws IOException {
+    GeneratedTable visits = Visits.workload(count).tables().get(0);
     return List.of(
-        Visits.createSql(),
-        "INSERT INTO visits FROM INFILE '%s' FORMAT Native".formatted(Visits.file(count, "Native")),
+        visits.createSql(),
+        "INSERT INTO visits FROM INFILE '%s' FORMAT Native".formatted(visits.file("Native")),
         "OPTIMIZE TABLE visits FINAL");
   }
 

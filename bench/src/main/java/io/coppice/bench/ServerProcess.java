@@ -9,9 +9,26 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 
-/** A server on loopback in a new JVM, which has compiled nothing yet. */
+/**
+ * A server on loopback in a new JVM, which has compiled nothing yet.
+ *
+ * <p>{@code bench/run} names the {@code coppice} script in the property {@code
+ * coppice.bench.command}, so the server starts as a user's does. Without the property it runs from
+ * this JVM's class path, with the script's flags but without its archive of classes. Both take
+ * {@code COPPICE_OPTS}.
+ */
 final class ServerProcess implements AutoCloseable {
+  private static final String READY = "ready for statements at ";
+  private static final String FLAGS =
+      "--add-opens=java.base/java.nio=ALL-UNNAMED -XX:+UseParallelGC -XX:-UsePerfData"
+          + " -XX:Tier3InvocationThreshold=1500 -XX:Tier3MinInvocationThreshold=800"
+          + " -XX:Tier3CompileThreshold=15000 -XX:Tier4InvocationThreshold=15000"
+          + " -XX:Tier4MinInvocationThreshold=2000 -XX:Tier4CompileThreshold=40000"
+          + " -XX:Tier4BackEdgeThreshold=120000";
+
   private final HttpClient client =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private final Process process;
@@ -19,27 +36,46 @@ final class ServerProcess implements AutoCloseable {
 
   ServerProcess(Path directory) throws IOException, InterruptedException {
     process =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "--add-opens=java.base/java.nio=ALL-UNNAMED",
-                "-cp",
-                System.getProperty("java.class.path"),
-                ServerProcess.class.getName(),
-                directory.toString())
+        new ProcessBuilder(command(directory))
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
-    address = URI.create(process.inputReader(StandardCharsets.UTF_8).readLine());
+    String line =
+        process
+            .inputReader(StandardCharsets.UTF_8)
+            .lines()
+            .filter(each -> each.startsWith(READY))
+            .findFirst()
+            .orElseThrow(() -> new IOException("the server did not start"));
+    address = URI.create(line.substring(READY.length()));
     // The client's own start is not the server's time.
     client.send(
         HttpRequest.newBuilder(address.resolve("/ping")).build(),
         HttpResponse.BodyHandlers.discarding());
   }
 
+  private static List<String> command(Path directory) {
+    String script = System.getProperty("coppice.bench.command");
+    if (script != null) {
+      return List.of(script, "server", "--path", directory.toString(), "--http-port", "0");
+    }
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    String flags = FLAGS + " " + System.getenv().getOrDefault("COPPICE_OPTS", "");
+    command.addAll(List.of(flags.strip().split(" +", -1)));
+    command.addAll(
+        List.of(
+            "-cp",
+            System.getProperty("java.class.path"),
+            ServerProcess.class.getName(),
+            directory.toString()));
+    return command;
+  }
+
   /** The server. It prints its address, and ends with its input. */
   public static void main(String[] arguments) throws IOException {
     try (CoppiceServer server =
         new CoppiceServer(ServerConfig.NONE.with("path", arguments[0]).with("http_port", 0))) {
-      System.out.println(server.addresses().get(0));
+      System.out.println(READY + server.addresses().get(0));
       System.in.readAllBytes();
     }
   }
@@ -60,6 +96,9 @@ final class ServerProcess implements AutoCloseable {
   @Override
   public void close() throws IOException {
     process.getOutputStream().close();
+    if (System.getProperty("coppice.bench.command") != null) {
+      process.destroy();
+    }
     process.onExit().join();
   }
 }

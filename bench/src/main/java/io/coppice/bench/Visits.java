@@ -1,25 +1,17 @@
 package io.coppice.bench;
 
-import io.coppice.fixtures.peer.ChdbPeer;
+import static io.coppice.bench.GeneratedTable.any;
+import static io.coppice.bench.GeneratedTable.rare;
+import static io.coppice.bench.GeneratedTable.skewed;
+
+import io.coppice.bench.GeneratedTable.Column;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** The table of {@link WebAnalytics}: generated page views with skewed values, and its queries. */
 final class Visits {
-  static final String ORDER_BY = "site, day, visitor, seen, id";
-
-  /** One query; numbers begin with 1. */
-  record Query(int number, String name, String sql) {}
-
-  private record Column(String name, String type, String value) {}
 
   private static final String WORDS =
       "['news','shop','video','travel','music','forum','search','weather','sport','garden','auto',"
@@ -100,24 +92,7 @@ final class Visits {
 
   private Visits() {}
 
-  /** The parts of a load stay apart until OPTIMIZE merges them. */
-  static String createSql() {
-    return COLUMNS.stream()
-            .map(column -> column.name() + " " + column.type())
-            .collect(Collectors.joining(", ", "CREATE TABLE visits (", ")"))
-        + " ENGINE = MergeTree ORDER BY (%s) SETTINGS max_bytes_to_merge_at_max_space_in_pool = 1"
-            .formatted(ORDER_BY);
-  }
-
-  /** The rows in order of time as a file of a format. chDB writes it when it is not there. */
-  static Path file(long rows, String format) throws IOException {
-    Path file = BenchData.directory().resolve("visits-" + rows + "." + format);
-    if (Files.exists(file)) {
-      return file;
-    }
-    Files.createDirectories(BenchData.directory());
-    Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
-    Files.deleteIfExists(temporary);
+  static Workload workload(long rows) throws IOException {
     String draws =
         ("SELECT number, toDateTime('2024-07-01 00:00:00', 'UTC') + intDiv(number * 2678400, %d) AS moment,"
                 + " %s AS page, if(%s %% 5 = 0, 0, %s) AS origin, %s AS topic,"
@@ -133,51 +108,24 @@ final class Visits {
                 any(27),
                 rows / 5 + 1,
                 rows);
-    String values =
-        COLUMNS.stream()
-            .map(c -> "CAST(%s AS %s) AS %s".formatted(c.value(), c.type(), c.name()))
-            .collect(Collectors.joining(", "));
-    try (ChdbPeer peer = ChdbPeer.start().withTimeout(Duration.ofHours(1))) {
-      peer.run(
-          "INSERT INTO FUNCTION file('%s', %s) SELECT %s FROM (%s) SETTINGS max_threads = 1, min_insert_block_size_rows = 0, min_insert_block_size_bytes = 0"
-              .formatted(temporary, format, values, draws));
-    }
-    return Files.move(temporary, file);
-  }
-
-  static List<Query> queries() throws IOException {
+    GeneratedTable visits =
+        new GeneratedTable(
+            "visits",
+            rows,
+            COLUMNS,
+            List.of(),
+            "MergeTree",
+            "site, day, visitor, seen, id",
+            draws,
+            true);
     String sums =
         IntStream.range(0, 90)
             .mapToObj(i -> "sum(screen_width + " + i + ")")
             .collect(Collectors.joining(", "));
-    List<Query> queries = new ArrayList<>();
-    try (InputStream in = Visits.class.getResourceAsStream("visits-queries.sql")) {
-      for (String line : new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().toList()) {
-        if (!line.startsWith("--")) {
-          int at = line.indexOf(": SELECT ");
-          String sql = line.substring(at + 2).replace("{90 sums}", sums);
-          queries.add(new Query(queries.size() + 1, line.substring(0, at), sql));
-        }
-      }
-    }
-    return queries;
-  }
-
-  private static String any(int salt) {
-    return "cityHash64(number, " + salt + ")";
-  }
-
-  private static String rare(int salt, int oneIn, String value) {
-    return "if(%s %% %d = 0, %s, 0)".formatted(any(salt), oneIn, value);
-  }
-
-  private static String skewed(int salt, long limit) {
-    return skewed("number, " + salt, limit);
-  }
-
-  /** From 1 to below the limit, with a frequency of about 1 / value. */
-  private static String skewed(String seed, long limit) {
-    return "toUInt64(pow(%d, cityHash64(%s, 0) / 18446744073709551616.))".formatted(limit, seed);
+    return new Workload(
+        "web",
+        List.of(visits),
+        Workload.readQueries("visits-queries.sql", line -> line.replace("{90 sums}", sums)));
   }
 
   private static String word(String seed, int salt) {

@@ -7,6 +7,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,6 +63,26 @@ class BenchmarksRunTest {
     new Scaling(new PrintStream(out, true, StandardCharsets.UTF_8), options.split(" ", -1)).run();
     assertThat(out.toString(StandardCharsets.UTF_8))
         .contains("| 3 sum", "| 16 by visitor", "| geometric mean");
+  }
+
+  @Test
+  @Tag("peer")
+  void workloadsRunAndGiveTheAnswersOfChdb() throws Exception {
+    System.setProperty("coppice.bench.dir", data.toString());
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    String options = "--rows 20000 --warm-up 0 --rounds 1 --idle 0";
+    new Workloads(
+            new PrintStream(out, true, StandardCharsets.UTF_8),
+            List.of("logs", "metrics", "star"),
+            options.split(" ", -1))
+        .run();
+    assertThat(out.toString(StandardCharsets.UTF_8))
+        .contains(
+            "| 2 one trace",
+            "| 7 FINAL, merged",
+            "| 3 ROLLUP",
+            "| first run of 9",
+            "all: geometric mean of first runs");
   }
 
   @Test

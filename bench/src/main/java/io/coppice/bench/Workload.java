@@ -1,0 +1,64 @@
+package io.coppice.bench;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.function.UnaryOperator;
+
+/**
+ * Generated tables and the queries on them.
+ *
+ * @param tables the largest first
+ */
+record Workload(String name, List<GeneratedTable> tables, List<Query> queries) {
+  private static final String DUCKDB = "  DuckDB: ";
+
+  /** One query; numbers begin with 1. */
+  record Query(int number, String name, String sql, String duckdbSql) {}
+
+  /** The workload of a name, with so many rows in its largest table or else its default number. */
+  static Workload named(String name, OptionalLong rows) throws IOException {
+    return switch (name) {
+      case "web" -> Visits.workload(rows.orElse(5_000_000));
+      case "logs" -> Logs.workload(rows.orElse(3_000_000));
+      case "metrics" -> Metrics.workload(rows.orElse(10_000_000));
+      case "star" -> Sales.workload(rows.orElse(5_000_000));
+      default ->
+          throw new IllegalArgumentException(
+              "unknown workload " + name + "; there are web, logs, metrics and star");
+    };
+  }
+
+  /** The rows of the largest table. */
+  long rows() {
+    return tables.get(0).rows();
+  }
+
+  /**
+   * Reads a resource with one query a line, after its name and a colon. A line that begins with
+   * {@value #DUCKDB} has the query before it in DuckDB's dialect.
+   *
+   * @param expand replaces the placeholders of a line
+   */
+  static List<Query> readQueries(String resource, UnaryOperator<String> expand) throws IOException {
+    List<Query> queries = new ArrayList<>();
+    try (InputStream in = Workload.class.getResourceAsStream(resource)) {
+      String text = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+      for (String line : text.lines().map(expand).toList()) {
+        if (line.startsWith(DUCKDB)) {
+          Query last = queries.remove(queries.size() - 1);
+          queries.add(
+              new Query(last.number(), last.name(), last.sql(), line.substring(DUCKDB.length())));
+        } else if (!line.startsWith("--")) {
+          int at = line.indexOf(": SELECT ");
+          String sql = line.substring(at + 2);
+          queries.add(new Query(queries.size() + 1, line.substring(0, at), sql, sql));
+        }
+      }
+    }
+    return queries;
+  }
+}

@@ -1,0 +1,12 @@
+-- The queries of the workload "star", one a line after its name. Each ORDER BY before a LIMIT is total, so that the answers can be compared.
+revenue by channel: SELECT channel, sum(price * quantity), sum(price * quantity * (1 - discount)), avg(discount), count() FROM sales GROUP BY channel ORDER BY channel
+customers by month: SELECT toStartOfMonth(day) AS m, sumIf(price, returned = 0), sumIf(price, returned = 1), uniq(customer_id) FROM sales GROUP BY m ORDER BY m
+  DuckDB: SELECT date_trunc('month', day) AS m, sum(price) FILTER (returned = 0), sum(price) FILTER (returned = 1), approx_count_distinct(customer_id) FROM sales GROUP BY m ORDER BY m
+ROLLUP: SELECT toYear(day) AS y, channel, store_id, sum(price), count() FROM sales GROUP BY ROLLUP(y, channel, store_id) ORDER BY y, channel, store_id
+  DuckDB: SELECT year(day) AS y, channel, store_id, sum(price), count() FROM sales GROUP BY ROLLUP(y, channel, store_id) ORDER BY y, channel, store_id
+categories in a quarter: SELECT p.category, sum(s.price * s.quantity) AS revenue FROM sales AS s JOIN products AS p ON s.product_id = p.id WHERE s.day >= '2024-04-01' AND s.day < '2024-07-01' GROUP BY p.category ORDER BY revenue DESC, p.category
+three dimensions: SELECT t.region, p.category, sum(s.price) AS revenue FROM sales AS s JOIN customers AS c ON s.customer_id = c.id JOIN products AS p ON s.product_id = p.id JOIN stores AS t ON s.store_id = t.id WHERE c.segment = 'trade' AND c.country IN ('C1', 'C2') GROUP BY t.region, p.category ORDER BY revenue DESC, t.region, p.category LIMIT 20
+CUBE over a join: SELECT t.region, s.channel, sum(s.quantity), max(s.price) FROM sales AS s JOIN stores AS t ON s.store_id = t.id GROUP BY CUBE(t.region, s.channel) ORDER BY t.region, s.channel
+best customers: SELECT c.name, spent, latest FROM (SELECT customer_id, sum(price * quantity) AS spent, max(day) AS latest FROM sales GROUP BY customer_id ORDER BY spent DESC, customer_id LIMIT 20) AS b JOIN customers AS c ON b.customer_id = c.id ORDER BY spent DESC, c.name
+sizes of baskets: SELECT items, count(), avg(total) FROM (SELECT order_id, sum(quantity) AS items, sum(price) AS total FROM sales WHERE day >= '2024-01-01' GROUP BY order_id) GROUP BY items ORDER BY items
+discounts of some stores: SELECT sum(price * discount), count() FROM sales WHERE store_id IN (SELECT id FROM stores WHERE region = 'east') AND discount BETWEEN 0.1 AND 0.2 AND quantity < 10
