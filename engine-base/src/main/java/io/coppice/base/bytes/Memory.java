@@ -79,6 +79,14 @@ public final class Memory {
     return UNSAFE.getLong(address);
   }
 
+  public static float getFloat(long address) {
+    return UNSAFE.getFloat(address);
+  }
+
+  public static double getDouble(long address) {
+    return UNSAFE.getDouble(address);
+  }
+
   public static void putByte(long address, byte value) {
     UNSAFE.putByte(address, value);
   }
@@ -188,6 +196,36 @@ public final class Memory {
   public static void copy(double[] from, long to, int count) {
     Objects.checkFromIndexSize(0, count, from.length);
     UNSAFE.copyMemory(from, Unsafe.ARRAY_DOUBLE_BASE_OFFSET, null, to, count * 8L);
+  }
+
+  /** Copies the first {@code count} values of an array to memory. */
+  public static void copy(short[] from, long to, int count) {
+    Objects.checkFromIndexSize(0, count, from.length);
+    UNSAFE.copyMemory(from, Unsafe.ARRAY_SHORT_BASE_OFFSET, null, to, count * 2L);
+  }
+
+  /** Copies the first {@code count} values of an array to memory. */
+  public static void copy(int[] from, long to, int count) {
+    Objects.checkFromIndexSize(0, count, from.length);
+    UNSAFE.copyMemory(from, Unsafe.ARRAY_INT_BASE_OFFSET, null, to, count * 4L);
+  }
+
+  /** Copies the first {@code count} values of an array to memory. */
+  public static void copy(float[] from, long to, int count) {
+    Objects.checkFromIndexSize(0, count, from.length);
+    UNSAFE.copyMemory(from, Unsafe.ARRAY_FLOAT_BASE_OFFSET, null, to, count * 4L);
+  }
+
+  /** Eight flags from {@code index}, a byte of 0 or 1 each. */
+  public static long getLong(boolean[] flags, int index) {
+    Objects.checkIndex(index, flags.length - 7);
+    return UNSAFE.getLong(flags, Unsafe.ARRAY_BOOLEAN_BASE_OFFSET + (long) index);
+  }
+
+  /** Writes eight flags at {@code index}; each byte of {@code value} is 0 or 1. */
+  public static void putLong(boolean[] flags, int index, long value) {
+    Objects.checkIndex(index, flags.length - 7);
+    UNSAFE.putLong(flags, Unsafe.ARRAY_BOOLEAN_BASE_OFFSET + (long) index, value);
   }
 
   public static void fill(long address, long sizeBytes, byte value) {

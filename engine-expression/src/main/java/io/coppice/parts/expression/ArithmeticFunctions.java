@@ -302,7 +302,7 @@ final class ArithmeticFunctions {
           long[] out =
               ConstantDivision.applies(operation, left, right, a, b)
                   ? ConstantDivision.of(
-                      operation, left.values, count, right.values[0], Types.signed(a))
+                      operation, left.values(), count, right.values()[0], Types.signed(a))
                   : PlainLoops.longs(operation, left, right, count);
           if (out == null) {
             out = new long[count];
@@ -321,8 +321,8 @@ final class ArithmeticFunctions {
       long[] out,
       DataType a,
       DataType b) {
-    long[] x = left.values;
-    long[] y = right.values;
+    long[] x = left.values();
+    long[] y = right.values();
     int mx = left.mask();
     int my = right.mask();
     switch (operation) {
@@ -582,8 +582,8 @@ final class ArithmeticFunctions {
       Operation operation, Values.Doubles left, Values.Doubles right, int count, DataType b) {
     double[] out = new double[count];
     for (int i = 0; i < count; i++) {
-      double y = right.values[right.at(i)];
-      out[i] = remainder(left.values[left.at(i)], y);
+      double y = right.values()[right.at(i)];
+      out[i] = remainder(left.values()[left.at(i)], y);
       if (out[i] < 0 && operation == Operation.POSITIVE_MODULO) {
         out[i] += b.isIntegerOrBool() ? magnitude((long) y, b) : Math.abs(y);
       }
@@ -606,8 +606,8 @@ final class ArithmeticFunctions {
       long[] out = new long[count];
       double limit = Math.scalb(1.0, result.widthBytes() * 8 - (Types.signed(result) ? 1 : 0));
       for (int i = 0; i < count; i++) {
-        double x = left.values[left.at(i)];
-        double y = right.values[right.at(i)];
+        double x = left.values()[left.at(i)];
+        double y = right.values()[right.at(i)];
         double quotient = x / y;
         if (y == 0 || Double.isNaN(quotient) || Double.isInfinite(quotient)) {
           if (operation.zeroAllowed()) {
@@ -697,7 +697,7 @@ final class ArithmeticFunctions {
     }
     double fixed =
         left.orElseGet(right::get) instanceof Values.Doubles doubles
-            ? doubles.values[0]
+            ? doubles.values()[0]
             : Numbers.decimal(left.orElseGet(right::get), left.isPresent() ? a : b, 0)
                 .doubleValue();
     boolean up =
@@ -726,7 +726,7 @@ final class ArithmeticFunctions {
       return new Resolved(
           type,
           (args, rows) -> {
-            long[] out = ((Values.Longs) args[0]).values.clone();
+            long[] out = ((Values.Longs) args[0]).values().clone();
             for (int i = 0; i < out.length; i++) {
               out[i] = -out[i];
             }
@@ -740,7 +740,7 @@ final class ArithmeticFunctions {
       return new Resolved(
           type,
           (args, rows) -> {
-            double[] out = ((Values.Doubles) args[0]).values.clone();
+            double[] out = ((Values.Doubles) args[0]).values().clone();
             for (int i = 0; i < out.length; i++) {
               out[i] = -out[i];
             }
@@ -776,7 +776,7 @@ final class ArithmeticFunctions {
       return new Resolved(
           type,
           (args, rows) -> {
-            double[] out = ((Values.Doubles) args[0]).values.clone();
+            double[] out = ((Values.Doubles) args[0]).values().clone();
             for (int i = 0; i < out.length; i++) {
               out[i] = Math.abs(out[i]);
             }
@@ -815,7 +815,7 @@ final class ArithmeticFunctions {
           for (int i = 0; i < count; i++) {
             out[i] =
                 args[0] instanceof Values.Doubles doubles
-                    ? (long) Math.signum(doubles.values[i])
+                    ? (long) Math.signum(doubles.values()[i])
                     : Numbers.big(args[0], type, i).signum();
           }
           return new Values.Longs(out, args[0].constant(), null);
@@ -840,9 +840,9 @@ final class ArithmeticFunctions {
       java.util.function.LongUnaryOperator ofLong) {
     return (args, rows) -> {
       if (args[0] instanceof Values.Longs longs && !Types.big(result)) {
-        long[] out = new long[longs.values.length];
+        long[] out = new long[longs.values().length];
         for (int i = 0; i < out.length; i++) {
-          out[i] = ofLong.applyAsLong(longs.values[i]);
+          out[i] = ofLong.applyAsLong(longs.values()[i]);
         }
         Types.wrap(out, result);
         return new Values.Longs(out, args[0].constant(), null);
@@ -864,8 +864,8 @@ final class ArithmeticFunctions {
           Values.Longs seconds = (Values.Longs) args[1];
           long[] out = new long[Families.rows(args, rows)];
           for (int i = 0; i < out.length; i++) {
-            long by = seconds.values[seconds.at(i)];
-            out[i] = times.values[times.at(i)] + (earlier ? -by : by);
+            long by = seconds.values()[seconds.at(i)];
+            out[i] = times.values()[times.at(i)] + (earlier ? -by : by);
           }
           Types.wrap(out, PlainType.TIME);
           return new Values.Longs(out, Families.allConstant(args), null);

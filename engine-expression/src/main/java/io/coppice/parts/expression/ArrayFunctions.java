@@ -118,7 +118,7 @@ final class ArrayFunctions {
   }
 
   private static long number(Values values, int row) {
-    return ((Values.Longs) values).values[values.at(row)];
+    return ((Values.Longs) values).values()[values.at(row)];
   }
 
   private static long size(long from, long to, long step, boolean unsigned) {
@@ -255,7 +255,7 @@ final class ArrayFunctions {
   /** Floats are told apart by their bits. */
   private static Object key(Values elements, int row, DataType type) {
     return elements instanceof Values.Doubles doubles
-        ? (Object) Double.doubleToRawLongBits(doubles.values[doubles.at(row)])
+        ? (Object) Double.doubleToRawLongBits(doubles.values()[doubles.at(row)])
         : ComparisonFunctions.key(elements, row, type);
   }
 

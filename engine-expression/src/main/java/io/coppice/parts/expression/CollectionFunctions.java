@@ -151,7 +151,7 @@ final class CollectionFunctions {
   private static int elementIndex(Call call, TupleType tuple) {
     Optional<Values> constant = call.arguments().get(1).constant();
     if (constant.isPresent() && constant.get() instanceof Values.Longs longs) {
-      long index = longs.values[0];
+      long index = longs.values()[0];
       long from0 = index < 0 ? tuple.elements().size() + index : index - 1;
       if (index == 0 || from0 < 0 || from0 >= tuple.elements().size()) {
         throw EngineException.of(
@@ -288,7 +288,7 @@ final class CollectionFunctions {
           for (int i = 0; i < count; i++) {
             int from = lists.offsets[lists.at(i)];
             int to = lists.offsets[lists.at(i) + 1];
-            long wanted = index.values[index.at(i)];
+            long wanted = index.values()[index.at(i)];
             long place = wanted < 0 ? to + wanted : from + wanted - 1;
             boolean there = wanted != 0 && place >= from && place < to && !index.isNull(i);
             at[i] = there ? (int) place : -1;
@@ -456,7 +456,7 @@ final class CollectionFunctions {
     next[size] = size;
     if (elements instanceof Values.Longs longs && constant instanceof Values.Longs one) {
       for (int j = size - 1; j >= 0; j--) {
-        found = longs.values[j] == one.values[0] ? j : found;
+        found = longs.values()[j] == one.values()[0] ? j : found;
         next[j] = found;
       }
       return next;
@@ -490,7 +490,7 @@ final class CollectionFunctions {
             && b instanceof Values.Longs y
             && !a.isNull(i)
             && !b.isNull(j)
-        ? x.values[x.at(i)] == y.values[y.at(j)]
+        ? x.values()[x.at(i)] == y.values()[y.at(j)]
         : Comparisons.compare(a, i, b, j, type) == 0 && !Comparisons.nan(a, i);
   }
 

@@ -205,7 +205,7 @@ final class ComparisonFunctions {
       if (!(constant instanceof Values.Longs longs) || Types.big(type)) {
         return Optional.empty();
       }
-      long value = longs.values[0];
+      long value = longs.values()[0];
       boolean beyond = (type == PlainType.UINT64) != (constantType == PlainType.UINT64);
       return beyond && value < 0
           ? Optional.empty()
@@ -214,9 +214,9 @@ final class ComparisonFunctions {
     if (type == PlainType.FLOAT64 || type == PlainType.FLOAT32) {
       double value;
       if (constant instanceof Values.Doubles doubles) {
-        value = doubles.values[0];
+        value = doubles.values()[0];
       } else if (constantType.isIntegerOrBool() && constant instanceof Values.Longs longs) {
-        value = longs.values[0];
+        value = longs.values()[0];
         if (Math.abs(value) >= 1L << 53 || value < 0 && constantType == PlainType.UINT64) {
           return Optional.empty();
         }
@@ -259,14 +259,14 @@ final class ComparisonFunctions {
       DataType seconds = TimeComparison.common(type, constantType);
       Values start = Conversions.convert(constant, constantType, seconds, call, 1);
       return Optional.of(
-          ArgumentTest.longs(variable, sign, ((Values.Longs) start).values[0], type));
+          ArgumentTest.longs(variable, sign, ((Values.Longs) start).values()[0], type));
     }
     if (!dates || !comparedAs(call, call.type(0), call.type(1)).equals(type)) {
       return Optional.empty();
     }
     Values converted = Conversions.convert(constant, constantType, type, call, 1);
     return converted instanceof Values.Longs longs
-        ? Optional.of(ArgumentTest.longs(variable, sign, longs.values[0], type))
+        ? Optional.of(ArgumentTest.longs(variable, sign, longs.values()[0], type))
         : Optional.empty();
   }
 
@@ -277,8 +277,8 @@ final class ComparisonFunctions {
       int count = Families.rows(args, rows);
       Values.Longs left = (Values.Longs) args[0];
       Values.Longs right = (Values.Longs) args[1];
-      long[] x = left.values;
-      long[] y = right.values;
+      long[] x = left.values();
+      long[] y = right.values();
       int mx = left.mask();
       int my = right.mask();
       if (ua != ub) {
@@ -482,7 +482,7 @@ final class ComparisonFunctions {
     if (decimalAndFloat || (a.isFloat() && b.isFloat())) {
       Values.Doubles left = Numbers.doubles(x, a);
       Values.Doubles right = Numbers.doubles(y, b);
-      return row -> order(left.values[left.at(row)], right.values[right.at(row)]);
+      return row -> order(left.values()[left.at(row)], right.values()[right.at(row)]);
     }
     if (a.isFloat()) {
       Order swapped = numbers(y, b, x, a, call);
@@ -494,7 +494,7 @@ final class ComparisonFunctions {
     if (b.isFloat()) {
       double exact = 1L << 53;
       return row -> {
-        double right = ((Values.Doubles) y).values[y.at(row)];
+        double right = ((Values.Doubles) y).values()[y.at(row)];
         if (Double.isNaN(right)) {
           return Order.UNORDERED;
         }
@@ -502,7 +502,7 @@ final class ComparisonFunctions {
           return right > 0 ? -1 : 1;
         }
         if (x instanceof Values.Longs longs) {
-          double left = Types.doubleOf(longs.values[longs.at(row)], a);
+          double left = Types.doubleOf(longs.values()[longs.at(row)], a);
           if (Math.abs(left) < exact) {
             return order(left, right);
           }
@@ -549,7 +549,7 @@ final class ComparisonFunctions {
           for (int i = 0; i < count; i++) {
             boolean na = args[0].isNull(i);
             boolean nb = args[1].isNull(i);
-            boolean is = (na || nb) ? na == nb : equals.values[equals.at(i)] != 0;
+            boolean is = (na || nb) ? na == nb : equals.values()[equals.at(i)] != 0;
             out[i] = is == same ? 1 : 0;
           }
           return new Values.Longs(out, Families.allConstant(args), null);
@@ -589,7 +589,7 @@ final class ComparisonFunctions {
             if (args[0].isNull(i)) {
               found = !in;
             } else if (plain && args[0] instanceof Values.Longs longs) {
-              found = lookup.contains(longs.values[longs.at(i)]);
+              found = lookup.contains(longs.values()[longs.at(i)]);
             } else if (strings && args[0] instanceof Values.Strings text) {
               found = lookup.contains(text.bytes, text.from(i), text.to(i));
             } else {
@@ -644,14 +644,14 @@ final class ComparisonFunctions {
       return Optional.empty();
     }
     if (values instanceof Values.Longs longs) {
-      return longs.values[longs.at(row)];
+      return longs.values()[longs.at(row)];
     }
     if (values instanceof Values.Doubles doubles) {
-      double value = doubles.values[doubles.at(row)];
+      double value = doubles.values()[doubles.at(row)];
       return value == 0 ? 0.0 : value;
     }
     if (values instanceof Values.Bigs bigs) {
-      return bigs.values[bigs.at(row)];
+      return bigs.values()[bigs.at(row)];
     }
     if (values instanceof Values.Strings strings) {
       return ByteBuffer.wrap(strings.get(row));

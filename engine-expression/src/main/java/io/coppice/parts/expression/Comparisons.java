@@ -27,20 +27,20 @@ final class Comparisons {
     }
 
     if (a instanceof Values.Longs x && b instanceof Values.Longs y) {
-      long left = x.values[x.at(i)];
-      long right = y.values[y.at(j)];
+      long left = x.values()[x.at(i)];
+      long right = y.values()[y.at(j)];
       return (left ^ right) < 0 && is(type, PlainType.UINT64)
           ? Long.compareUnsigned(left, right)
           : Long.compare(left, right);
     }
     if (a instanceof Values.Doubles x && b instanceof Values.Doubles y) {
-      double left = x.values[x.at(i)];
-      double right = y.values[y.at(j)];
+      double left = x.values()[x.at(i)];
+      double right = y.values()[y.at(j)];
       int order = left == right ? 0 : Double.compare(left, right);
       return Double.isNaN(left) || Double.isNaN(right) ? missing * order : order;
     }
     if (a instanceof Values.Bigs x && b instanceof Values.Bigs y) {
-      return x.values[x.at(i)].compareTo(y.values[y.at(j)]);
+      return x.values()[x.at(i)].compareTo(y.values()[y.at(j)]);
     }
     if (a instanceof Values.Strings x && b instanceof Values.Strings y) {
       if (x.length(i) == 16 && is(type, PlainType.UUID)) {
@@ -118,6 +118,6 @@ final class Comparisons {
   /** Whether any element is NaN: such a value equals nothing. */
   static boolean nan(Values values, int row) {
     return values instanceof Values.Doubles doubles
-        && Double.isNaN(doubles.values[doubles.at(row)]);
+        && Double.isNaN(doubles.values()[doubles.at(row)]);
   }
 }

@@ -139,7 +139,7 @@ final class ConditionalFunctions {
       for (int i = 0; i < rows; i++) {
         Values column = columns[which[i]];
         if (column instanceof Values.Longs longs) {
-          out[i] = longs.values[longs.at(i)];
+          out[i] = longs.values()[longs.at(i)];
         }
       }
       return new Values.Longs(out, false, nulls);
@@ -148,7 +148,7 @@ final class ConditionalFunctions {
       double[] out = new double[rows];
       for (int i = 0; i < rows; i++) {
         if (columns[which[i]] instanceof Values.Doubles doubles) {
-          out[i] = doubles.values[doubles.at(i)];
+          out[i] = doubles.values()[doubles.at(i)];
         }
       }
       return new Values.Doubles(out, false, nulls);
@@ -158,7 +158,7 @@ final class ConditionalFunctions {
       for (int i = 0; i < rows; i++) {
         out[i] =
             columns[which[i]] instanceof Values.Bigs bigs
-                ? bigs.values[bigs.at(i)]
+                ? bigs.values()[bigs.at(i)]
                 : java.math.BigInteger.ZERO;
       }
       return new Values.Bigs(out, false, nulls);
@@ -383,7 +383,7 @@ final class ConditionalFunctions {
             boolean same =
                 equals instanceof Values.Longs longs
                     && !equals.isNull(i)
-                    && longs.values[longs.at(i)] != 0;
+                    && longs.values()[longs.at(i)] != 0;
             nulls[i] = args[0].isNull(i) || same;
           }
           Values full = Families.allConstant(args) ? args[0] : args[0].full(rows);

@@ -19,7 +19,7 @@ final class ConstantDivision {
         && unchanged
         && !left.constant()
         && right.constant()
-        && right.values[0] > 1;
+        && right.values()[0] > 1;
   }
 
   /** The quotients or the remainders of the first {@code count} values. */

@@ -100,7 +100,7 @@ public final class ConstantExpressions {
     if (!(values instanceof Values.Longs longs)) {
       return !type.isAggregate();
     }
-    long value = longs.values[longs.at(row)];
+    long value = longs.values()[longs.at(row)];
     long perSecond = Numbers.power10(type.scale()).longValueExact();
     if (type.isDateTime64()) {
       long second = Math.floorDiv(value, perSecond);
@@ -134,7 +134,7 @@ public final class ConstantExpressions {
       return FunctionCall.of(
           "plus",
           cast(Literal.IntegerLiteral.of(0), type),
-          Literal.IntegerLiteral.of(((Values.Longs) one).values[0]));
+          Literal.IntegerLiteral.of(((Values.Longs) one).values()[0]));
     }
     return cast(
         new Literal.StringLiteral(Numbers.decimal(one, type, 0).toPlainString()),

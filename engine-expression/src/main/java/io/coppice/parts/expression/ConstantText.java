@@ -52,7 +52,7 @@ public final class ConstantText {
     if (isNull() || !whole || !(value instanceof Values.Longs longs)) {
       return Optional.empty();
     }
-    long number = longs.values[0];
+    long number = longs.values()[0];
     return Optional.of(
         inner == PlainType.UINT64
             ? new BigInteger(Long.toUnsignedString(number))
@@ -62,7 +62,7 @@ public final class ConstantText {
   /** The number, of a floating point type. */
   public Optional<Double> floating() {
     return !isNull() && value instanceof Values.Doubles doubles
-        ? Optional.of(doubles.values[0])
+        ? Optional.of(doubles.values()[0])
         : Optional.empty();
   }
 
@@ -96,7 +96,7 @@ public final class ConstantText {
       }
       out.append(')');
     } else if (of instanceof Values.Doubles doubles) {
-      double number = doubles.values[doubles.at(row)];
+      double number = doubles.values()[doubles.at(row)];
       String text =
           inner == PlainType.FLOAT64 ? FloatText.of(number) : FloatText.of((float) number);
       boolean digits = text.chars().allMatch(c -> c == '-' || Character.isDigit(c));
@@ -104,10 +104,10 @@ public final class ConstantText {
     } else if (of instanceof Values.Strings strings && inner.isStringOrFixedString()) {
       out.append(Identifiers.quoteString(ByteText.of(strings.get(row))));
     } else if (of instanceof Values.Longs longs && plainNumber(inner, stored)) {
-      long number = longs.values[longs.at(row)];
+      long number = longs.values()[longs.at(row)];
       out.append(inner == PlainType.UINT64 ? Long.toUnsignedString(number) : Long.toString(number));
     } else if (stored && inner.isDateTime64() && of instanceof Values.Longs longs) {
-      BigDecimal seconds = BigDecimal.valueOf(longs.values[longs.at(row)], inner.scale());
+      BigDecimal seconds = BigDecimal.valueOf(longs.values()[longs.at(row)], inner.scale());
       BigDecimal plain = seconds.signum() == 0 ? BigDecimal.ZERO : seconds.stripTrailingZeros();
       out.append('\'').append(plain.toPlainString()).append('\'');
     } else {

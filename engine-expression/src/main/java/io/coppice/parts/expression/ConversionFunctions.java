@@ -317,7 +317,7 @@ final class ConversionFunctions {
       return new Resolved(
           call.type(0).nullable() ? new NullableType(target) : target,
           (args, rows) -> {
-            long[] out = ((Values.Longs) args[0]).values.clone();
+            long[] out = ((Values.Longs) args[0]).values().clone();
             for (int i = 0; i < out.length; i++) {
               out[i] = Math.floorMod(calendar.local(out[i]), 86400L);
             }
@@ -517,7 +517,7 @@ final class ConversionFunctions {
   private static boolean keepsOrder(
       DataType from, DataType to, Call call, long first, long second) {
     Values pair = new Values.Longs(new long[] {first, second}, false, null);
-    long[] converted = ((Values.Longs) Conversions.convert(pair, from, to, call, 2)).values;
+    long[] converted = ((Values.Longs) Conversions.convert(pair, from, to, call, 2)).values();
     return converted[0] <= converted[1];
   }
 
@@ -533,8 +533,8 @@ final class ConversionFunctions {
     long perDay =
         from == PlainType.DATE32 ? 1 : Numbers.power10(from.scale()).longValueExact() * 86400;
     long end = (to == PlainType.DATE ? 65535L : 49709L) * perDay;
-    long a = ((Values.Longs) low.get()).values[0];
-    long b = ((Values.Longs) high.get()).values[0];
+    long a = ((Values.Longs) low.get()).values()[0];
+    long b = ((Values.Longs) high.get()).values()[0];
     return a >= perDay && b < end ? Monotonicity.INCREASING_HERE : Monotonicity.NONE;
   }
 

@@ -196,7 +196,7 @@ final class Conversions {
       case IPV6 -> {
         require(from == PlainType.IPV4, from, to, call);
         Values.StringsBuilder out = new Values.StringsBuilder(values.size());
-        for (long value : ((Values.Longs) values).values) {
+        for (long value : ((Values.Longs) values).values()) {
           out.add(IpText.mapped(value));
         }
         yield constantLike(out.build(values.nulls()), values);
@@ -321,7 +321,7 @@ final class Conversions {
   /** Numbers as the elements of an enum that have them. */
   private static Values elements(Values values, DataType from, EnumType to) {
     int[] known = to.entries().stream().mapToInt(EnumType.Entry::value).sorted().toArray();
-    double[] numbers = Numbers.doubles(values, from).values;
+    double[] numbers = Numbers.doubles(values, from).values();
     long[] out = new long[numbers.length];
     for (int i = 0; i < out.length; i++) {
       int number = values.isNull(i) ? known[0] : (int) numbers[i];
@@ -398,14 +398,14 @@ final class Conversions {
       for (int i = 0; i < size; i++) {
         out[i] =
             values instanceof Values.Doubles doubles
-                ? (doubles.values[i] != 0 ? 1 : 0)
+                ? (doubles.values()[i] != 0 ? 1 : 0)
                 : Types.bigAt(values, from, i).signum() != 0 ? 1 : 0;
       }
       return new Values.Longs(out, values.constant(), values.nulls());
     }
 
     if (to.isFloat()) {
-      double[] out = Numbers.doubles(values, from).values.clone();
+      double[] out = Numbers.doubles(values, from).values().clone();
       Numbers.round(out, to);
       return new Values.Doubles(out, values.constant(), values.nulls());
     }
@@ -413,14 +413,14 @@ final class Conversions {
       return decimals(values, from, decimal);
     }
     if (values instanceof Values.Longs longs && from.scale() == 0 && !Types.big(to)) {
-      long[] out = longs.values.clone();
+      long[] out = longs.values().clone();
       Types.wrap(out, to);
       return new Values.Longs(out, values.constant(), values.nulls());
     }
     BigInteger[] out = ValueSizes.bigs(size);
     for (int i = 0; i < size; i++) {
       if (values instanceof Values.Doubles doubles) {
-        double value = doubles.values[i];
+        double value = doubles.values()[i];
         if (!Double.isFinite(value)) {
           if (values.isNull(i)) {
             out[i] = BigInteger.ZERO;
@@ -477,11 +477,11 @@ final class Conversions {
       }
       if (values instanceof Values.Doubles doubles) {
         double factor = Numbers.power10(to.scale()).doubleValue();
-        double product = doubles.values[i] * factor;
+        double product = doubles.values()[i] * factor;
         double scaled = from == PlainType.FLOAT32 ? (float) product : product;
         if (!Double.isFinite(scaled)) {
           throw EngineException.of(
-              ErrorCode.DECIMAL_OVERFLOW, "%s cannot be a %s", doubles.values[i], to.text());
+              ErrorCode.DECIMAL_OVERFLOW, "%s cannot be a %s", doubles.values()[i], to.text());
         }
         out[i] = new BigDecimal(scaled).toBigInteger();
       } else {
@@ -530,9 +530,9 @@ final class Conversions {
   private static void requireNames(Values.Longs values, EnumType type) {
     long[] known = type.entries().stream().mapToLong(EnumType.Entry::value).sorted().toArray();
     for (int i = 0; i < values.size(); i++) {
-      if (!values.isNull(i) && java.util.Arrays.binarySearch(known, values.values[i]) < 0) {
+      if (!values.isNull(i) && java.util.Arrays.binarySearch(known, values.values()[i]) < 0) {
         throw EngineException.of(
-            ErrorCode.BAD_ARGUMENTS, "%d is not an element of %s", values.values[i], type.text());
+            ErrorCode.BAD_ARGUMENTS, "%d is not an element of %s", values.values()[i], type.text());
       }
     }
   }
@@ -543,7 +543,7 @@ final class Conversions {
     TextBytes text = new TextBytes();
     try (BufferAllocator allocator = new RootAllocator();
         FieldVector vector = ArrowMapping.field("value", type).createVector(allocator)) {
-      ArrowValues.write(values, type, vector, values.size());
+      ResultVectors.write(values, type, vector, values.size());
       for (int i = 0; i < values.size(); i++) {
         text.clear();
         if (!values.isNull(i)) {

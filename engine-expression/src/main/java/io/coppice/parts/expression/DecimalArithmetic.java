@@ -164,8 +164,8 @@ final class DecimalArithmetic {
       }
       long[] out = new long[count];
       for (int i = 0; i < out.length; i++) {
-        long x = left.values[left.at(i)];
-        long y = right.values[right.at(i)];
+        long x = left.values()[left.at(i)];
+        long y = right.values()[right.at(i)];
         x = ints ? (int) x : x;
         y = ints ? (int) y : y;
         long high;
@@ -295,7 +295,7 @@ final class DecimalArithmetic {
           && PlainLoops.bits(second) + digitBits(right.longValueExact()) < room) {
         Values.Longs l = times(first, left.longValueExact());
         Values.Longs r = times(second, right.longValueExact());
-        return row -> Long.compare(l.values[l.at(row)], r.values[r.at(row)]);
+        return row -> Long.compare(l.values()[l.at(row)], r.values()[r.at(row)]);
       }
     }
     return row ->

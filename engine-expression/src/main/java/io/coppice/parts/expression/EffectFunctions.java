@@ -62,7 +62,7 @@ final class EffectFunctions {
     return new Resolved(
         PlainType.UINT8,
         (args, rows) -> {
-          double[] values = Numbers.doubles(args[0], call.type(0)).values;
+          double[] values = Numbers.doubles(args[0], call.type(0)).values();
           for (int i = 0; i < rows; i++) {
             if (values[args[0].at(i)] != 0) {
               throw new EngineException(ErrorCode.FUNCTION_THROW_IF_VALUE_IS_NON_ZERO, message);
@@ -87,7 +87,7 @@ final class EffectFunctions {
                 () ->
                     EngineException.of(
                         ErrorCode.ILLEGAL_COLUMN, "function %s takes a constant", call.name()));
-    double each = Numbers.doubles(argument, call.type(0)).values[0];
+    double each = Numbers.doubles(argument, call.type(0)).values()[0];
     if (!(each >= 0) || Double.isInfinite(each)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS, "function %s cannot sleep for %s seconds", call.name(), each);

@@ -69,7 +69,7 @@ public final class ExactConversion {
         requireStorable(vector, from);
         Values values =
             new ExactConversion(name, allocator).convert(ArrowValues.read(vector, from), from, to);
-        ArrowValues.write(values, to, made, rows);
+        ResultVectors.write(values, to, made, rows);
       }
       requireStorable(made, to);
       return made;
@@ -236,7 +236,7 @@ public final class ExactConversion {
   private FieldVector vector(Values values, DataType type) {
     FieldVector vector = ArrowMapping.field(name, type).createVector(allocator);
     try {
-      ArrowValues.write(values, type, vector, values.size());
+      ResultVectors.write(values, type, vector, values.size());
       return vector;
     } catch (Throwable e) {
       vector.close();

@@ -134,7 +134,7 @@ final class ExactNumbers {
         (from.isDateOrDate32() && to.isInstant()) || (from.isInstant() && to.isDateOrDate32());
     int shift = toScale - fromScale;
     long[] longs =
-        values instanceof Values.Longs l && !calendar && Math.abs(shift) <= 18 ? l.values : null;
+        values instanceof Values.Longs l && !calendar && Math.abs(shift) <= 18 ? l.values() : null;
     long factor = longs == null ? 1 : Numbers.power10(Math.max(shift, 0)).longValue();
     long divisor = longs == null ? 1 : Numbers.power10(Math.max(-shift, 0)).longValue();
     long least = clamped(min) / factor;
@@ -161,9 +161,9 @@ final class ExactNumbers {
       if (!values.isNull(i)) {
         out[i] =
             values instanceof Values.Doubles d
-                ? d.values[i]
+                ? d.values()[i]
                 : small(values, i)
-                    ? (double) ((Values.Longs) values).values[i]
+                    ? (double) ((Values.Longs) values).values()[i]
                     : number(values, i).doubleValue();
       }
     }
@@ -190,13 +190,13 @@ final class ExactNumbers {
   private boolean small(Values values, int row) {
     return fromScale == 0
         && values instanceof Values.Longs l
-        && l.values[row] <= 1L << 53
-        && l.values[row] >= (from == PlainType.UINT64 ? 0 : -(1L << 53));
+        && l.values()[row] <= 1L << 53
+        && l.values()[row] >= (from == PlainType.UINT64 ? 0 : -(1L << 53));
   }
 
   private BigDecimal number(Values values, int row) {
     if (values instanceof Values.Doubles doubles) {
-      double value = doubles.values[row];
+      double value = doubles.values()[row];
       if (!Double.isFinite(value)) {
         throw outside(row, String.valueOf(value));
       }

@@ -79,7 +79,7 @@ final class Families {
           call.name(),
           index + 1);
     }
-    return longs.values[0];
+    return longs.values()[0];
   }
 
   /** Rows to compute: one if all arguments are constants. */

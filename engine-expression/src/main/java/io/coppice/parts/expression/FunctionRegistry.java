@@ -233,7 +233,7 @@ final class FunctionRegistry {
       return Defaults.inPlaceOfNulls(values, type);
     }
     if (values instanceof Values.Longs longs) {
-      long[] filled = longs.values.clone();
+      long[] filled = longs.values().clone();
       for (int i = 0; i < nulls.length; i++) {
         if (nulls[i]) {
           filled[i] = 1;
@@ -242,7 +242,7 @@ final class FunctionRegistry {
       return new Values.Longs(filled, values.constant(), null);
     }
     if (values instanceof Values.Bigs bigs) {
-      java.math.BigInteger[] filled = bigs.values.clone();
+      java.math.BigInteger[] filled = bigs.values().clone();
       for (int i = 0; i < nulls.length; i++) {
         if (nulls[i]) {
           filled[i] = java.math.BigInteger.ONE;

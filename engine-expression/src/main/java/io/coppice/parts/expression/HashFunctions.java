@@ -271,7 +271,7 @@ final class HashFunctions {
         return (values, row) ->
             one(
                 IntHash.intHash64(
-                    unsignedBits(((Values.Longs) values).values[values.at(row)], type)));
+                    unsignedBits(((Values.Longs) values).values()[values.at(row)], type)));
       }
       return (values, row) -> {
         byte[] bytes = memory(values, row, type);
@@ -342,7 +342,7 @@ final class HashFunctions {
     int width = type.withoutNullable().widthBytes();
     byte[] out = new byte[width];
     if (values instanceof Values.Bigs bigs) {
-      BigInteger value = bigs.values[bigs.at(row)];
+      BigInteger value = bigs.values()[bigs.at(row)];
       byte[] big = value.toByteArray();
       byte fill = (byte) (value.signum() < 0 ? -1 : 0);
       for (int i = 0; i < width; i++) {
@@ -352,7 +352,7 @@ final class HashFunctions {
     }
     long bits;
     if (values instanceof Values.Doubles doubles) {
-      double value = doubles.values[doubles.at(row)];
+      double value = doubles.values()[doubles.at(row)];
       bits =
           width == 8
               ? Double.doubleToRawLongBits(value)
@@ -360,7 +360,7 @@ final class HashFunctions {
                   ? Float.floatToRawIntBits((float) value)
                   : Float.floatToRawIntBits((float) value) >>> 16;
     } else {
-      bits = ((Values.Longs) values).values[values.at(row)];
+      bits = ((Values.Longs) values).values()[values.at(row)];
     }
     for (int i = 0; i < width; i++) {
       out[i] = (byte) (bits >>> (8 * i));
@@ -415,7 +415,7 @@ final class HashFunctions {
     return new Resolved(
         result,
         (args, rows) -> {
-          long[] out = ((Values.Longs) args[0]).values.clone();
+          long[] out = ((Values.Longs) args[0]).values().clone();
           for (int i = 0; i < out.length; i++) {
             out[i] =
                 result == PlainType.UINT32
@@ -447,7 +447,7 @@ final class HashFunctions {
     return new Resolved(
         PlainType.INT32,
         (args, rows) -> {
-          long[] out = ((Values.Longs) args[0]).values.clone();
+          long[] out = ((Values.Longs) args[0]).values().clone();
           for (int i = 0; i < out.length; i++) {
             out[i] =
                 type == PlainType.INT64

@@ -54,7 +54,7 @@ final class KeyLookup {
     long sum = 0;
     if (values instanceof Values.Longs longs) {
       for (int i = row; i < end; i++) {
-        sum += numbers[hash(longs.values[i]) & (numbers.length - 1)];
+        sum += numbers[hash(longs.values()[i]) & (numbers.length - 1)];
       }
     } else if (values instanceof Values.Strings strings) {
       int[] hashes = new int[end - row];

@@ -257,7 +257,7 @@ final class LambdaFunctions {
 
   private static boolean holds(Values results, int row) {
     return results instanceof Values.Longs longs
-        && longs.values[longs.at(row)] != 0
+        && longs.values()[longs.at(row)] != 0
         && !longs.isNull(row);
   }
 
@@ -399,7 +399,7 @@ final class LambdaFunctions {
             double[] out = new double[array.size()];
             for (int i = 0; i < out.length; i++) {
               for (int j = array.offsets[i]; j < array.offsets[i + 1]; j++) {
-                out[i] += ((Values.Doubles) results).values[j];
+                out[i] += ((Values.Doubles) results).values()[j];
               }
             }
             return new Values.Doubles(out, false, null);

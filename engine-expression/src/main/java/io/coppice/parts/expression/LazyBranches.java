@@ -61,21 +61,21 @@ final class LazyBranches {
     if (values instanceof Values.Longs longs) {
       long[] out = new long[rows];
       for (int i = 0; i < rows; i++) {
-        out[i] = nulls[i] ? 0 : longs.values[i];
+        out[i] = nulls[i] ? 0 : longs.values()[i];
       }
       return new Values.Longs(out, values.constant(), nulls);
     }
     if (values instanceof Values.Doubles doubles) {
       double[] out = new double[rows];
       for (int i = 0; i < rows; i++) {
-        out[i] = nulls[i] ? 0 : doubles.values[i];
+        out[i] = nulls[i] ? 0 : doubles.values()[i];
       }
       return new Values.Doubles(out, values.constant(), nulls);
     }
     if (values instanceof Values.Bigs bigs) {
       BigInteger[] out = ValueSizes.bigs(rows);
       for (int i = 0; i < rows; i++) {
-        out[i] = nulls[i] ? BigInteger.ZERO : bigs.values[i];
+        out[i] = nulls[i] ? BigInteger.ZERO : bigs.values()[i];
       }
       return new Values.Bigs(out, values.constant(), nulls);
     }

@@ -119,7 +119,7 @@ final class LenientConversions {
     Values filled = Defaults.inPlaceOfNulls(values, type);
     if (type == PlainType.DATE32 && filled instanceof Values.Longs days) {
       for (int i = 0; i < days.size(); i++) {
-        days.values[i] = values.isNull(i) ? Calendar.MIN_DAY : days.values[i];
+        days.values()[i] = values.isNull(i) ? Calendar.MIN_DAY : days.values()[i];
       }
     }
     return filled;

@@ -147,12 +147,12 @@ final class LogicFunctions {
     } else if (values instanceof Values.Longs longs) {
       int mask = longs.mask();
       for (int i = 0; i < rows; i++) {
-        state[i] = longs.values[i & mask] != 0 ? TRUE : FALSE;
+        state[i] = longs.values()[i & mask] != 0 ? TRUE : FALSE;
       }
     } else {
       Values.Doubles doubles = (Values.Doubles) values;
       for (int i = 0; i < rows; i++) {
-        state[i] = doubles.values[doubles.at(i)] != 0 ? TRUE : FALSE;
+        state[i] = doubles.values()[doubles.at(i)] != 0 ? TRUE : FALSE;
       }
     }
     if (values.nulls() != null) {

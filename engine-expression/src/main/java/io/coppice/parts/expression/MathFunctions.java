@@ -116,7 +116,7 @@ final class MathFunctions {
     return new Resolved(
         PlainType.FLOAT64,
         (args, rows) -> {
-          double[] out = Numbers.doubles(args[0], type).values.clone();
+          double[] out = Numbers.doubles(args[0], type).values().clone();
           for (int i = 0; i < out.length; i++) {
             out[i] = operator.applyAsDouble(out[i]);
           }
@@ -136,7 +136,7 @@ final class MathFunctions {
           Values.Doubles y = Numbers.doubles(args[1], call.type(1));
           double[] out = new double[count];
           for (int i = 0; i < count; i++) {
-            out[i] = operator.applyAsDouble(x.values[x.at(i)], y.values[y.at(i)]);
+            out[i] = operator.applyAsDouble(x.values()[x.at(i)], y.values()[y.at(i)]);
           }
           return new Values.Doubles(out, Families.allConstant(args), null);
         });
@@ -152,7 +152,7 @@ final class MathFunctions {
     return new Resolved(
         PlainType.UINT8,
         (args, rows) -> {
-          double[] values = Numbers.doubles(args[0], call.type(0)).values;
+          double[] values = Numbers.doubles(args[0], call.type(0)).values();
           long[] out = new long[values.length];
           for (int i = 0; i < out.length; i++) {
             out[i] = claim.of(values[i]) ? 1 : 0;

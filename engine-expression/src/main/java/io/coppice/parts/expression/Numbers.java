@@ -35,7 +35,7 @@ final class Numbers {
 
   static BigDecimal decimal(Values values, DataType type, int row) {
     if (values instanceof Values.Doubles doubles) {
-      double value = doubles.values[doubles.at(row)];
+      double value = doubles.values()[doubles.at(row)];
       if (!Double.isFinite(value)) {
         throw EngineException.of(
             ErrorCode.CANNOT_CONVERT_TYPE,
@@ -53,7 +53,7 @@ final class Numbers {
    */
   static BigDecimal printed(Values values, DataType type, int row) {
     if (values instanceof Values.Doubles doubles) {
-      double value = doubles.values[doubles.at(row)];
+      double value = doubles.values()[doubles.at(row)];
       if (Double.isFinite(value) && value != Math.rint(value)) {
         return new BigDecimal(
             type == PlainType.FLOAT64 ? FloatText.of(value) : FloatText.of((float) value));
@@ -65,7 +65,7 @@ final class Numbers {
   /** A number times a power of ten, as {@link #printed}, without the rest of its fraction. */
   static BigInteger scaled(Values values, DataType type, int row, int scale) {
     if (type == PlainType.FLOAT64 && scale <= 18) {
-      double value = ((Values.Doubles) values).values[values.at(row)];
+      double value = ((Values.Doubles) values).values()[values.at(row)];
       double factor = power10(scale).longValue();
       double product = value * factor;
       double nearest = Math.rint(product);
@@ -101,7 +101,7 @@ final class Numbers {
     if (values instanceof Values.Longs longs) {
       double divisor = scale == 0 ? 1 : power10(scale).doubleValue();
       for (int i = 0; i < out.length; i++) {
-        out[i] = Types.doubleOf(longs.values[i], type);
+        out[i] = Types.doubleOf(longs.values()[i], type);
         if (scale != 0) {
           out[i] /= divisor;
         }
@@ -110,7 +110,7 @@ final class Numbers {
       Values.Bigs bigs = (Values.Bigs) values;
       double divisor = scale == 0 ? 1 : power10(scale).doubleValue();
       for (int i = 0; i < out.length; i++) {
-        out[i] = bigs.values[i].doubleValue() / divisor;
+        out[i] = bigs.values()[i].doubleValue() / divisor;
       }
     }
     return new Values.Doubles(out, values.constant(), values.nulls());

@@ -17,14 +17,14 @@ final class PlainLoops {
         && operation != Operation.MULTIPLY) {
       return null;
     }
-    long[] out = Arrays.copyOf(left.values, count); // a copy is not filled with zeros first
+    long[] out = Arrays.copyOf(left.values(), count); // a copy is not filled with zeros first
     if (left.constant()) {
-      Arrays.fill(out, left.values[0]);
+      Arrays.fill(out, left.values()[0]);
     }
     if (right.constant()) {
-      apply(operation, out, right.values[0]);
+      apply(operation, out, right.values()[0]);
     } else {
-      apply(operation, out, right.values);
+      apply(operation, out, right.values());
     }
     return out;
   }
@@ -68,16 +68,16 @@ final class PlainLoops {
     if (left.constant() && !right.constant()) {
       return compare(sign.swapped(), right, left, count, unsigned);
     }
-    long[] out = Arrays.copyOf(left.values, count);
+    long[] out = Arrays.copyOf(left.values(), count);
     long ifLess = sign.holds(-1) ? 1 : 0;
     long ifEqual = sign.holds(0) ? 1 : 0;
     long ifGreater = sign.holds(1) ? 1 : 0;
     long flip = unsigned ? Long.MIN_VALUE : 0;
     if (right.constant()) {
       compare(
-          out, right.values[0] ^ flip, flip, ifLess ^ ifGreater, ifEqual ^ ifGreater, ifGreater);
+          out, right.values()[0] ^ flip, flip, ifLess ^ ifGreater, ifEqual ^ ifGreater, ifGreater);
     } else {
-      compare(out, right.values, flip, ifLess ^ ifGreater, ifEqual ^ ifGreater, ifGreater);
+      compare(out, right.values(), flip, ifLess ^ ifGreater, ifEqual ^ ifGreater, ifGreater);
     }
     return out;
   }
@@ -107,7 +107,7 @@ final class PlainLoops {
   /** How many bits the values need without their signs: none exceeds 2 to that power in size. */
   static int bits(Values.Longs values) {
     long any = 0;
-    for (long value : values.values) {
+    for (long value : values.values()) {
       any |= value ^ (value >> 63);
     }
     return Long.SIZE - Long.numberOfLeadingZeros(any);
@@ -117,14 +117,14 @@ final class PlainLoops {
   static double[] doubles(
       Operation operation, Values.Doubles left, Values.Doubles right, int count) {
     double[] out = spread(left, count);
-    apply(operation, out, right.constant() ? spread(right, count) : right.values);
+    apply(operation, out, right.constant() ? spread(right, count) : right.values());
     return out;
   }
 
   private static double[] spread(Values.Doubles values, int count) {
-    double[] copy = Arrays.copyOf(values.values, count);
+    double[] copy = Arrays.copyOf(values.values(), count);
     if (values.constant()) {
-      Arrays.fill(copy, values.values[0]);
+      Arrays.fill(copy, values.values()[0]);
     }
     return copy;
   }

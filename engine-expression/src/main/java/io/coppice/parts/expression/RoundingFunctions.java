@@ -138,7 +138,7 @@ final class RoundingFunctions {
   private static Function.Kernel floats(Mode mode, int digits, DataType type) {
     double scale = Math.pow(10, Math.abs(digits));
     return (args, rows) -> {
-      double[] out = ((Values.Doubles) args[0]).values.clone();
+      double[] out = ((Values.Doubles) args[0]).values().clone();
       for (int i = 0; i < out.length; i++) {
         double value = out[i];
         double exact = digits == 0 ? value : digits > 0 ? value * scale : value / scale;

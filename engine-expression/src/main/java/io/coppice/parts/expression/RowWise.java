@@ -36,7 +36,7 @@ final class RowWise {
   }
 
   static long number(Values longs, int row) {
-    return ((Values.Longs) longs).values[longs.at(row)];
+    return ((Values.Longs) longs).values()[longs.at(row)];
   }
 
   /** Refuses a call unless it has exactly so many arguments, all of them strings. */

@@ -163,7 +163,7 @@ final class SetMembers {
   }
 
   private boolean isBefore1970(Values time, DataType type) {
-    return TimeConversions.calendar(type, call).local(((Values.Longs) time).values[0]) < 0;
+    return TimeConversions.calendar(type, call).local(((Values.Longs) time).values()[0]) < 0;
   }
 
   private Optional<Values> equalToText(Values.Strings text, DataType from, DataType to) {
@@ -204,7 +204,7 @@ final class SetMembers {
   }
 
   private Optional<Values> equalNumber(Values one, DataType from, DataType to) {
-    if (one instanceof Values.Doubles doubles && !Double.isFinite(doubles.values[0])) {
+    if (one instanceof Values.Doubles doubles && !Double.isFinite(doubles.values()[0])) {
       return to.isFloat() ? Optional.of(one) : Optional.empty();
     }
     if (to.isFloat()) {
@@ -255,6 +255,6 @@ final class SetMembers {
           .filter(back -> Comparisons.compare(back, 0, source, 0, sourceType) == 0)
           .isPresent();
     }
-    return ((Values.Longs) equals.kernel().run(new Values[] {value, source}, 1)).values[0] != 0;
+    return ((Values.Longs) equals.kernel().run(new Values[] {value, source}, 1)).values()[0] != 0;
   }
 }

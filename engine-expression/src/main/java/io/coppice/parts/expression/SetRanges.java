@@ -114,7 +114,7 @@ final class SetRanges {
     long least = Long.MAX_VALUE;
     long greatest = Long.MIN_VALUE;
     for (Values chunk : chunks) {
-      for (long value : ((Values.Longs) chunk).values) {
+      for (long value : ((Values.Longs) chunk).values()) {
         least = Math.min(least, value ^ flip);
         greatest = Math.max(greatest, value ^ flip);
       }
@@ -125,7 +125,7 @@ final class SetRanges {
     Arrays.fill(lows, Long.MAX_VALUE);
     Arrays.fill(highs, Long.MIN_VALUE);
     for (Values chunk : chunks) {
-      for (long value : ((Values.Longs) chunk).values) {
+      for (long value : ((Values.Longs) chunk).values()) {
         int bucket = (int) (((value ^ flip) - least) >>> shift);
         lows[bucket] = Math.min(lows[bucket], value ^ flip);
         highs[bucket] = Math.max(highs[bucket], value ^ flip);

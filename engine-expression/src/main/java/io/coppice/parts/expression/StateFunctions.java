@@ -42,7 +42,7 @@ final class StateFunctions {
           // Values are on the heap; what is in vectors here lives no longer than this.
           try (BufferAllocator allocator = new RootAllocator();
               FieldVector states = ArrowMapping.field("states", type).createVector(allocator)) {
-            ArrowValues.write(args[0], type, states, args[0].size());
+            ResultVectors.write(args[0], type, states, args[0].size());
             try (FieldVector results = StateResults.of(states, type, allocator)) {
               Values values = ArrowValues.read(results, result);
               return args[0].constant() ? values.asConstant() : values;

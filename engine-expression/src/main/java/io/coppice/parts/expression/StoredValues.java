@@ -54,8 +54,8 @@ final class StoredValues {
       Values read = Conversions.integersOrNull((Values.Strings) values, from, to);
       kept = row -> !read.isNull(row);
     } else if (to.isFloat() && counts(from)) {
-      double[] given = Numbers.doubles(values, from).values;
-      double[] made = ((Values.Doubles) converted).values;
+      double[] given = Numbers.doubles(values, from).values();
+      double[] made = ((Values.Doubles) converted).values();
       kept = row -> Double.isFinite(made[row]) || !Double.isFinite(given[row]);
     } else if (to.isDateOrDate32() && from.isNumber()) {
       kept = keptAsDay(values, from, (Values.Longs) converted, call);
@@ -67,8 +67,8 @@ final class StoredValues {
       // Digits behind the last one of the column may be lost. Numbers near an end of a range are
       // compared exactly.
       BigDecimal unit = BigDecimal.ONE.movePointLeft(to.scale());
-      double[] given = Numbers.doubles(values, from).values;
-      double[] made = Numbers.doubles(converted, to).values;
+      double[] given = Numbers.doubles(values, from).values();
+      double[] made = Numbers.doubles(converted, to).values();
       kept =
           row ->
               Double.isFinite(given[row])
@@ -101,13 +101,13 @@ final class StoredValues {
   /** A number counts days, or seconds if it is too large for that. */
   private static IntPredicate keptAsDay(
       Values numbers, DataType from, Values.Longs days, Call call) {
-    double[] given = Numbers.doubles(numbers, from).values;
+    double[] given = Numbers.doubles(numbers, from).values();
     Calendar zone = Calendar.of(call.defaultZone());
     return row ->
-        (long) given[row] == days.values[row]
+        (long) given[row] == days.values()[row]
             || (given[row] > 0
                 && given[row] < 0x1p40
-                && Calendar.floorDay(zone.local((long) given[row])) == days.values[row]);
+                && Calendar.floorDay(zone.local((long) given[row])) == days.values()[row]);
   }
 
   /** The default value of one type becomes that of the other where a zone moves it before 1970. */
@@ -118,18 +118,18 @@ final class StoredValues {
     long ticksFrom = Numbers.power10(from.scale()).longValueExact();
     long ticksTo = Numbers.power10(to.scale()).longValueExact();
     for (int row = 0; row < given.size(); row++) {
-      long whole = Math.floorDiv(given.values[row], ticksFrom);
+      long whole = Math.floorDiv(given.values()[row], ticksFrom);
       long wanted =
           from.isDateOrDate32() == to.isDateOrDate32()
               ? whole
               : to.isDateOrDate32()
                   ? Math.floorDiv(source.local(whole), DAY_SECONDS)
                   : target.startOfDay(whole);
-      if (!given.isNull(row) && Math.floorDiv(made.values[row], ticksTo) != wanted) {
-        if (given.values[row] != 0) {
+      if (!given.isNull(row) && Math.floorDiv(made.values()[row], ticksTo) != wanted) {
+        if (given.values()[row] != 0) {
           throw outside(given, row, from, to, call);
         }
-        made.values[row] = 0;
+        made.values()[row] = 0;
       }
     }
     return made;
@@ -148,14 +148,16 @@ final class StoredValues {
       return values;
     }
     long[] out =
-        Arrays.stream(values.values).map(value -> moved.getOrDefault(value, (int) value)).toArray();
+        Arrays.stream(values.values())
+            .map(value -> moved.getOrDefault(value, (int) value))
+            .toArray();
     return new Values.Longs(out, values.constant(), values.nulls());
   }
 
   private static Values decimals(Values.Doubles values, DataType from, DecimalType to) {
     BigInteger[] out = ValueSizes.bigs(values.size());
     for (int row = 0; row < out.length; row++) {
-      boolean finite = Double.isFinite(values.values[row]);
+      boolean finite = Double.isFinite(values.values()[row]);
       out[row] =
           finite && !values.isNull(row)
               ? Numbers.scaled(values, from, row, to.scale())
@@ -164,7 +166,7 @@ final class StoredValues {
         throw EngineException.of(
             ErrorCode.DECIMAL_OVERFLOW,
             "%s is too large for %s",
-            FloatText.of(values.values[row]),
+            FloatText.of(values.values()[row]),
             to.text());
       }
     }

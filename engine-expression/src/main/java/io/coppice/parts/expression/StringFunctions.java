@@ -390,9 +390,9 @@ final class StringFunctions {
           Values.StringsBuilder out = new Values.StringsBuilder(count);
           for (int i = 0; i < count; i++) {
             long size = strings.length(i);
-            long start = ((Values.Longs) args[1]).values[args[1].at(i)];
+            long start = ((Values.Longs) args[1]).values()[args[1].at(i)];
             long length =
-                args.length == 3 ? ((Values.Longs) args[2]).values[args[2].at(i)] : size + 1;
+                args.length == 3 ? ((Values.Longs) args[2]).values()[args[2].at(i)] : size + 1;
             long from = start > 0 ? start - 1 : start < 0 ? size + start : size;
             long to = length < 0 ? size + length : Math.min(size, from + length);
             if (length >= 0 && from < 0) {
@@ -427,7 +427,7 @@ final class StringFunctions {
           Values.StringsBuilder out = new Values.StringsBuilder(count);
           for (int i = 0; i < count; i++) {
             int size = strings.length(i);
-            long wanted = ((Values.Longs) args[1]).values[args[1].at(i)];
+            long wanted = ((Values.Longs) args[1]).values()[args[1].at(i)];
             int length = (int) Math.max(0, Math.min(size, wanted < 0 ? size + wanted : wanted));
             int from = left ? strings.from(i) : strings.to(i) - length;
             out.add(strings.bytes, from, from + length);
@@ -526,7 +526,7 @@ final class StringFunctions {
           long[] out = new long[count];
           byte[] fixed = needles.constant() ? needles.get(0) : null;
           for (int i = 0; i < count; i++) {
-            long start = args.length == 3 ? ((Values.Longs) args[2]).values[args[2].at(i)] : 1;
+            long start = args.length == 3 ? ((Values.Longs) args[2]).values()[args[2].at(i)] : 1;
             int base = strings.from(i);
             long from =
                 base + (start > Integer.MAX_VALUE ? Integer.MAX_VALUE : Math.max(1, start) - 1);
@@ -662,7 +662,7 @@ final class StringFunctions {
           Values.Strings strings = strings(call, args, 0);
           Values.StringsBuilder out = new Values.StringsBuilder(count);
           for (int i = 0; i < count; i++) {
-            long times = Math.max(0, ((Values.Longs) args[1]).values[args[1].at(i)]);
+            long times = Math.max(0, ((Values.Longs) args[1]).values()[args[1].at(i)]);
             if (times > 1000000 || times * strings.length(i) > MAX_REPEATED) {
               throw EngineException.of(
                   ErrorCode.TOO_LARGE_STRING_SIZE, "repeat: %d times is too often", times);

@@ -54,7 +54,7 @@ final class SurroundingFunctions {
     }
     if (Functions.has(call.name(), CLOCK) || Functions.has(call.name(), RANDOM_ONCE)) {
       TypedExpression moment = ExpressionCompiler.of(Map.of()).in(surroundings).compile(expression);
-      long value = ((Values.Longs) moment.constantValue().orElseThrow()).values[0];
+      long value = ((Values.Longs) moment.constantValue().orElseThrow()).values()[0];
       String type = moment.type().text();
       boolean fraction = moment.type().isDateTime64();
       Expression number =

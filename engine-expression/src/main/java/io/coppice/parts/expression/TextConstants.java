@@ -69,7 +69,7 @@ final class TextConstants {
     Call utc = new Call(call.name(), call.arguments(), "UTC");
     Values parsed =
         Conversions.orNull(text, PlainType.STRING, new DateTime64Type(0, Optional.empty()), utc);
-    long seconds = parsed.isNull(0) ? 0 : ((Values.Longs) parsed).values[0];
+    long seconds = parsed.isNull(0) ? 0 : ((Values.Longs) parsed).values()[0];
     if (seconds % DAY_SECONDS != 0 && text.length(0) > "2020-01-02".length()) {
       throw EngineException.of(
           ErrorCode.TYPE_MISMATCH,

@@ -217,7 +217,7 @@ final class TextFunctions {
           Values.Strings strings = (Values.Strings) args[0];
           Values.StringsBuilder out = new Values.StringsBuilder(count);
           for (int i = 0; i < count; i++) {
-            long wanted = ((Values.Longs) args[1]).values[args[1].at(i)];
+            long wanted = ((Values.Longs) args[1]).values()[args[1].at(i)];
             if (wanted < 0 || wanted > MAX_PADDED) {
               throw EngineException.of(
                   wanted < 0
@@ -265,7 +265,7 @@ final class TextFunctions {
           for (int i = 0; i < out.length; i++) {
             byte[] value = ((Values.Strings) args[0]).get(i);
             byte[] needle = ((Values.Strings) args[1]).get(i);
-            long start = args.length == 3 ? ((Values.Longs) args[2]).values[args[2].at(i)] : 1;
+            long start = args.length == 3 ? ((Values.Longs) args[2]).values()[args[2].at(i)] : 1;
             out[i] =
                 search.of(
                     anyCase ? StringFunctions.lower(value) : value,

@@ -48,8 +48,8 @@ final class TimeComparison {
     if (!fitsLong(a) || !fitsLong(b)) {
       return row -> seconds(left, a, row).compareTo(seconds(right, b, row));
     }
-    long[] leftTicks = ((Values.Longs) left).values;
-    long[] rightTicks = ((Values.Longs) right).values;
+    long[] leftTicks = ((Values.Longs) left).values();
+    long[] rightTicks = ((Values.Longs) right).values();
     long perLeft = Numbers.power10(a.scale()).longValueExact();
     long perRight = Numbers.power10(b.scale()).longValueExact();
     return row -> {

@@ -34,7 +34,7 @@ final class TimeConversions {
     if (!from.isDateOrInstant()) {
       return fromNumber(values, from, to, call);
     }
-    long[] in = ((Values.Longs) values).values;
+    long[] in = ((Values.Longs) values).values();
     long[] out = new long[in.length];
     Calendar source = calendar(from, call);
     Calendar target = calendar(to, call);
@@ -104,7 +104,7 @@ final class TimeConversions {
    */
   static Values toTimeOfDay(Values values, DataType from, DataType to) {
     long perSecond = Numbers.power10(to.scale()).longValueExact();
-    double[] seconds = Numbers.doubles(values, from).values;
+    double[] seconds = Numbers.doubles(values, from).values();
     long[] out = new long[seconds.length];
     for (int i = 0; i < out.length; i++) {
       if (values.isNull(i) || Double.isNaN(seconds[i])) {
@@ -123,7 +123,7 @@ final class TimeConversions {
     long[] out = new long[values.size()];
     for (int i = 0; i < out.length; i++) {
       BigInteger count =
-          BigInteger.valueOf(values.isNull(i) ? 0 : values.values[i])
+          BigInteger.valueOf(values.isNull(i) ? 0 : values.values()[i])
               .multiply(nanos(from))
               .divide(nanos(to));
       if (count.bitLength() >= Long.SIZE) {
@@ -197,7 +197,7 @@ final class TimeConversions {
       long ticks = Numbers.power10(from.scale()).longValueExact();
       long least = Numbers.min(to).max(BigInteger.valueOf(Long.MIN_VALUE)).longValue();
       long most = Numbers.max(to).min(BigInteger.valueOf(Long.MAX_VALUE)).longValue();
-      long[] seconds = ((Values.Longs) values).values.clone();
+      long[] seconds = ((Values.Longs) values).values().clone();
       for (int i = 0; i < seconds.length; i++) {
         seconds[i] = Math.floorDiv(seconds[i], ticks);
         if ((seconds[i] < least || seconds[i] > most) && !values.isNull(i)) {

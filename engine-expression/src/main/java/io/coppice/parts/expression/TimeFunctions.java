@@ -366,12 +366,12 @@ final class TimeFunctions {
       if (low.isEmpty() || high.isEmpty() || low.get().isNull(0) || high.get().isNull(0)) {
         return Monotonicity.NONE;
       }
-      long from = local(((Values.Longs) low.get()).values[0], type, ticks, calendar);
-      long to = local(((Values.Longs) high.get()).values[0], type, ticks, calendar);
+      long from = local(((Values.Longs) low.get()).values()[0], type, ticks, calendar);
+      long to = local(((Values.Longs) high.get()).values()[0], type, ticks, calendar);
       boolean steady =
           TimeOrder.steady(
-              ((Values.Longs) low.get()).values[0],
-              ((Values.Longs) high.get()).values[0],
+              ((Values.Longs) low.get()).values()[0],
+              ((Values.Longs) high.get()).values()[0],
               type,
               calendar);
       boolean clock = name.equals("toHour") || name.equals("toMinute") || name.equals("toSecond");
@@ -417,7 +417,7 @@ final class TimeFunctions {
     DataType type = call.type(0);
     long ticks = ticks(type);
     return (args, rows) -> {
-      long[] out = locals(((Values.Longs) args[0]).values, type, ticks, calendar);
+      long[] out = locals(((Values.Longs) args[0]).values(), type, ticks, calendar);
       period.map(out, ofLocal);
       Types.wrap(out, result);
       return new Values.Longs(out, args[0].constant(), null);
@@ -468,7 +468,7 @@ final class TimeFunctions {
     return new Resolved(
         PlainType.UINT32,
         (args, rows) -> {
-          long[] in = ((Values.Longs) args[0]).values;
+          long[] in = ((Values.Longs) args[0]).values();
           long[] out = new long[in.length];
           for (int i = 0; i < in.length; i++) {
             out[i] =
@@ -549,7 +549,7 @@ final class TimeFunctions {
     long spans = span * count;
     Kernel kernel =
         (args, rows) -> {
-          long[] in = ((Values.Longs) args[0]).values;
+          long[] in = ((Values.Longs) args[0]).values();
           long[] out = locals(in, type, ticks, calendar);
           if (unit == Unit.DAY) {
             Periods.DAY.map(
@@ -593,7 +593,7 @@ final class TimeFunctions {
             (low, high) -> {
               long start =
                   ((Values.Longs) kernel.run(new Values[] {Values.Longs.constant(low)}, 1))
-                      .values[0];
+                      .values()[0];
               boolean even =
                   unit == Unit.DAY
                       || unit == Unit.HOUR
@@ -615,7 +615,8 @@ final class TimeFunctions {
         (args, rows) -> {
           long[] out =
               ((Values.Longs) Conversions.convert(args[0], type, result, call, rows))
-                  .values.clone();
+                  .values()
+                  .clone();
           for (int i = 0; i < out.length; i++) {
             if (out[i] - Math.floorMod(out[i], count) > out[i]) {
               throw TimeConversions.overflow(result);
@@ -721,7 +722,7 @@ final class TimeFunctions {
                 type.scale(), Optional.of(ConversionFunctions.zone(Families.constantText(call, 1))))
             : type,
         (args, rows) -> {
-          long[] out = ((Values.Longs) args[0]).values.clone();
+          long[] out = ((Values.Longs) args[0]).values().clone();
           for (int i = 0; i < out.length; i++) {
             out[i] -= Math.floorMod(out[i], ticks);
           }
@@ -839,8 +840,8 @@ final class TimeFunctions {
           Values.Longs y = (Values.Longs) args[1];
           long[] out = new long[count];
           for (int i = 0; i < count; i++) {
-            long right = y.values[y.at(i)];
-            out[i] = x.values[x.at(i)] + (minus ? -right : right);
+            long right = y.values()[y.at(i)];
+            out[i] = x.values()[x.at(i)] + (minus ? -right : right);
           }
           return new Values.Longs(out, Families.allConstant(args), null);
         });
@@ -865,7 +866,7 @@ final class TimeFunctions {
           Values.Longs y = (Values.Longs) args[1];
           long[] out = new long[count];
           for (int i = 0; i < count; i++) {
-            out[i] = x.values[x.at(i)] - y.values[y.at(i)];
+            out[i] = x.values()[x.at(i)] - y.values()[y.at(i)];
           }
           Types.wrap(out, PlainType.INT32);
           return new Values.Longs(out, Families.allConstant(args), null);
@@ -885,7 +886,7 @@ final class TimeFunctions {
               (Values.Longs) Conversions.convert(args[1], call.type(1), common, call, rows);
           long[] out = new long[Families.rows(args, rows)];
           for (int i = 0; i < out.length; i++) {
-            out[i] = x.values[x.at(i)] - y.values[y.at(i)];
+            out[i] = x.values()[x.at(i)] - y.values()[y.at(i)];
           }
           return new Values.Longs(out, Families.allConstant(args), null);
         });
@@ -934,9 +935,9 @@ final class TimeFunctions {
                   : (Values.Longs) Conversions.convert(args[1], delta, PlainType.INT64, call, rows);
           long[] out = new long[count];
           for (int i = 0; i < count; i++) {
-            long by = deltas.values[deltas.at(i)];
+            long by = deltas.values()[deltas.at(i)];
             out[i] =
-                shift(times.values[times.at(i)], minus ? -by : by, unit, type, result, calendar);
+                shift(times.values()[times.at(i)], minus ? -by : by, unit, type, result, calendar);
           }
           return new Values.Longs(out, Families.allConstant(args), null);
         };
@@ -958,10 +959,10 @@ final class TimeFunctions {
       if (low.isEmpty() || high.isEmpty() || low.get().isNull(0) || high.get().isNull(0)) {
         return Monotonicity.NONE;
       }
-      long from = ((Values.Longs) low.get()).values[0];
-      long to = ((Values.Longs) high.get()).values[0];
-      long a = ((Values.Longs) kernel.run(new Values[] {low.get(), delta}, 1)).values[0];
-      long b = ((Values.Longs) kernel.run(new Values[] {high.get(), delta}, 1)).values[0];
+      long from = ((Values.Longs) low.get()).values()[0];
+      long to = ((Values.Longs) high.get()).values()[0];
+      long a = ((Values.Longs) kernel.run(new Values[] {low.get(), delta}, 1)).values()[0];
+      long b = ((Values.Longs) kernel.run(new Values[] {high.get(), delta}, 1)).values()[0];
       boolean sameWay = Long.signum(Long.compare(a, from)) == Long.signum(Long.compare(b, to));
       // Days are added on the wall clock. Months bring several days to the last one of a month, and
       // the times of those days then mix.
@@ -1095,7 +1096,7 @@ final class TimeFunctions {
           long[] out = new long[count];
           for (int i = 0; i < count; i++) {
             out[i] =
-                number(y.values[y.at(i)], b, unit, cb) - number(x.values[x.at(i)], a, unit, ca);
+                number(y.values()[y.at(i)], b, unit, cb) - number(x.values()[x.at(i)], a, unit, ca);
           }
           return new Values.Longs(out, Families.allConstant(args), null);
         });

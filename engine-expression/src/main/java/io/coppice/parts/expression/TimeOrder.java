@@ -38,7 +38,7 @@ final class TimeOrder {
   }
 
   private static long value(Optional<Values> end) {
-    return ((Values.Longs) end.orElseThrow()).values[0];
+    return ((Values.Longs) end.orElseThrow()).values()[0];
   }
 
   private static long least(DataType type) {

@@ -12,9 +12,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.apache.arrow.memory.ArrowBuf;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.ValueVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.complex.ListVector;
 import org.apache.arrow.vector.types.pojo.Field;
@@ -97,6 +99,7 @@ public abstract sealed class TypedExpression {
    * one batch share is computed once.
    */
   public final FieldVector evaluate(Batch batch, BufferAllocator allocator) {
+    batch.forgetIfChanged();
     return evaluate(batch, ArrowMapping.field(text, type), allocator);
   }
 
@@ -106,7 +109,7 @@ public abstract sealed class TypedExpression {
     FieldVector vector = field.createVector(allocator);
     boolean done = false;
     try {
-      ArrowValues.write(result, type, vector, rows);
+      ResultVectors.write(result, type, vector, rows);
       done = true;
       return vector;
     } finally {
@@ -180,45 +183,28 @@ public abstract sealed class TypedExpression {
 
   private BitSet rows(VectorSchemaRoot batch, boolean onlyOnes) {
     int rows = batch.getRowCount();
-    BitSet selected = new BitSet(rows);
+
     Values result = valuesOf(new Batch(batch));
     if (result instanceof Values.Nothings) {
-      return selected;
+      return new BitSet();
     }
-    if (!(result instanceof Values.Longs longs)) {
+    if (!(result instanceof Values.Longs)) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
           "filter %s has type %s, expected UInt8",
           text,
           type.text());
     }
-    if (result.constant()) {
-      if (!result.isNull(0) && passes(longs.values[0], onlyOnes)) {
-        selected.set(0, rows);
-      }
-      return selected;
-    }
-    long[] words = new long[(rows + 63) / 64];
-    long[] values = longs.values;
-    long wanted = onlyOnes ? 1 : 0; // the bit is set where a value is 1, or where it is not 0
-    for (int i = 0; i < rows; i++) {
-      long other = values[i] ^ wanted;
-      words[i >>> 6] |= (((other | -other) >>> 63) ^ wanted) << i;
-    }
-    boolean[] nulls = result.nulls();
-    for (int i = 0; nulls != null && i < rows; i++) {
-      words[i >>> 6] &= ~((nulls[i] ? 1L : 0L) << i);
-    }
-    return BitSet.valueOf(words);
-  }
 
-  private static boolean passes(long value, boolean onlyOnes) {
-    return onlyOnes ? value == 1 : value != 0;
+    if (onlyOnes) {
+      result = Loops.longs(result, PlainType.UINT8, x -> x == 1 ? 1 : 0).withNulls(result.nulls());
+    }
+    return BitSet.valueOf(NullFlags.words(Choices.truths(result, rows), rows));
   }
 
   /**
-   * A batch whose columns are converted once, when first read, and whose expressions are computed
-   * once. Confined to one thread.
+   * A batch whose columns are read once, and whose expressions are computed once. Confined to one
+   * thread.
    */
   public static final class Batch {
     private final VectorSchemaRoot root;
@@ -227,6 +213,9 @@ public abstract sealed class TypedExpression {
     private boolean retry;
     private final Map<String, Values> read = new java.util.HashMap<>();
     private final Map<String, Values> computed = new java.util.HashMap<>();
+
+    /** The buffers whose numbers are read where they lie. */
+    private final Map<ValueVector, ArrowBuf> borrowed = new java.util.IdentityHashMap<>(4);
 
     /** A batch, which is borrowed. */
     public Batch(VectorSchemaRoot root) {
@@ -251,6 +240,18 @@ public abstract sealed class TypedExpression {
       Batch batch = new Batch(given, rows);
       batch.retry = true;
       return batch;
+    }
+
+    /** Keeps values from reading memory that a vector has given up since the last expression. */
+    private void forgetIfChanged() {
+      for (Map.Entry<ValueVector, ArrowBuf> entry : borrowed.entrySet()) {
+        if (!entry.getKey().getDataBuffer().equals(entry.getValue())) {
+          read.clear();
+          computed.clear();
+          borrowed.clear();
+          return;
+        }
+      }
     }
 
     boolean isRetry() {
@@ -280,7 +281,7 @@ public abstract sealed class TypedExpression {
         throw EngineException.of(
             ErrorCode.NOT_FOUND_COLUMN_IN_BLOCK, "column %s is not in the batch", name);
       }
-      return ArrowValues.read(vector, type);
+      return ArrowValues.read(vector, type, Math.min(rows, vector.getValueCount()), borrowed);
     }
   }
 

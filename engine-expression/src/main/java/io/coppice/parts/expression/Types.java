@@ -157,9 +157,9 @@ final class Types {
   /** The value as a number of any size; for a decimal its unscaled number. */
   static BigInteger bigAt(Values values, DataType type, int row) {
     if (values instanceof Values.Bigs bigs) {
-      return bigs.values[bigs.at(row)];
+      return bigs.values()[bigs.at(row)];
     }
-    long value = ((Values.Longs) values).values[values.at(row)];
+    long value = ((Values.Longs) values).values()[values.at(row)];
     return type == PlainType.UINT64 ? unsigned(value) : BigInteger.valueOf(value);
   }
 

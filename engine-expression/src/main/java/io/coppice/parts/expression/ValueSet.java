@@ -114,7 +114,7 @@ public final class ValueSet implements QueryBody {
 
   private boolean add(Values values, int row, ByteWriter scratch) {
     if (values instanceof Values.Longs longs) {
-      return own.add(longs.values[row]);
+      return own.add(longs.values()[row]);
     }
     if (values instanceof Values.Strings strings) {
       return own.add(strings.bytes, strings.from(row), strings.to(row));
@@ -190,7 +190,7 @@ public final class ValueSet implements QueryBody {
             if (values.isNull(row)) {
               found = !in;
             } else if (values instanceof Values.Longs longs) {
-              long value = longs.values[row];
+              long value = longs.values()[row];
               found = !(signsDiffer && value < 0) && lookup.contains(value);
             } else {
               found = contains(lookup, values, row, side, scratch);

@@ -3,14 +3,15 @@ package io.coppice.parts.expression;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
+import java.lang.invoke.VarHandle;
 import java.math.BigInteger;
 import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
 
 /**
- * A column while it is computed with: plain arrays by physical kind. A constant holds one row that
- * stands for all. Not shared while written; readable by any thread afterwards.
+ * A column while it is computed with, by physical kind. A constant holds one row that stands for
+ * all. Not shared while written; readable by any thread afterwards.
  *
  * <p>Rows are addressed through {@link #at(int)}, which is 0 for constants, so that loops need no
  * second form. Values of rows that are NULL are unspecified.
@@ -89,13 +90,19 @@ public abstract sealed class Values {
     return picked;
   }
 
-  /** Integers to 64 bits, by sign or zero extended; all kinds of time, enums, Decimal to 18. */
+  /** Integers of up to 64 bits; all kinds of time, enums, and decimals of up to 18 digits. */
   static final class Longs extends Values {
-    final long[] values;
+    private NumberBuffer buffer;
+    private long[] widened;
+
+    Longs(NumberBuffer buffer, boolean[] nulls) {
+      super(buffer.size, buffer.constant(), nulls);
+      this.buffer = buffer;
+      this.widened = buffer.longs;
+    }
 
     Longs(long[] values, boolean constant, boolean[] nulls) {
-      super(values.length, constant, nulls);
-      this.values = values;
+      this(NumberBuffer.of(values, constant), nulls);
     }
 
     Longs(long[] values) {
@@ -106,81 +113,176 @@ public abstract sealed class Values {
       return new Longs(new long[] {value}, true, null);
     }
 
+    /** The numbers at their own width, as {@link Loops} reads them. */
+    NumberBuffer buffer() {
+      return buffer;
+    }
+
+    /** The numbers in 64 bits each. The first call copies those that are held otherwise. */
+    long[] values() {
+      long[] known = widened;
+      return known != null ? known : widen();
+    }
+
+    private long[] widen() {
+      NumberBuffer wide = Loops.copy(buffer, NumberBuffer.allocate(NumberBuffer.INT64, size()));
+      VarHandle.releaseFence(); // another thread sees the array filled, or makes its own
+      buffer = wide;
+      widened = wide.longs;
+      return wide.longs;
+    }
+
     @Override
     Longs withNulls(boolean[] nulls) {
-      return new Longs(values, constant(), nulls);
+      return new Longs(buffer, nulls);
     }
 
     @Override
     Longs pick(int[] rows, int count) {
+      long[] values = values();
       long[] picked = Heap.longs(count);
-      for (int i = 0; i < count; i++) {
-        picked[i] = values[at(rows[i])];
+      if (constant()) {
+        Arrays.fill(picked, values[0]);
+      } else {
+        for (int i = 0; i < count; i++) {
+          picked[i] = values[rows[i]];
+        }
       }
       return new Longs(picked, false, pickNulls(rows, count));
     }
 
     @Override
     Longs asConstant() {
-      return new Longs(values, true, nulls());
+      return new Longs(values(), true, nulls());
     }
   }
 
   /** Floating point of any width. */
   static final class Doubles extends Values {
-    final double[] values;
+    private NumberBuffer buffer;
+    private double[] widened;
+
+    Doubles(NumberBuffer buffer, boolean[] nulls) {
+      super(buffer.size, buffer.constant(), nulls);
+      this.buffer = buffer;
+      this.widened = buffer.doubles;
+    }
 
     Doubles(double[] values, boolean constant, boolean[] nulls) {
-      super(values.length, constant, nulls);
-      this.values = values;
+      this(NumberBuffer.of(values, constant), nulls);
+    }
+
+    static Doubles constant(double value) {
+      return new Doubles(new double[] {value}, true, null);
+    }
+
+    /** The numbers at their own width, as {@link Loops} reads them. */
+    NumberBuffer buffer() {
+      return buffer;
+    }
+
+    /** The numbers in 64 bits each. The first call copies those that are held otherwise. */
+    double[] values() {
+      double[] known = widened;
+      return known != null ? known : widen();
+    }
+
+    private double[] widen() {
+      NumberBuffer wide = Loops.copy(buffer, NumberBuffer.allocate(NumberBuffer.FLOAT64, size()));
+      VarHandle.releaseFence(); // another thread sees the array filled, or makes its own
+      buffer = wide;
+      widened = wide.doubles;
+      return wide.doubles;
     }
 
     @Override
     Doubles withNulls(boolean[] nulls) {
-      return new Doubles(values, constant(), nulls);
+      return new Doubles(buffer, nulls);
     }
 
     @Override
     Doubles pick(int[] rows, int count) {
+      double[] values = values();
       double[] picked = Heap.doubles(count);
-      for (int i = 0; i < count; i++) {
-        picked[i] = values[at(rows[i])];
+      if (constant()) {
+        Arrays.fill(picked, values[0]);
+      } else {
+        for (int i = 0; i < count; i++) {
+          picked[i] = values[rows[i]];
+        }
       }
       return new Doubles(picked, false, pickNulls(rows, count));
     }
 
     @Override
     Doubles asConstant() {
-      return new Doubles(values, true, nulls());
+      return new Doubles(values(), true, nulls());
     }
   }
 
-  /** Integers and decimals of 128 and 256 bits. */
+  /**
+   * Integers and decimals of 128 and 256 bits. Where all fit into 128 bits with a sign, they may be
+   * held as words, and objects are made only on request.
+   */
   static final class Bigs extends Values {
-    final BigInteger[] values;
+    private final long[] words;
+    private BigInteger[] objects;
+
+    private Bigs(long[] words, BigInteger[] objects, boolean constant, boolean[] nulls) {
+      super(words != null ? words.length / 2 : objects.length, constant, nulls);
+      this.words = words;
+      this.objects = objects;
+    }
 
     Bigs(BigInteger[] values, boolean constant, boolean[] nulls) {
-      super(values.length, constant, nulls);
-      this.values = values;
+      this(values.length == 1 ? WideIntegers.words(values) : null, values, constant, nulls);
+    }
+
+    /** Numbers with a sign, each as its low and its high word. */
+    static Bigs ofWords(long[] words, boolean constant) {
+      return new Bigs(words, null, constant, null);
+    }
+
+    /** The low and the high word of each number, or null if one needs more. */
+    long[] words() {
+      return words != null ? words : WideIntegers.words(objects);
+    }
+
+    BigInteger[] values() {
+      BigInteger[] known = objects;
+      if (known == null) {
+        known = WideIntegers.objects(words);
+        VarHandle.releaseFence(); // another thread sees the array filled, or makes its own
+        objects = known;
+      }
+      return known;
     }
 
     @Override
     Bigs withNulls(boolean[] nulls) {
-      return new Bigs(values, constant(), nulls);
+      return new Bigs(words, objects, constant(), nulls);
     }
 
     @Override
     Bigs pick(int[] rows, int count) {
+      if (words != null) {
+        long[] picked = Heap.longs(ValueSizes.elementCount(2L * count));
+        for (int i = 0; i < count; i++) {
+          picked[2 * i] = words[2 * at(rows[i])];
+          picked[2 * i + 1] = words[2 * at(rows[i]) + 1];
+        }
+        return new Bigs(picked, null, false, pickNulls(rows, count));
+      }
       BigInteger[] picked = new BigInteger[count];
       for (int i = 0; i < count; i++) {
-        picked[i] = values[at(rows[i])];
+        picked[i] = objects[at(rows[i])];
       }
       return new Bigs(picked, false, pickNulls(rows, count));
     }
 
     @Override
     Bigs asConstant() {
-      return new Bigs(values, true, nulls());
+      return new Bigs(words, objects, true, nulls());
     }
   }
 

@@ -66,7 +66,7 @@ class ExpressionCompilerTest {
           rows[0] = values.size();
           FieldVector vector =
               io.coppice.parts.table.ArrowMapping.field(name, type).createVector(allocator);
-          ArrowValues.write(values, type, vector, values.size());
+          ResultVectors.write(values, type, vector, values.size());
           vectors.add(vector);
         });
     return new VectorSchemaRoot(
@@ -267,7 +267,7 @@ class ExpressionCompilerTest {
     assertThat(on("10 - u", none, none)).isEqualTo(Monotonicity.DECREASING);
     assertThat(on("u % 3", none, none)).isEqualTo(Monotonicity.NONE);
     FunctionResult months = (FunctionResult) compile("toYYYYMM(d)");
-    assertThat(((Values.Longs) months.apply(longs(31).orElseThrow())).values)
+    assertThat(((Values.Longs) months.apply(longs(31).orElseThrow())).values())
         .containsExactly(197002);
   }
 

@@ -106,10 +106,10 @@ class MathPeerTest {
                   .full(rows);
       int others = 0;
       for (int i = 0; i < rows; i++) {
-        long a = Double.doubleToLongBits(ours.values[i]);
+        long a = Double.doubleToLongBits(ours.values()[i]);
         long b = Double.doubleToLongBits(theirs.getDouble((i * width + column) * 8));
         assertThat(Math.abs(a - b))
-            .as("%s of x = %s: %s", entry.getKey(), x[i], ours.values[i])
+            .as("%s of x = %s: %s", entry.getKey(), x[i], ours.values()[i])
             .isLessThanOrEqualTo(entry.getValue().digits());
         others += a == b ? 0 : 1;
       }

@@ -158,7 +158,7 @@ class MonotonicityTest {
       return Arrays.compareUnsigned(x.get(0), y.get(0));
     }
     if (a instanceof Values.Doubles x && b instanceof Values.Doubles y) {
-      return Double.compare(x.values[0] + 0.0, y.values[0] + 0.0);
+      return Double.compare(x.values()[0] + 0.0, y.values()[0] + 0.0);
     }
     return Numbers.big(a, type, 0).compareTo(Numbers.big(b, type, 0));
   }

@@ -36,7 +36,7 @@ class NumberComparisonTest {
 
   private static VectorSchemaRoot batch(DataType type, long[] stored, BufferAllocator allocator) {
     FieldVector vector = ArrowMapping.field("x", type).createVector(allocator);
-    ArrowValues.write(new Values.Longs(stored), type, vector, stored.length);
+    ResultVectors.write(new Values.Longs(stored), type, vector, stored.length);
     return VectorSchemaRoot.of(vector);
   }
 

@@ -1,0 +1,86 @@
+package io.coppice.parts.expression;
+
+import io.coppice.base.bytes.Memory;
+import java.util.Arrays;
+
+/** Arrays that say which rows are NULL, and Arrow's bitmaps. Stateless. */
+final class NullFlags {
+  private static final long ONES = 0x0101010101010101L;
+
+  private NullFlags() {}
+
+  /** The bits of a bitmap as flags, inverted on request. The caller has checked its size. */
+  static boolean[] ofBits(long bits, int rows, boolean inverted) {
+    boolean[] flags = new boolean[rows];
+    int flip = inverted ? 0xff : 0;
+    for (int i = 0; i < rows >>> 3; i++) {
+      long spread = ((Memory.getByte(bits + i) & 0xff) ^ flip) * ONES & 0x8040201008040201L;
+      Memory.putLong(flags, i << 3, (spread + 0x7f7f7f7f7f7f7f7fL) >>> 7 & ONES);
+    }
+    for (int i = rows & ~7; i < rows; i++) {
+      flags[i] = ((Memory.getByte(bits + (i >>> 3)) ^ flip) >> (i & 7) & 1) != 0;
+    }
+    return flags;
+  }
+
+  /** Writes flags into a bitmap, inverted on request. The caller has checked its size. */
+  static void toBits(boolean[] flags, long bits, int rows, boolean inverted) {
+    int flip = inverted ? 0xff : 0;
+    for (int i = 0; i < (rows + 7) >>> 3; i++) {
+      Memory.putByte(bits + i, (byte) (eight(flags, i << 3, rows) ^ flip));
+    }
+  }
+
+  /** The flags as the words of a {@link java.util.BitSet}. */
+  static long[] words(boolean[] flags, int rows) {
+    long[] words = new long[(rows + 63) >>> 6];
+    for (int i = 0; i < rows; i += 8) {
+      words[i >>> 6] |= (long) eight(flags, i, rows) << i;
+    }
+    return words;
+  }
+
+  /** Eight flags from one on as bits; those from {@code rows} on are 0. */
+  private static int eight(boolean[] flags, int from, int rows) {
+    if (from <= Math.min(rows, flags.length) - 8) {
+      return (int) (Memory.getLong(flags, from) * 0x0102040810204080L >>> 56);
+    }
+    int bits = 0;
+    for (int i = from; i < rows; i++) {
+      bits |= (flags[i] ? 1 : 0) << (i - from);
+    }
+    return bits;
+  }
+
+  /** The flags of a column for so many rows, or null if no row is NULL. Not to be changed. */
+  static boolean[] of(Values values, int rows) {
+    boolean[] nulls = values.nulls();
+    if (nulls == null || (!values.constant() && nulls.length == rows)) {
+      return nulls;
+    }
+    if (!values.constant()) {
+      return Arrays.copyOf(nulls, rows);
+    }
+    boolean[] all = new boolean[rows];
+    Arrays.fill(all, nulls[0]);
+    return all;
+  }
+
+  /** The rows that are NULL in either; null stands for none. Not to be changed. */
+  static boolean[] either(boolean[] a, boolean[] b) {
+    if (a == null || b == null) {
+      return a == null ? b : a;
+    }
+    boolean[] either = a.clone();
+    for (int i = 0; i < either.length; i++) {
+      either[i] |= b[i];
+    }
+    return either;
+  }
+
+  /** The flags as a column of 0 and 1. */
+  static Values.Longs column(boolean[] flags, boolean constant) {
+    Values.Longs column = new Values.Longs(NumberBuffer.of(flags), null);
+    return constant ? column.asConstant() : column;
+  }
+}
