@@ -86,6 +86,21 @@ class BenchmarksRunTest {
   }
 
   @Test
+  void theSweepTimesEveryFunctionThatTakesAColumn() throws Exception {
+    System.setProperty("coppice.bench.dir", data.toString());
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    String options = "--rows 100 --warm-up 0 --rounds 0 --no-chdb";
+    new Functions(new PrintStream(out, true, StandardCharsets.UTF_8), options.split(" ", -1)).run();
+    assertThat(out.toString(StandardCharsets.UTF_8))
+        .contains(
+            "| plus(Int32, Int32), constant |",
+            "| lower(String), low cardinality |",
+            "| toYear(Date), nullable |",
+            "), grouped |",
+            "| Window functions |");
+  }
+
+  @Test
   void changesRunAndPrintARowEach() throws Exception {
     System.setProperty("coppice.bench.dir", data.toString());
     ByteArrayOutputStream out = new ByteArrayOutputStream();

@@ -1,0 +1,256 @@
+package io.coppice.bench;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.engine.Durability;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.fixtures.SampleColumns;
+import io.coppice.fixtures.peer.ChdbPeer;
+import io.coppice.parts.function.FunctionDeclaration;
+import io.coppice.query.Session;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.io.Reader;
+import java.io.UncheckedIOException;
+import java.io.Writer;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Times every signature of every declared function beside chDB, in each {@link FunctionCase.Form},
+ * and prints the worst first. A query reads the arguments from one merged part and makes the column
+ * of results. The answers for the first rows must equal chDB's.
+ *
+ * <pre>
+ * bench/run Functions [--rows 2000000] [--threads 2] [--warm-up 0.15] [--rounds 2]
+ *     [--only REGEX] [--forms plain,nullable] [--no-chdb] [--no-answers] [--reuse-chdb] [--cpu]
+ * </pre>
+ *
+ * <p>{@code --only} is searched in "family: signature". Coppice runs each query for the seconds of
+ * the warm-up; the first of these runs is reported too. Then the engines take turns, and the least
+ * time of each counts. The tables are kept for the next run. {@code --reuse-chdb} keeps chDB's
+ * times as well, and {@code --cpu} counts the CPU time of Coppice's threads, which a busy machine
+ * changes less. These two serve the work on one function, and give no figure to publish.
+ */
+public final class Functions {
+  private static final String COMPARED_ROWS = " WHERE id < 3000";
+
+  /** The result for NULL is what happens to lie under it, in ClickHouse as here. */
+  private static final String UNSPECIFIED = "assumeNotNull";
+
+  private final PrintStream out;
+  private long rows = 2_000_000;
+  private int threads = 2;
+  private double warmUpSeconds = 0.15;
+  private int rounds = 2;
+  private Pattern only = Pattern.compile("");
+  private String forms = "";
+  private boolean withChdb = true;
+  private boolean withAnswers = true;
+  private boolean reuseChdb;
+  private boolean cpu;
+
+  private final Properties chdbMillis = new Properties();
+  private final List<Timing> timings = new ArrayList<>();
+  private final List<String> refused = new ArrayList<>();
+  private final List<String> unequal = new ArrayList<>();
+
+  private record Timing(FunctionCase of, double firstMillis, double millis, double chdbMillis) {
+    double ratio() {
+      return chdbMillis / millis;
+    }
+  }
+
+  Functions(PrintStream out, String... arguments) {
+    this.out = out;
+    for (int i = 0; i < arguments.length; i++) {
+      switch (arguments[i]) {
+        case "--rows" -> rows = Long.parseLong(arguments[++i]);
+        case "--threads" -> threads = Integer.parseInt(arguments[++i]);
+        case "--warm-up" -> warmUpSeconds = Double.parseDouble(arguments[++i]);
+        case "--rounds" -> rounds = Integer.parseInt(arguments[++i]);
+        case "--only" -> only = Pattern.compile(arguments[++i]);
+        case "--forms" -> forms = arguments[++i];
+        case "--no-chdb" -> withChdb = false;
+        case "--no-answers" -> withAnswers = false;
+        case "--cpu" -> cpu = true;
+        case "--reuse-chdb" -> reuseChdb = true;
+        default -> throw new IllegalArgumentException("unknown option " + arguments[i]);
+      }
+    }
+  }
+
+  /** Measures and prints the tables; see the class. */
+  public static void main(String[] arguments) throws IOException {
+    new Functions(System.out, arguments).run();
+  }
+
+  void run() throws IOException {
+    List<String> table = FunctionCase.table(rows);
+    Path root =
+        BenchData.directory().resolve("functions-%d-%08x".formatted(rows, table.hashCode()));
+    Path kept = root.resolve("chdb-" + threads + ".properties");
+    if (reuseChdb && Files.exists(kept)) {
+      try (Reader in = Files.newBufferedReader(kept)) {
+        chdbMillis.load(in);
+      }
+    }
+    EngineConfig config =
+        EngineConfig.at(root.resolve("coppice"))
+            .withThreads(threads)
+            .withDurability(Durability.FAST);
+    try (Engine engine = Engine.open(config);
+        ChdbPeer peer = withChdb ? ChdbPeer.start(root.resolve("chdb")) : null) {
+      Session session = new Session(engine);
+      load(table, root.resolve("coppice.loaded"), sql -> Answers.millis(sql, session));
+      if (peer != null) {
+        load(table, root.resolve("chdb.loaded"), peer::run);
+      }
+      Map<SampleColumns.Kind, String> literals = new HashMap<>();
+      for (FunctionDeclaration function : io.coppice.parts.expression.Functions.all()) {
+        for (FunctionCase one :
+            FunctionCase.of(
+                function,
+                kind -> literals.computeIfAbsent(kind, k -> literal(k, session, engine)))) {
+          if (only.matcher(function.family() + ": " + one.signature()).find()
+              && (forms.isEmpty() || forms.contains(one.form().label()))) {
+            measure(one, session, engine, peer);
+          }
+        }
+      }
+    }
+    if (reuseChdb) {
+      try (Writer to = Files.newBufferedWriter(kept)) {
+        chdbMillis.store(to, "chDB's milliseconds");
+      }
+    }
+    print();
+    if (!unequal.isEmpty()) {
+      throw new IllegalStateException("the answers differ from chDB's: " + unequal);
+    }
+  }
+
+  private interface Statements {
+    void run(String sql) throws IOException;
+  }
+
+  private static void load(List<String> table, Path loaded, Statements engine) throws IOException {
+    if (!Files.exists(loaded)) {
+      engine.run("DROP TABLE IF EXISTS samples SYNC");
+      for (String statement : table) {
+        engine.run(statement);
+      }
+      Files.createFile(loaded);
+    }
+  }
+
+  private static String literal(SampleColumns.Kind kind, Session session, Engine engine) {
+    String query = "SELECT toString(" + kind.column(1) + ") FROM samples WHERE id = 2";
+    try {
+      String text = Answers.text(query, session, engine.allocator()).replace("\n", "");
+      return "CAST('" + text + "', '" + kind.type() + "')";
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private void measure(FunctionCase one, Session session, Engine engine, ChdbPeer peer)
+      throws IOException {
+    String sql = one.query("") + " SETTINGS max_threads = " + threads;
+    double first;
+    try {
+      first = millis(sql, session);
+    } catch (EngineException e) {
+      if (one.form() == FunctionCase.Form.PLAIN) {
+        throw e;
+      }
+      refused.add(one.label() + " (Coppice: " + e.code() + ")");
+      return;
+    }
+    for (double spent = first; spent < warmUpSeconds * 1000; ) {
+      spent += millis(sql, session);
+    }
+    double ours = first;
+    double theirs = Double.parseDouble(chdbMillis.getProperty(sql, "NaN"));
+    boolean asked = peer != null && Double.isNaN(theirs);
+    for (int round = 0; round < rounds; round++) {
+      ours = Math.min(ours, millis(sql, session));
+      if (asked) {
+        ChdbPeer.Answer answer = peer.ask(sql, "Null");
+        if (!answer.ok()) {
+          refused.add(one.label() + " (chDB: code " + answer.code() + ")");
+          return;
+        }
+        theirs = round == 0 ? answer.millis() : Math.min(theirs, answer.millis());
+        chdbMillis.setProperty(sql, Double.toString(theirs));
+      }
+    }
+    timings.add(new Timing(one, first, ours, theirs));
+    String few = one.query(COMPARED_ROWS) + " SETTINGS max_threads = 1";
+    if (peer != null
+        && withAnswers
+        && one.function().deterministic()
+        && !one.function().name().equals(UNSPECIFIED)
+        && !Answers.equal(few, session, engine.allocator(), peer, out)) {
+      out.println("  in " + few);
+      unequal.add(one.label());
+    }
+  }
+
+  private double millis(String sql, Session session) throws IOException {
+    long before = cpu ? cpuNanos() : 0;
+    double millis = Answers.millis(sql, session);
+    return cpu ? (cpuNanos() - before) / 1e6 : millis;
+  }
+
+  private static long cpuNanos() {
+    ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+    return Arrays.stream(threads.getAllThreadIds()).map(threads::getThreadCpuTime).sum();
+  }
+
+  private void print() {
+    out.printf("%,d rows, %d threads each%n", rows, threads);
+    out.println("| | first run, ms | Coppice, ms | chDB, ms | ratio |\n|---|---|---|---|---|");
+    timings.sort(Comparator.comparingDouble(Timing::ratio));
+    for (Timing one : timings) {
+      out.printf(
+          "| %s | %.1f | %.1f | %.1f | %.2f |%n",
+          one.of().label(), one.firstMillis(), one.millis(), one.chdbMillis(), one.ratio());
+    }
+    out.println("\n| | cases | geometric mean | under 0.5 | first runs |\n|---|---|---|---|---|");
+    printMeans(one -> one.of().function().family());
+    printMeans(one -> "form: " + one.of().form().label());
+    printMeans(one -> "all");
+    refused.forEach(label -> out.println("refused: " + label));
+  }
+
+  private void printMeans(java.util.function.Function<Timing, String> group) {
+    timings.stream()
+        .collect(Collectors.groupingBy(group, TreeMap::new, Collectors.toList()))
+        .forEach(
+            (name, some) ->
+                out.printf(
+                    "| %s | %d | %.2f | %d | %.2f |%n",
+                    name,
+                    some.size(),
+                    mean(some.stream().mapToDouble(Timing::ratio)),
+                    some.stream().filter(one -> one.ratio() < 0.5).count(),
+                    mean(some.stream().mapToDouble(one -> one.chdbMillis() / one.firstMillis()))));
+  }
+
+  private static double mean(java.util.stream.DoubleStream ratios) {
+    return Math.exp(ratios.map(Math::log).average().orElse(Double.NaN));
+  }
+}
