@@ -1,62 +1,61 @@
 package io.coppice.parts.compress;
 
 import io.coppice.base.bytes.Memory;
-import io.coppice.base.error.EngineException;
-import io.coppice.base.error.ErrorCode;
 
-/** Bits from memory, the highest bit of each byte first; never reads past its end. */
+/**
+ * Bits from memory, the highest bit of each byte first. It never reads past its end: there it gives
+ * zeros, and {@link #finish} fails if any of those were taken.
+ */
 final class BitReader {
-  private final long address;
-  private final long endBit;
-  private final long fastEndBit; // while before it, nine bytes may be loaded
-  private long bit;
+  /** Bits of {@link #peek} that count. */
+  static final int MOST_BITS = 56;
+
+  private final long end;
+  private long at; // of the first byte that is not among the `count` bits
+  private long buffer; // the next bit is its highest
+  private int count;
 
   BitReader(long address, long sizeBytes) {
-    this.address = address;
-    this.endBit = sizeBytes * 8;
-    this.fastEndBit = (sizeBytes - 8) * 8;
+    this.at = address;
+    this.end = address + sizeBytes;
   }
 
-  /** The next {@code bits} bits as a number, 0 to 64 of them. */
+  /** The next bits, from the highest bit of the result on; they are not taken. */
+  long peek() {
+    buffer |= (at + 8 <= end ? Long.reverseBytes(Memory.getLong(at)) : last(at, end)) >>> count;
+    at += (63 - count) >>> 3;
+    count |= MOST_BITS;
+    return buffer;
+  }
+
+  private static long last(long from, long end) {
+    long word = 0;
+    for (int i = 0; from + i < end; i++) {
+      word |= (Memory.getByte(from + i) & 0xffL) << (56 - 8 * i);
+    }
+    return word;
+  }
+
+  /** Takes bits of the last {@link #peek}. */
+  void skip(int bits) {
+    buffer <<= bits;
+    count -= bits;
+  }
+
+  /** Takes 1 to {@link #MOST_BITS} bits as a number. */
   long read(int bits) {
-    if (bits == 0) {
-      return 0;
-    }
-    if (bit + bits > endBit) {
-      throw EngineException.of(ErrorCode.CANNOT_DECOMPRESS, "the bit stream ends too early");
-    }
-    long from = address + (bit >>> 3);
-    int shift = (int) bit & 7;
-    long high;
-    if (bit < fastEndBit) {
-      high = Long.reverseBytes(Memory.getLong(from)) << shift;
-      if (shift + bits > 64) {
-        high |= (Memory.getByte(from + 8) & 0xffL) >>> (8 - shift);
-      }
-    } else {
-      high = slow(from, shift, bits);
-    }
-    bit += bits;
-    return high >>> (64 - bits);
+    long value = peek() >>> -bits;
+    skip(bits);
+    return value;
   }
 
-  private static long slow(long from, int shift, int bits) {
-    long high = 0;
-    int loadedBytes = (shift + bits + 7) >>> 3;
-    for (int i = 0; i < loadedBytes; i++) {
-      long next = Memory.getByte(from + i) & 0xffL;
-      int place = 56 - 8 * i + shift;
-      high |= place >= 0 ? next << place : next >>> -place;
-    }
-    return high;
+  /** Takes 33 to 64 bits as a number. */
+  long readLong(int bits) {
+    return read(bits - 32) << 32 | read(32);
   }
 
-  /** How many bits are 1 before the next 0, which is read too; stops after {@code limit} ones. */
-  int ones(int limit) {
-    int count = 0;
-    while (count < limit && read(1) == 1) {
-      count++;
-    }
-    return count;
+  /** Fails if more bits were taken than there are. */
+  void finish() {
+    Body.expect((at - end) * 8 <= count, "the bit stream ends too early");
   }
 }

@@ -2,38 +2,39 @@ package io.coppice.parts.compress;
 
 import io.coppice.base.bytes.Memory;
 
-/** Bits to memory, the highest bit of each byte first. The caller reserves enough memory. */
+/**
+ * Bits to memory, the highest bit of each byte first. The caller reserves enough memory, and eight
+ * bytes more: each write stores a whole word.
+ */
 final class BitWriter {
+  /** Most bits of one {@link #write}. */
+  static final int MOST_BITS = 56;
+
   private long at;
-  private long pending; // the last `count` bits written, not yet stored
+  private long pending; // its low `count` bits belong to the byte at `at`
   private int count; // 0 to 7 between calls
 
   BitWriter(long address) {
     this.at = address;
   }
 
-  /** Writes the low {@code bits} bits of {@code value}, 0 to 64 of them. */
+  /** Writes 1 to {@link #MOST_BITS} bits; {@code value} has no higher ones. */
   void write(int bits, long value) {
-    if (bits > 56) {
-      write(bits - 32, value >>> 32);
-      write(32, value);
-      return;
-    }
-    long masked = bits == 0 ? 0 : value & (-1L >>> (64 - bits));
-    pending = (pending << bits) | masked;
+    pending = pending << bits | value;
     count += bits;
-    while (count >= 8) {
-      count -= 8;
-      Memory.putByte(at++, (byte) (pending >>> count));
-    }
+    Memory.putLong(at, Long.reverseBytes(pending << -count));
+    at += count >>> 3;
+    count &= 7;
   }
 
-  /** Fills up the last byte with zero bits; returns the address behind it. */
+  /** Writes 33 to 64 bits; {@code value} has no higher ones. */
+  void writeLong(int bits, long value) {
+    write(bits - 32, value >>> 32);
+    write(32, value & 0xffffffffL);
+  }
+
+  /** The address behind the last byte, which is filled up with zero bits. */
   long finish() {
-    if (count > 0) {
-      Memory.putByte(at++, (byte) (pending << (8 - count)));
-      count = 0;
-    }
-    return at;
+    return count > 0 ? at + 1 : at;
   }
 }

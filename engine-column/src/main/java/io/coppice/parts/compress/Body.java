@@ -14,8 +14,14 @@ final class Body {
   @FormatMethod
   static void expect(boolean holds, @FormatString String message, Object... values) {
     if (!holds) {
-      throw EngineException.of(ErrorCode.CANNOT_DECOMPRESS, message, values);
+      throw refusal(message, values);
     }
+  }
+
+  /** The error of {@link #expect}, for loops that must not box its arguments. */
+  @FormatMethod
+  static EngineException refusal(@FormatString String message, Object... values) {
+    return EngineException.of(ErrorCode.CANNOT_DECOMPRESS, message, values);
   }
 
   /**

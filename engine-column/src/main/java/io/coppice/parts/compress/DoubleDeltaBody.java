@@ -29,8 +29,16 @@ import io.coppice.base.bytes.Memory;
  * </pre>
  */
 final class DoubleDeltaBody {
-  /* After how many ones in the prefix how many bits follow, sign included. */
-  private static final int[] BITS = {0, 7, 9, 12, 32, 64};
+  /** A byte for each count of ones in a prefix, 0 to 4: the bits of the whole entry. */
+  private static final long ENTRY_BITS = 1 | 9 << 8 | 12 << 16 | 16 << 24 | 37L << 32;
+
+  /**
+   * Four bits for each bit length of |d|, plus one if d is negative, 0 to 11: the count of ones.
+   */
+  private static final long ONES = 0x3332_2111_1110L;
+
+  /** So many entries of d = 0 are decoded at once. */
+  private static final int ZERO_RUN = 16;
 
   private DoubleDeltaBody() {}
 
@@ -49,47 +57,53 @@ final class DoubleDeltaBody {
     if (count == 0) {
       return (int) (to - target);
     }
-    long previous = Widths.load(from, widthBytes);
-    Widths.store(to, widthBytes, previous);
+    long first = Widths.load(from, widthBytes);
+    Widths.store(to, widthBytes, first);
     to += widthBytes;
     if (count == 1) {
       return (int) (to - target);
     }
     from += widthBytes;
     long value = Widths.load(from, widthBytes);
-    long previousDelta = value - previous;
-    previous = value;
-    Widths.store(to, widthBytes, previousDelta);
+    Widths.store(to, widthBytes, value - first);
     to += widthBytes;
+    to = putEntries(widthBytes, from + widthBytes, count - 2, value, value - first, to);
+    return (int) (to - target);
+  }
+
+  /** Returns the address behind the entries. Short ones are chosen without a branch. */
+  private static long putEntries(
+      int widthBytes, long from, int count, long before, long deltaBefore, long to) {
     BitWriter bits = new BitWriter(to);
     int unused = 64 - 8 * widthBytes;
-    for (int i = 2; i < count; i++) {
-      from += widthBytes;
-      value = Widths.load(from, widthBytes);
+    long previous = before;
+    long previousDelta = deltaBefore;
+    for (int i = 0; i < count; i++) {
+      long value = Widths.load(from + (long) i * widthBytes, widthBytes);
       long delta = value - previous;
       long change = (delta - previousDelta) << unused >> unused;
       previousDelta = delta;
       previous = value;
-      if (change == 0) {
-        bits.write(1, 0);
+      long sign = change >>> 63;
+      long less = (change ^ -sign) + sign - 1; // |d| - 1, also for Long.MIN_VALUE
+      int length = 64 - Long.numberOfLeadingZeros(less + 1 + sign);
+      if (length <= 11) {
+        int ones = (int) (ONES >>> 4 * length) & 15;
+        int size = entryBits(ones);
+        long head = ((1L << ones) - 1) << 2 | sign;
+        bits.write(size, (head << (size - ones - 2) | less) & ~(less >> 63));
+      } else if (Integer.MIN_VALUE < change && change < Integer.MAX_VALUE) {
+        bits.write(37, 0b11110L << 32 | sign << 31 | less);
       } else {
-        long sign = change < 0 ? 1 : 0;
-        long less = Math.abs(change) - 1; // |Long.MIN_VALUE| - 1 comes out right as well
-        if (-63 < change && change < 64) {
-          bits.write(9, 0b10L << 7 | sign << 6 | less);
-        } else if (-255 < change && change < 256) {
-          bits.write(12, 0b110L << 9 | sign << 8 | less);
-        } else if (-2047 < change && change < 2048) {
-          bits.write(16, 0b1110L << 12 | sign << 11 | less);
-        } else if (Integer.MIN_VALUE < change && change < Integer.MAX_VALUE) {
-          bits.write(37, 0b11110L << 32 | sign << 31 | less);
-        } else {
-          bits.write(6, 0b11111L << 1 | sign);
-          bits.write(63, less);
-        }
+        bits.write(6, 0b11111L << 1 | sign);
+        bits.writeLong(63, less);
       }
     }
-    return (int) (bits.finish() - target);
+    return bits.finish();
+  }
+
+  private static int entryBits(int ones) {
+    return (int) (ENTRY_BITS >>> 8 * ones) & 0xff;
   }
 
   static void decode(long source, int sourceSize, long target, int targetSize) {
@@ -115,17 +129,50 @@ final class DoubleDeltaBody {
     value += delta;
     to += widthBytes;
     Widths.store(to, widthBytes, value);
-    BitReader bits = new BitReader(source + headBytes, sourceSize - headBytes);
-    for (int i = 2; i < count; i++) {
-      int ones = bits.ones(5);
-      if (ones > 0) {
-        long sign = bits.read(1);
-        long size = bits.read(BITS[ones] - 1) + 1;
-        delta += sign == 0 ? size : -size;
+    readEntries(
+        widthBytes,
+        source + headBytes,
+        sourceSize - headBytes,
+        count - 2,
+        value,
+        delta,
+        to + widthBytes);
+  }
+
+  private static void readEntries(
+      int widthBytes, long from, int size, int count, long before, long deltaBefore, long target) {
+    BitReader bits = new BitReader(from, size);
+    long value = before;
+    long delta = deltaBefore;
+    long to = target;
+    for (int left = count; left > 0; ) {
+      long word = bits.peek();
+      if (word >>> -ZERO_RUN == 0 && left >= ZERO_RUN) {
+        for (int i = 0; i < ZERO_RUN; i++, to += widthBytes) {
+          value += delta;
+          Widths.store(to, widthBytes, value);
+        }
+        bits.skip(ZERO_RUN);
+        left -= ZERO_RUN;
+        continue;
+      }
+      int ones = Long.numberOfLeadingZeros(~word);
+      if (ones < 5) {
+        int entryBits = entryBits(ones);
+        bits.skip(entryBits);
+        long sign = word << (ones + 1) >> 63;
+        long amount = (word << (ones + 2) >>> (ones + 2 - entryBits)) + 1;
+        delta += ((amount ^ sign) - sign) & word >> 63;
+      } else {
+        bits.skip(6);
+        long sign = word << 5 >> 63;
+        delta += ((bits.readLong(63) + 1) ^ sign) - sign;
       }
       value += delta;
-      to += widthBytes;
       Widths.store(to, widthBytes, value);
+      to += widthBytes;
+      left--;
     }
+    bits.finish();
   }
 }

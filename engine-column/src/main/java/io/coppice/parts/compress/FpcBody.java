@@ -100,15 +100,13 @@ final class FpcBody {
         learn(value);
         int differenceZeros = Long.numberOfLeadingZeros(byDifference) - unused;
         int valueZeros = Long.numberOfLeadingZeros(byValue) - unused;
-        boolean differential = differenceZeros > valueZeros;
-        long residue = differential ? byDifference : byValue;
-        int zeroBytes = (differential ? differenceZeros : valueZeros) / 8;
-        int code = wide && zeroBytes >= 4 ? zeroBytes - 1 : zeroBytes;
-        header |= (code | (differential ? 8 : 0)) << (k == 0 ? 4 : 0);
-        int kept = widthBytes - decoded(code);
-        for (int b = 0; b < kept; b++) {
-          Memory.putByte(to++, (byte) (residue >>> (8 * b)));
-        }
+        int differential = (valueZeros - differenceZeros) >> 31; // a mask, not a branch
+        long residue = byValue ^ ((byValue ^ byDifference) & differential);
+        int zeroBytes = Math.max(differenceZeros, valueZeros) >>> 3;
+        int code = wide ? zeroBytes + ((3 - zeroBytes) >> 31) : zeroBytes;
+        header = header << 4 | code | (differential & 8);
+        Memory.putLong(to, residue); // the bound has room for a word more
+        to += widthBytes - decoded(code);
       }
       Memory.putByte(head, (byte) header);
     }
@@ -120,15 +118,23 @@ final class FpcBody {
     if (offset + widthBytes <= size) {
       return Widths.load(source + offset, widthBytes);
     }
-    long value = 0;
-    for (int i = 0; offset + i < size; i++) {
-      value |= (Memory.getByte(source + offset + i) & 0xffL) << (8 * i);
+    return wordAt(source + offset, source + size);
+  }
+
+  /** Eight bytes, with zeros for those from {@code end} on. */
+  private static long wordAt(long from, long end) {
+    if (from + 8 <= end) {
+      return Memory.getLong(from);
     }
-    return value;
+    long word = 0;
+    for (int i = 0; from + i < end; i++) {
+      word |= (Memory.getByte(from + i) & 0xffL) << (8 * i);
+    }
+    return word;
   }
 
   private int decoded(int code) {
-    return wide && code >= 4 ? code + 1 : code;
+    return wide ? code + (code >>> 2) : code;
   }
 
   void decode(long source, int sourceSize, long target, int targetSize) {
@@ -144,18 +150,20 @@ final class FpcBody {
     long from = source + 2;
     long end = source + sourceSize;
     for (int i = 0; i < count; i += 2) {
-      Body.expect(from < end, "FPC: the body ends at value %d of %d", i, count);
+      if (from >= end) {
+        throw Body.refusal("FPC: the body ends at value %d of %d", i, count);
+      }
       int header = Memory.getByte(from++) & 0xff;
       for (int k = 0; k < 2; k++) {
         int half = k == 0 ? header >>> 4 : header & 15;
         int kept = widthBytes - decoded(half & 7);
-        Body.expect(
-            0 <= kept && kept <= end - from, "FPC: the body ends at value %d of %d", i + k, count);
-        long residue = 0;
-        for (int b = 0; b < kept; b++) {
-          residue |= (Memory.getByte(from++) & 0xffL) << (8 * b);
+        if (kept < 0 || kept > end - from) {
+          throw Body.refusal("FPC: the body ends at value %d of %d", i + k, count);
         }
-        long value = residue ^ (half >= 8 ? predictByDifference() : values[valueHash]);
+        long residue = wordAt(from, end) & ~(-1L << 4 * kept << 4 * kept);
+        from += kept;
+        long byValue = values[valueHash];
+        long value = residue ^ byValue ^ ((byValue ^ predictByDifference()) & -(half >>> 3));
         learn(value);
         put(target, targetSize, widthBytes, i + k, value);
       }

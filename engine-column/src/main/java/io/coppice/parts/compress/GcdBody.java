@@ -27,26 +27,59 @@ final class GcdBody {
     long to = target + 2 + skip;
     int count = (size - skip) / widthBytes;
     if (widthBytes <= 8) {
-      long divisor = 0;
-      for (int i = 0; i < count && divisor != 1; i++) {
-        divisor = gcd(divisor, Widths.load(from + (long) i * widthBytes, widthBytes));
-      }
+      long divisor = divisor(widthBytes, from, count);
       Widths.store(to, widthBytes, divisor);
-      to += widthBytes;
-      if (divisor <= 1 && divisor >= 0) {
-        Memory.copy(from, to, (long) count * widthBytes);
-      } else {
-        for (int i = 0; i < count; i++) {
-          long value = Widths.load(from + (long) i * widthBytes, widthBytes);
-          long quotient =
-              value >= 0 && divisor > 0 ? value / divisor : Long.divideUnsigned(value, divisor);
-          Widths.store(to + (long) i * widthBytes, widthBytes, quotient);
-        }
-      }
+      divide(widthBytes, from, count, divisor, to + widthBytes);
     } else {
       encodeWide(widthBytes, from, count, to);
     }
     return 2 + size + widthBytes;
+  }
+
+  /*
+   * Division is slow, so both loops multiply. For a divisor d = odd * 2^k, a value times the inverse
+   * of odd modulo 2^64, rotated right by k, is the quotient if d divides it. Otherwise it is greater
+   * than any quotient can be.
+   */
+
+  private static long divisor(int widthBytes, long from, int count) {
+    long divisor = 0;
+    long inverse = 1;
+    int twos = 0;
+    long greatest = 0;
+    for (int i = 0; i < count && divisor != 1; i++) {
+      long value = Widths.load(from + (long) i * widthBytes, widthBytes);
+      if (Long.compareUnsigned(Long.rotateRight(value * inverse, twos), greatest) > 0) {
+        divisor = gcd(divisor, value);
+        twos = Long.numberOfTrailingZeros(divisor);
+        inverse = inverse(divisor >>> twos);
+        greatest = Long.divideUnsigned(-1, divisor);
+      }
+    }
+    return divisor;
+  }
+
+  private static void divide(int widthBytes, long from, int count, long divisor, long to) {
+    if (divisor == 0 || divisor == 1) {
+      Memory.copy(from, to, (long) count * widthBytes);
+      return;
+    }
+    int twos = Long.numberOfTrailingZeros(divisor);
+    long inverse = inverse(divisor >>> twos);
+    for (int i = 0; i < count; i++) {
+      long offset = (long) i * widthBytes;
+      Widths.store(
+          to + offset, widthBytes, (Widths.load(from + offset, widthBytes) >>> twos) * inverse);
+    }
+  }
+
+  /** Modulo 2^64, by Newton's method: each step doubles the correct bits, which are 3 at first. */
+  private static long inverse(long odd) {
+    long inverse = odd;
+    for (int step = 0; step < 5; step++) {
+      inverse *= 2 - odd * inverse;
+    }
+    return inverse;
   }
 
   private static void encodeWide(int widthBytes, long from, int count, long to) {

@@ -42,39 +42,44 @@ final class GorillaBody {
       return (int) (to - target);
     }
     long from = source + skip;
-    long previous = Widths.load(from, widthBytes);
-    Widths.store(to, widthBytes, previous);
-    BitWriter bits = new BitWriter(to + widthBytes);
+    Widths.store(to, widthBytes, Widths.load(from, widthBytes));
+    return (int) (putEntries(widthBytes, from, count, to + widthBytes) - target);
+  }
+
+  /** Returns the address behind the entries. A value that stays in the window takes no branch. */
+  private static long putEntries(int widthBytes, long from, int count, long to) {
+    BitWriter bits = new BitWriter(to);
     int leadingBits = leadingBits(widthBytes);
-    int unused = 64 - 8 * widthBytes;
-    int leading = 0;
+    long previous = Widths.load(from, widthBytes);
+    long outside = -1; // the bits that are not in the window
     int trailing = 0;
     int length = 0;
     for (int i = 1; i < count; i++) {
-      from += widthBytes;
-      long value = Widths.load(from, widthBytes);
+      long value = Widths.load(from + (long) i * widthBytes, widthBytes);
       long changed = value ^ previous;
       previous = value;
-      if (changed == 0) {
-        bits.write(1, 0);
-        continue;
+      int headBits = 2;
+      long head = 0b10;
+      if ((changed & outside) != 0) {
+        trailing = Long.numberOfTrailingZeros(changed);
+        length = 64 - Long.numberOfLeadingZeros(changed) - trailing;
+        outside = ~(-1L >>> -length << trailing);
+        headBits = 3 + 2 * leadingBits;
+        head = (0b11L << leadingBits | (8 * widthBytes - trailing - length)) << (leadingBits + 1);
+        head |= length;
       }
-      int newLeading = Long.numberOfLeadingZeros(changed) - unused;
-      int newTrailing = Long.numberOfTrailingZeros(changed);
-      if (length != 0 && leading <= newLeading && trailing <= newTrailing) {
-        bits.write(2, 0b10);
-        bits.write(length, changed >>> trailing);
+      if (headBits + length <= BitWriter.MOST_BITS) {
+        long any = (changed | -changed) >> 63;
+        int size = 1 + ((headBits + length - 1) & (int) any);
+        bits.write(size, (head << length | changed >>> trailing) & any);
+      } else if (changed == 0) {
+        bits.write(1, 0);
       } else {
-        leading = newLeading;
-        trailing = newTrailing;
-        length = 8 * widthBytes - leading - trailing;
-        bits.write(2, 0b11);
-        bits.write(leadingBits, leading);
-        bits.write(leadingBits + 1, length);
-        bits.write(length, changed >>> trailing);
+        bits.write(headBits, head);
+        bits.writeLong(length, changed >>> trailing);
       }
     }
-    return (int) (bits.finish() - target);
+    return bits.finish();
   }
 
   static void decode(long source, int sourceSize, long target, int targetSize) {
@@ -92,28 +97,44 @@ final class GorillaBody {
     long value = Widths.load(source + 6 + skip, widthBytes);
     long to = target + skip;
     Widths.store(to, widthBytes, value);
-    BitReader bits = new BitReader(source + headBytes, sourceSize - headBytes);
+    readEntries(widthBytes, source + headBytes, sourceSize - headBytes, count, value, to);
+  }
+
+  private static void readEntries(
+      int widthBytes, long from, int size, int count, long first, long to) {
+    BitReader bits = new BitReader(from, size);
     int leadingBits = leadingBits(widthBytes);
+    long value = first;
     int trailing = 0;
     int length = 0;
     for (int i = 1; i < count; i++) {
-      if (bits.read(1) == 1) {
-        if (bits.read(1) == 1) {
-          int leading = (int) bits.read(leadingBits);
-          length = (int) bits.read(leadingBits + 1);
-          trailing = 8 * widthBytes - leading - length;
-          Body.expect(
-              length > 0 && trailing >= 0,
+      long word = bits.peek();
+      int headBits = 2;
+      if (word >>> 62 == 0b11) {
+        int leading = (int) (word << 2 >>> -leadingBits);
+        length = (int) (word << (2 + leadingBits) >>> -(leadingBits + 1));
+        trailing = 8 * widthBytes - leading - length;
+        headBits = 3 + 2 * leadingBits;
+        if (length == 0 || trailing < 0) {
+          throw Body.refusal(
               "Gorilla: a window of %d bits after %d in a value of %d",
-              length,
-              leading,
-              8 * widthBytes);
+              length, leading, 8 * widthBytes);
         }
-        Body.expect(length > 0, "Gorilla: the first window is missing");
-        value ^= bits.read(length) << trailing;
+      } else if (length == 0 && word < 0) {
+        throw Body.refusal("Gorilla: the first window is missing");
       }
-      to += widthBytes;
-      Widths.store(to, widthBytes, value);
+      if (headBits + length <= BitReader.MOST_BITS) {
+        long any = word >> 63;
+        value ^= (word << headBits >>> -length << trailing) & any;
+        bits.skip(1 + ((headBits + length - 1) & (int) any));
+      } else if (word >= 0) {
+        bits.skip(1);
+      } else {
+        bits.skip(headBits);
+        value ^= bits.readLong(length) << trailing;
+      }
+      Widths.store(to + (long) i * widthBytes, widthBytes, value);
     }
+    bits.finish();
   }
 }

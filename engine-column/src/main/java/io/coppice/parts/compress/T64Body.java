@@ -27,6 +27,9 @@ final class T64Body {
   /** Bytes of the smallest and the greatest value. */
   private static final int RANGE_BYTES = 16;
 
+  /** Values of a block. */
+  private static final int BLOCK = 64;
+
   private T64Body() {}
 
   /** Bytes that suffice for the body of {@code size} bytes. */
@@ -45,61 +48,92 @@ final class T64Body {
     }
     long source = first + skip;
     long range = target + 1 + skip;
-    int unused = 64 - 8 * widthBytes;
     boolean signed = type.signed();
-    long min = signed ? Long.MAX_VALUE : -1L;
-    long max = signed ? Long.MIN_VALUE : 0;
-    for (int i = 0; i < count; i++) {
-      long value = Widths.load(source + (long) i * widthBytes, widthBytes);
-      if (signed) {
-        value = value << unused >> unused;
-        min = Math.min(min, value);
-        max = Math.max(max, value);
-      } else {
-        min = Long.compareUnsigned(value, min) < 0 ? value : min;
-        max = Long.compareUnsigned(value, max) > 0 ? value : max;
-      }
+    long[] values = new long[BLOCK];
+    long flip = 1L << (8 * widthBytes - 1);
+    long order = Long.MIN_VALUE ^ (signed ? flip : 0); // makes the type's order the signed one
+    long[] bounds = {Long.MAX_VALUE, Long.MIN_VALUE};
+    for (int at = 0; at < count; at += BLOCK) {
+      int valueCount = Math.min(BLOCK, count - at);
+      Widths.load(source + (long) at * widthBytes, widthBytes, values, valueCount);
+      widen(bounds, values, valueCount, order);
     }
+    int unused = signed ? 64 - 8 * widthBytes : 0;
+    long min = (bounds[0] ^ order) << unused >> unused;
+    long max = (bounds[1] ^ order) << unused >> unused;
     Memory.putLong(range, min);
     Memory.putLong(range + 8, max);
     int bitCount = bitCount(min, max, signed);
     if (bitCount == 0) {
       return 1 + skip + RANGE_BYTES;
     }
-    int wholeBytes = bitCount / 8;
-    int oddBits = bitCount % 8;
     long to = range + RANGE_BYTES;
-    for (int at = 0; at < count; at += 64) {
-      int valueCount = Math.min(64, count - at);
-      long from = source + (long) at * widthBytes;
-      for (int plane = 0; plane < wholeBytes; plane++) {
-        if (byBits) {
-          putBits(from + plane, widthBytes, valueCount, 8, to);
-        } else {
-          for (int i = 0; i < valueCount; i++) {
-            Memory.putByte(to + i, Memory.getByte(from + plane + (long) i * widthBytes));
-          }
-          Memory.fill(to + valueCount, 64 - valueCount, (byte) 0);
-        }
-        to += 64;
-      }
-      if (oddBits > 0) {
-        putBits(from + wholeBytes, widthBytes, valueCount, oddBits, to);
-        to += 8L * oddBits;
+    for (int at = 0; at < count; at += BLOCK, to += 8L * bitCount) {
+      int valueCount = Math.min(BLOCK, count - at);
+      Widths.load(source + (long) at * widthBytes, widthBytes, values, valueCount);
+      Arrays.fill(values, valueCount, BLOCK, 0);
+      for (int shift = 0; shift < bitCount; shift += 8) {
+        putPlane(values, shift, Math.min(8, bitCount - shift), byBits, to + 8L * shift);
       }
     }
     return (int) (to - target);
   }
 
-  /** Writes bit 0 of the bytes at {@code from}, {@code stride} apart, as 64 bits, then bit 1, … */
-  private static void putBits(long from, int stride, int valueCount, int bits, long to) {
-    for (int bit = 0; bit < bits; bit++) {
-      long word = 0;
-      for (int i = 0; i < valueCount; i++) {
-        word |= (long) (Memory.getByte(from + (long) i * stride) >>> bit & 1) << i;
-      }
-      Memory.putLong(to + 8L * bit, word);
+  private static void widen(long[] bounds, long[] values, int count, long order) {
+    long min = bounds[0];
+    long max = bounds[1];
+    for (int i = 0; i < count; i++) {
+      min = Math.min(min, values[i] ^ order);
+      max = Math.max(max, values[i] ^ order);
     }
+    bounds[0] = min;
+    bounds[1] = max;
+  }
+
+  /** Writes up to eight bits of each value of a block, from bit {@code shift} on. */
+  private static void putPlane(long[] values, int shift, int bits, boolean byBits, long to) {
+    for (int group = 0; group < 8; group++) {
+      long word = 0;
+      for (int i = 0; i < 8; i++) {
+        word |= (values[8 * group + i] >>> shift & 0xff) << 8 * i;
+      }
+      if (bits == 8 && !byBits) {
+        Memory.putLong(to + 8L * group, word);
+      } else {
+        word = transpose(word);
+        for (int bit = 0; bit < bits; bit++, word >>>= 8) {
+          Memory.putByte(to + 8L * bit + group, (byte) word);
+        }
+      }
+    }
+  }
+
+  /** The reverse of {@link #putPlane}: sets those bits in the values. */
+  private static void addPlane(long from, int shift, int bits, boolean byBits, long[] values) {
+    for (int group = 0; group < 8; group++) {
+      long word = 0;
+      if (bits == 8 && !byBits) {
+        word = Memory.getLong(from + 8L * group);
+      } else {
+        for (int bit = bits - 1; bit >= 0; bit--) {
+          word = word << 8 | (Memory.getByte(from + 8L * bit + group) & 0xff);
+        }
+        word = transpose(word);
+      }
+      for (int i = 0; i < 8; i++) {
+        values[8 * group + i] |= (word >>> 8 * i & 0xff) << shift;
+      }
+    }
+  }
+
+  /** Bit j of byte i becomes bit i of byte j. */
+  private static long transpose(long word) {
+    long swap = (word ^ word >>> 7) & 0x00AA00AA00AA00AAL;
+    long pairs = word ^ swap ^ swap << 7;
+    swap = (pairs ^ pairs >>> 14) & 0x0000CCCC0000CCCCL;
+    long fours = pairs ^ swap ^ swap << 14;
+    swap = (fours ^ fours >>> 28) & 0x00000000F0F0F0F0L;
+    return fours ^ swap ^ swap << 28;
   }
 
   private static int bitCount(long min, long max, boolean signed) {
@@ -146,49 +180,25 @@ final class T64Body {
       }
       return;
     }
-    long upperMin = bitCount < 64 ? min >>> bitCount << bitCount : 0;
-    long upperMax = upperMin;
-    long signBit = 0;
-    if (signed && min < 0 && max >= 0 && bitCount < 64) {
-      signBit = 1L << (bitCount - 1);
-      upperMax = max >>> bitCount << bitCount;
-    }
-    int wholeBytes = bitCount / 8;
-    int oddBits = bitCount % 8;
-    long[] values = new long[64];
+    long upper = bitCount < 64 ? min >>> bitCount << bitCount : 0;
+    boolean bothSigns = signed && min < 0 && max >= 0;
+    long[] values = new long[BLOCK];
     long from = body + headBytes;
-    for (int at = 0; at < count; at += 64) {
-      int valueCount = Math.min(64, count - at);
-      Arrays.fill(values, 0);
-      for (int plane = 0; plane < wholeBytes; plane++) {
-        if (byBits) {
-          addBits(from, 8, 8 * plane, values);
-        } else {
-          for (int i = 0; i < 64; i++) {
-            values[i] |= (Memory.getByte(from + i) & 0xffL) << (8 * plane);
-          }
-        }
-        from += 64;
+    for (int at = 0; at < count; at += BLOCK, from += 8L * bitCount) {
+      Arrays.fill(values, bothSigns ? 0 : upper);
+      for (int shift = 0; shift < bitCount; shift += 8) {
+        addPlane(from + 8L * shift, shift, Math.min(8, bitCount - shift), byBits, values);
       }
-      if (oddBits > 0) {
-        addBits(from, oddBits, 8 * wholeBytes, values);
-        from += 8L * oddBits;
+      if (bothSigns) {
+        extendSigns(values, 64 - bitCount);
       }
-      long to = start + (long) at * widthBytes;
-      for (int i = 0; i < valueCount; i++) {
-        long value = values[i];
-        long upper = signBit == 0 || (value & signBit) != 0 ? upperMin : upperMax;
-        Widths.store(to + (long) i * widthBytes, widthBytes, value | upper);
-      }
+      Widths.store(start + (long) at * widthBytes, widthBytes, values, Math.min(BLOCK, count - at));
     }
   }
 
-  private static void addBits(long from, int bits, int shift, long[] values) {
-    for (int bit = 0; bit < bits; bit++) {
-      long word = Memory.getLong(from + 8L * bit);
-      for (int i = 0; i < 64; i++) {
-        values[i] |= (word >>> i & 1) << (shift + bit);
-      }
+  private static void extendSigns(long[] values, int unused) {
+    for (int i = 0; i < BLOCK; i++) {
+      values[i] = values[i] << unused >> unused;
     }
   }
 }

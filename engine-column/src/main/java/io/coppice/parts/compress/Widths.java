@@ -18,6 +18,20 @@ final class Widths {
     };
   }
 
+  /** Loads consecutive values to the start of an array. */
+  static void load(long address, int widthBytes, long[] values, int count) {
+    for (int i = 0; i < count; i++) {
+      values[i] = load(address + (long) i * widthBytes, widthBytes);
+    }
+  }
+
+  /** Stores the first values of an array one after another. */
+  static void store(long address, int widthBytes, long[] values, int count) {
+    for (int i = 0; i < count; i++) {
+      store(address + (long) i * widthBytes, widthBytes, values[i]);
+    }
+  }
+
   static void store(long address, int widthBytes, long value) {
     switch (widthBytes) {
       case 1 -> Memory.putByte(address, (byte) value);
