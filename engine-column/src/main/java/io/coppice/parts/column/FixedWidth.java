@@ -67,8 +67,22 @@ final class FixedWidth extends Encoding {
     if (stride == width) {
       sink.write(data + (long) from * width, (long) (to - from) * width);
     } else if (width == Short.BYTES) {
+      int row = from;
+      for (; row <= to - 4; row += 4) {
+        long low = Memory.getLong(data + row * 4L) & 0x0000FFFF0000FFFFL;
+        long high = Memory.getLong(data + row * 4L + 8) & 0x0000FFFF0000FFFFL;
+        sink.putLong(((low | low >>> 16) & 0xFFFFFFFFL) | (high | high >>> 16) << 32);
+      }
+      for (; row < to; row++) {
+        sink.putShort(Memory.getShort(data + row * 4L));
+      }
+    } else if (width == Integer.BYTES) {
       for (int row = from; row < to; row++) {
-        sink.putShort(Memory.getShort(data + (long) row * stride));
+        sink.putInt(Memory.getInt(data + (long) row * stride));
+      }
+    } else if (width == Long.BYTES) {
+      for (int row = from; row < to; row++) {
+        sink.putLong(Memory.getLong(data + (long) row * stride));
       }
     } else {
       for (int row = from; row < to; row++) {

@@ -246,6 +246,16 @@ public final class TypeOperators {
       for (int row = 0; row < rows; row++) {
         keys[row] = Memory.getInt(data + row * 4L) & mask;
       }
+    } else if (integer && stride == 2) {
+      long mask = unsigned ? 0xFFFF : -1;
+      for (int row = 0; row < rows; row++) {
+        keys[row] = Memory.getShort(data + row * 2L) & mask;
+      }
+    } else if (integer && stride == 1) {
+      long mask = unsigned ? 0xFF : -1;
+      for (int row = 0; row < rows; row++) {
+        keys[row] = Memory.getByte(data + row) & mask;
+      }
     } else {
       for (int row = 0; row < rows; row++) {
         keys[row] = sortKey(vector, row);

@@ -28,7 +28,8 @@ public final class SortOrder {
    * by radix where a run is long, by merging where it is short or compared.
    */
 
-  private static final int RADIX_FROM = 512;
+  private static final int RADIX_FROM = 32;
+  private static final int JOIN_FROM = 1024;
   private static final int INSERTION_TO = 12;
 
   /** Candidates are looked for among so many times the rows that are wanted. */
@@ -49,13 +50,11 @@ public final class SortOrder {
   }
 
   private final List<Level> levels;
-  private final int rows;
   private int[] spareRows = new int[0];
   private final RadixSort radix = new RadixSort();
 
-  private SortOrder(List<Level> levels, int rows) {
+  private SortOrder(List<Level> levels) {
     this.levels = levels;
-    this.rows = rows;
   }
 
   /** Row numbers in the order of the key; empty when the rows are in that order already. */
@@ -64,15 +63,19 @@ public final class SortOrder {
     for (Key key : keys) {
       levels.addAll(levels(key.vector(), TypeOperators.of(key.type()), rows, key.descending()));
     }
-    SortOrder order = new SortOrder(levels, rows);
-    if (order.sorted()) {
+    // The sort is stable, so it can leave out the last levels if the rows come in their order.
+    int needed = 0;
+    while (needed < levels.size() && !sorted(levels.subList(needed, levels.size()), rows)) {
+      needed++;
+    }
+    if (needed == 0) {
       return Optional.empty();
     }
+    SortOrder order = new SortOrder(joined(levels.subList(0, needed), rows));
     int[] permutation = new int[rows];
     for (int i = 0; i < rows; i++) {
       permutation[i] = i;
     }
-    order.spareRows = new int[rows];
     order.sort(permutation, 0, rows, 0);
     return Optional.of(permutation);
   }
@@ -109,16 +112,61 @@ public final class SortOrder {
     return 0;
   }
 
-  private boolean sorted() {
+  /**
+   * Joins the first levels into one of 32 bits, as far as the ranges of their values allow. One
+   * radix sort then does the work of many short sorts. A level that fits only in part also stays.
+   */
+  private static List<Level> joined(List<Level> given, int rows) {
+    List<Level> levels = new ArrayList<>(given);
+    if (rows < JOIN_FROM
+        || levels.size() < 2
+        || !(levels.get(0) instanceof Longs first)
+        || sorted(levels.subList(0, 1), rows)) {
+      return levels;
+    }
+    long[] high = first.values();
+    int room = Integer.SIZE - Range.of(high).bits();
+    while (room > 0 && levels.size() > 1 && levels.get(1) instanceof Longs next) {
+      Range range = Range.of(next.values());
+      int taken = Math.min(room, range.bits());
+      append(high, next.values(), range.least(), range.bits() - taken, taken);
+      room -= taken;
+      if (taken == range.bits()) {
+        levels.remove(1);
+      }
+    }
+    return levels;
+  }
+
+  /** Values lie less than 2^bits above the least. */
+  private record Range(long least, int bits) {
+    static Range of(long[] values) {
+      long least = values[0];
+      long greatest = least;
+      for (long value : values) {
+        least = Math.min(least, value);
+        greatest = Math.max(greatest, value);
+      }
+      return new Range(least, Long.SIZE - Long.numberOfLeadingZeros(greatest - least));
+    }
+  }
+
+  private static void append(long[] high, long[] low, long least, int dropped, int taken) {
+    long base = high[0]; // only the differences count, and these do not overflow
+    for (int row = 0; row < high.length; row++) {
+      high[row] = (high[row] - base) << taken | (low[row] - least) >>> dropped;
+    }
+  }
+
+  private static boolean sorted(List<Level> by, int rows) {
+    Level[] levels = by.toArray(Level[]::new);
     for (int row = 1; row < rows; row++) {
-      for (Level level : levels) {
-        int c = level.compare(row - 1, row);
-        if (c > 0) {
-          return false;
-        }
-        if (c < 0) {
-          break;
-        }
+      int c = 0;
+      for (int i = 0; c == 0 && i < levels.length; i++) {
+        c = levels[i].compare(row - 1, row);
+      }
+      if (c > 0) {
+        return false;
       }
     }
     return true;
@@ -174,6 +222,9 @@ public final class SortOrder {
       return;
     }
     int left = middle - from;
+    if (spareRows.length < left) {
+      spareRows = new int[Math.max(left, Math.min(order.length / 2, 4 * left))];
+    }
     System.arraycopy(order, from, spareRows, 0, left);
     int a = 0;
     int b = middle;
