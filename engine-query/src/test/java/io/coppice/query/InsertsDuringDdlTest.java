@@ -627,6 +627,19 @@ class InsertsDuringDdlTest {
   }
 
   @Test
+  void aBatchWithoutIdsIsTakenOnlyWhileTheTableDoesNotDeduplicate() throws IOException {
+    InsertOptions options =
+        InsertOptions.of(Map.of(BlockIds.SETTING, new Literal.StringLiteral(BlockIds.NONE)));
+    TableName table = TableName.of("t");
+    a.engine.distribution().receive(table, InsertSettings.DEFAULT, options).close();
+    a.run("ALTER TABLE t MODIFY SETTING non_replicated_deduplication_window = 100000");
+    assertThatThrownBy(() -> a.engine.distribution().receive(table, InsertSettings.DEFAULT, options))
+        .isInstanceOfSatisfying(
+            EngineException.class,
+            e -> assertThat(e.code()).isEqualTo(ErrorCode.TOO_MANY_ROWS_OR_BYTES));
+  }
+
+  @Test
   void aNewDistributedTableSendsItsFirstRows() throws IOException {
     a.run(
         "SET prefer_localhost_replica = 0",

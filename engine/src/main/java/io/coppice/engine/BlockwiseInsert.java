@@ -71,9 +71,19 @@ final class BlockwiseInsert implements StorageInsert {
       InsertSettings settings,
       InsertOptions options,
       EngineResources resources) {
-    BlockIds ids =
-        BlockIds.parse(
-            new SettingValue(BlockIds.SETTING, options.settings().get(BlockIds.SETTING)).text());
+    String text =
+        new SettingValue(BlockIds.SETTING, options.settings().get(BlockIds.SETTING)).text();
+    if (text.equals(BlockIds.NONE)) {
+      if (route.table() instanceof AbstractMergeTreeStorage plain
+          && plain.deduplicationWindow() == 0) {
+        return route.begin(settings).withOptions(options);
+      }
+      throw EngineException.of(
+          ErrorCode.TOO_MANY_ROWS_OR_BYTES,
+          "table %s takes blocks only with their ids; the sender goes on with smaller batches",
+          route.table().name().text());
+    }
+    BlockIds ids = BlockIds.parse(text);
     if (route.table() instanceof AbstractMergeTreeStorage mergeTree) {
       long window = mergeTree.deduplicationWindow();
       if (window == 0) {

@@ -9,6 +9,7 @@ import io.coppice.distributed.send.SendErrors;
 import io.coppice.distributed.send.Spool;
 import io.coppice.distributed.send.SpoolServices;
 import io.coppice.distributed.spool.Destination;
+import io.coppice.distributed.spool.SpoolFile;
 import io.coppice.distributed.spool.SpoolReader;
 import io.coppice.language.setting.ClusterKeys;
 import java.io.IOException;
@@ -43,10 +44,15 @@ final class DirectSends {
     this.ended = services.scheduler().signal();
   }
 
-  /** The files for one destination. */
+  /** A block in the form of a spool file, on disk or in memory. */
+  interface Block {
+    SpoolFile open(SpoolReader reader) throws IOException;
+  }
+
+  /** The blocks for one destination. */
   private final class Send {
     private final Destination destination;
-    private final List<String> paths = new ArrayList<>();
+    private final List<Block> blocks = new ArrayList<>();
     private final Delivery delivery;
     private final Cancellation cancellation = new Cancellation();
     private final AtomicBoolean claimed = new AtomicBoolean();
@@ -73,9 +79,9 @@ final class DirectSends {
 
     private void sendAll() {
       try (SpoolReader reader = new SpoolReader(services.allocator())) {
-        for (String path : paths) {
+        for (Block block : blocks) {
           Cancellation.current().check();
-          delivery.send(reader, reader.open(spool.disk(), path), overrides);
+          delivery.send(reader, block.open(reader), overrides);
         }
       } catch (IOException e) {
         throw SendErrors.typed(e);
@@ -99,13 +105,13 @@ final class DirectSends {
     }
   }
 
-  /** Adds a file, by its path below the table's directory. */
-  void add(Destination destination, String path) {
-    sends.computeIfAbsent(destination, Send::new).paths.add(path);
+  /** Adds a block for a destination. */
+  void add(Destination destination, Block block) {
+    sends.computeIfAbsent(destination, Send::new).blocks.add(block);
   }
 
   /**
-   * Sends all files, and returns when all were acknowledged.
+   * Sends all blocks, and returns when all were acknowledged.
    *
    * @throws EngineException that names the destinations that failed and those that have the rows
    */

@@ -1,5 +1,6 @@
 package io.coppice.distributed.insert;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -12,6 +13,7 @@ import io.coppice.distributed.send.Spool;
 import io.coppice.distributed.spool.Destination;
 import io.coppice.distributed.spool.EncodedBlock;
 import io.coppice.distributed.spool.SpoolDirectory;
+import io.coppice.distributed.spool.SpoolHeader;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.type.DataType;
@@ -44,13 +46,17 @@ import org.apache.arrow.vector.util.OversizedAllocationException;
 
 /**
  * Rows on their way into a Distributed table. Each block becomes one temporary file per shard.
- * Nothing is queued or sent before {@link #finish}, so an error in the input inserts nothing.
+ * Blocks that are not queued stay in memory instead, while there is room. Nothing is queued or sent
+ * before {@link #finish}, so an error in the input inserts nothing.
  *
  * <p>Confined to one thread; whoever began it closes it.
  */
 public final class DistributedInsert implements AutoCloseable {
   /** Keeps each column of a block within what a vector can hold. */
   private static final long MOST_BLOCK_BYTES = 1L << 30;
+
+  /** Of the compressed blocks of one insert. */
+  private static final long MOST_HELD_BYTES = Math.min(512L << 20, Heap.budgetBytes() / 4);
 
   private static final System.Logger LOG = System.getLogger(DistributedInsert.class.getName());
 
@@ -81,6 +87,7 @@ public final class DistributedInsert implements AutoCloseable {
   private long blockBytes;
   private long rows;
   private long sizeBytes;
+  private long heldBytes;
 
   private record Sharding(TypedExpression key, ShardSelector selector) {}
 
@@ -266,22 +273,43 @@ public final class DistributedInsert implements AutoCloseable {
     List<Destination> now = new ArrayList<>();
     List<Destination> later = new ArrayList<>();
     destinations(shard, now, later);
+    SpoolHeader header = headers.of(block, shard, blockNumber, blockHash);
+    if (later.isEmpty() && hold(block, header, now)) {
+      return;
+    }
     String path =
         spool.prepare((later.isEmpty() ? now : later).get(0))
             + "/"
             + SpoolDirectory.fileName(firstFileNumber + temporary.size());
     temporary.add(path);
     long fileBytes =
-        block.write(
-            spool.disk(),
-            path,
-            headers.of(block, shard, blockNumber, blockHash),
-            !later.isEmpty() && spool.settings().syncFiles());
+        block.write(spool.disk(), path, header, !later.isEmpty() && spool.settings().syncFiles());
     sizeBytes += fileBytes;
-    now.forEach(destination -> direct.add(destination, path));
+    now.forEach(destination -> direct.add(destination, reader -> reader.open(spool.disk(), path)));
     if (!later.isEmpty()) {
       queued.add(new Spool.Staged(path, fileBytes, later));
     }
+  }
+
+  /** Keeps a block in memory for its direct sends; false if there is no room. */
+  private boolean hold(EncodedBlock block, SpoolHeader header, List<Destination> destinations) {
+    spool.requireOpen();
+    if (heldBytes + block.sizeBytes() > MOST_HELD_BYTES) {
+      return false;
+    }
+    byte[] content;
+    try {
+      content = block.toBytes(header);
+      Heap.reserve(content.length, heldBytes + content.length, "the blocks of an insert");
+    } catch (EngineException heapIsFull) {
+      return false;
+    }
+    heldBytes += content.length;
+    sizeBytes += content.length;
+    for (Destination destination : destinations) {
+      direct.add(destination, reader -> reader.open(spool.disk(), destination.name(), content));
+    }
+    return true;
   }
 
   /** Sorts the destinations of a shard into those that the insert waits for and the others. */
@@ -323,6 +351,8 @@ public final class DistributedInsert implements AutoCloseable {
   /** Deletes the temporary files; those that cannot be deleted go at the next start. */
   @Override
   public void close() {
+    Heap.release(heldBytes);
+    heldBytes = 0;
     blocks.close();
     for (String path : temporary) {
       try {

@@ -16,10 +16,17 @@ import java.util.stream.Collectors;
  *
  * <p>The text is the format version {@code 1:}, then one URL-encoded deduplication token per block,
  * separated by commas. A block whose token is empty or missing is identified by its rows.
+ *
+ * <p>The text {@value #NONE} has no ids. It stands for more blocks than a table may remember, and a
+ * server refuses it unless the table is a MergeTree that does not deduplicate. Releases that know
+ * only version 1 refuse it as malformed.
  */
 public record BlockIds(List<String> tokens) {
   /** The name of the setting. ClickHouse skips it. */
   public static final String SETTING = "coppice_block_ids";
+
+  /** The value of the setting for a batch that only a table without deduplication may take. */
+  public static final String NONE = "2:";
 
   private static final String VERSION = "1:";
 
@@ -35,10 +42,9 @@ public record BlockIds(List<String> tokens) {
   public static BlockIds parse(String text) {
     try {
       if (text.startsWith(VERSION)) {
-        return new BlockIds(
-            Arrays.stream(text.substring(VERSION.length()).split(",", -1))
-                .map(token -> URLDecoder.decode(token, StandardCharsets.UTF_8))
-                .toList());
+        String[] tokens = text.substring(VERSION.length()).split(",", -1);
+        Arrays.setAll(tokens, i -> URLDecoder.decode(tokens[i], StandardCharsets.UTF_8));
+        return new BlockIds(List.of(tokens));
       }
     } catch (IllegalArgumentException e) {
       throw malformed();

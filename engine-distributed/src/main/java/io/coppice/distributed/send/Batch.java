@@ -17,6 +17,7 @@ final class Batch {
   private final Key key;
   private long rows;
   private long bytes;
+  private long headerBytes;
 
   /** What the files of a batch have in common. */
   private record Key(
@@ -55,6 +56,7 @@ final class Batch {
   private void append(SpoolFile file) {
     files.add(file);
     rows += file.rows();
+    headerBytes += file.dataOffset();
     bytes += file.uncompressedBytes();
   }
 
@@ -68,6 +70,16 @@ final class Batch {
 
   long uncompressedBytes() {
     return bytes;
+  }
+
+  /** Bytes of the files' headers, which are held in memory. */
+  long headerBytes() {
+    return headerBytes;
+  }
+
+  /** Whether it has too many files for a shard to remember each. */
+  boolean large() {
+    return files.size() > SpoolDrain.MOST_FILES;
   }
 
   /** Whether one INSERT can carry all ids: ClickHouse takes a single token per INSERT. */
@@ -84,7 +96,9 @@ final class Batch {
     SpoolHeader first = files.get(0).header();
     Map<String, String> settings =
         new LinkedHashMap<>(coppice ? RemoteSettings.forCoppice(key.settings()) : key.settings());
-    if (coppice && key.deduplicated()) {
+    if (coppice && key.deduplicated() && large()) {
+      settings.put(BlockIds.SETTING, BlockIds.NONE);
+    } else if (coppice && key.deduplicated()) {
       settings.put(
           BlockIds.SETTING,
           new BlockIds(files.stream().map(file -> id(file.header())).toList()).text());

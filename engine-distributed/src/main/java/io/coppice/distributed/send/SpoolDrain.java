@@ -27,11 +27,17 @@ public final class SpoolDrain {
    * again with exactly the same files. It stays in `repeated`, and in current_batch.txt for the
    * next start. A single file needs no such record: it is the first in the directory, and after a
    * start the first file goes alone.
+   *
+   * A backlog goes in large batches where the shard keeps no id for each file: ClickHouse, and a
+   * table that does not deduplicate. Any other table refuses the first, which is only a little
+   * larger, and gets no further one.
    */
 
   /** Every file leaves an id per partition in the shard's deduplication window. */
   static final int MOST_FILES = 256;
 
+  private static final int MOST_FILES_OF_LARGE = 16_384;
+  private static final long MOST_HEADER_BYTES_OF_LARGE = 8 << 20;
   private static final long MOST_ROWS = 1_048_449;
   private static final long MOST_BYTES = 256 << 20;
   private static final int SUCCESSES_TO_GROW = 8;
@@ -60,6 +66,9 @@ public final class SpoolDrain {
   private int fileLimit = MOST_FILES;
   private int successes;
 
+  /** So many files must be delivered before the next large batch. */
+  private long filesBeforeLarge;
+
   /**
    * A drain of a directory that has been scanned.
    *
@@ -87,7 +96,7 @@ public final class SpoolDrain {
    * @throws EngineException when the send failed and is to be tried again later
    */
   public boolean step(long highest, Map<String, String> overrides) {
-    try (SpoolReader reader = new SpoolReader(allocator)) {
+    try (SpoolReader reader = new SpoolReader(allocator).keepingSmallFiles()) {
       recover();
       unlinkAcknowledged();
       List<Long> numbers =
@@ -144,6 +153,9 @@ public final class SpoolDrain {
       }
       taken.add(number);
       if (batch.get().rows() >= MOST_ROWS || batch.get().uncompressedBytes() >= MOST_BYTES) {
+        break;
+      }
+      if (taken.size() >= MOST_FILES && batch.get().headerBytes() >= MOST_HEADER_BYTES_OF_LARGE) {
         break;
       }
     }
@@ -204,10 +216,21 @@ public final class SpoolDrain {
     acknowledged = numbers;
     repeated = List.of();
     singles = Math.max(0, singles - 1);
-    if (numbers.size() >= fileLimit && ++successes % SUCCESSES_TO_GROW == 0) {
-      fileLimit = Math.min(MOST_FILES, fileLimit * 2);
-    }
+    grow(numbers.size());
     unlinkAcknowledged();
+  }
+
+  private void grow(int delivered) {
+    filesBeforeLarge = Math.max(0, filesBeforeLarge - delivered);
+    if (fileLimit < MOST_FILES) {
+      if (delivered >= fileLimit && ++successes % SUCCESSES_TO_GROW == 0) {
+        fileLimit = Math.min(MOST_FILES, fileLimit * 2);
+      }
+    } else if (delivered < MOST_FILES || filesBeforeLarge > 0) {
+      fileLimit = MOST_FILES;
+    } else {
+      fileLimit = delivered > MOST_FILES ? MOST_FILES_OF_LARGE : 2 * MOST_FILES;
+    }
   }
 
   /** False if the batch cannot be recorded. Single files need no record, so a full disk drains. */
@@ -229,6 +252,18 @@ public final class SpoolDrain {
 
   private void failed(SpoolReader reader, Batch batch, List<Long> numbers, EngineException error)
       throws IOException {
+    fileLimit = Math.min(fileLimit, MOST_FILES);
+    if (batch.large()) {
+      boolean needsIds =
+          error.code() == ErrorCode.TOO_MANY_ROWS_OR_BYTES
+              || error.code() == ErrorCode.BAD_ARGUMENTS;
+      if (!needsIds && !SendErrors.splitsBatch(error)) {
+        throw error;
+      }
+      filesBeforeLarge = needsIds ? Long.MAX_VALUE : numbers.size();
+      dissolve(0);
+      return;
+    }
     if (numbers.size() > 1) {
       boolean tooManyFiles = error.code() == ErrorCode.TOO_MANY_ROWS_OR_BYTES;
       if (tooManyFiles || error.code() == ErrorCode.MEMORY_LIMIT_EXCEEDED) {

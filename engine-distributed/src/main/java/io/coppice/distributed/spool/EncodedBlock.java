@@ -1,5 +1,6 @@
 package io.coppice.distributed.spool;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.WritableFile;
 import io.coppice.base.hash.CityHash;
@@ -63,6 +64,19 @@ public final class EncodedBlock implements AutoCloseable {
     Hash128Slot slot = new Hash128Slot();
     CityHash.cityHash128(frames.address(), frames.sizeBytes(), slot);
     return slot.value();
+  }
+
+  /** The size of the frames. */
+  public long sizeBytes() {
+    return frames.sizeBytes();
+  }
+
+  /** The content of a spool file. */
+  public byte[] toBytes(SpoolHeader header) {
+    byte[] head = header.toBytes();
+    byte[] content = Heap.copyOf(head, Math.toIntExact(head.length + frames.sizeBytes()));
+    frames.view().get(content, head.length, content.length - head.length);
+    return content;
   }
 
   /** Writes a new spool file, and returns its size in bytes. The caller deletes a failed one. */

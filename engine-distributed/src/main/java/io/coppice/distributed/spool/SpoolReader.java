@@ -1,5 +1,7 @@
 package io.coppice.distributed.spool;
 
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.bytes.Memory;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.ReadableFile;
 import io.coppice.base.error.EngineException;
@@ -14,6 +16,9 @@ import io.coppice.parts.stream.Source;
 import io.coppice.protocol.BlockFormat;
 import io.coppice.protocol.FrameSource;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.IdentityHashMap;
+import java.util.Map;
 import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
@@ -30,6 +35,12 @@ public final class SpoolReader implements AutoCloseable {
   /** Writers cut frames at a power of two that is at least this large. */
   private static final int FULL_FRAME_UNIT = 4096;
 
+  private static final long MOST_KEPT_BYTES = 16 << 20;
+
+  /** The contents of files that are read from memory. */
+  private final Map<SpoolFile, byte[]> kept = new IdentityHashMap<>();
+
+  private long roomBytes;
   private final BufferAllocator allocator;
   private final DirectBytes window;
   private final DirectBytes frame;
@@ -47,15 +58,30 @@ public final class SpoolReader implements AutoCloseable {
     this.frame = new DirectBytes(allocator);
   }
 
+  /** Keeps small files in memory from {@link #open} until this is closed, up to 16 MiB. */
+  public SpoolReader keepingSmallFiles() {
+    roomBytes = Math.min(MOST_KEPT_BYTES, Heap.budgetBytes() / 64);
+    return this;
+  }
+
   /**
    * Reads the header of a file and verifies all its checksums. Its block is decoded only if the
    * checksums cannot show that it is whole: if the header does not count the rows, or if the file
    * may have been cut between two frames.
    */
   public SpoolFile open(Disk disk, String path) throws IOException {
+    return open(disk, path, Optional.empty());
+  }
+
+  /** As the other for a file that was never written. Its path only names it in messages. */
+  public SpoolFile open(Disk disk, String path, byte[] content) throws IOException {
+    return open(disk, path, Optional.of(content));
+  }
+
+  private SpoolFile open(Disk disk, String path, Optional<byte[]> content) throws IOException {
     SpoolFile file;
     int lastFrameBytes;
-    try (Input in = new Input(disk, path, 0)) {
+    try (Input in = new Input(disk, path, content, 0)) {
       SpoolHeader header = SpoolHeader.read(in, in.name, in.sizeBytes);
       Optional.ofNullable(header.settings().get(BlockIds.SETTING)).ifPresent(BlockIds::parse);
       long dataOffset = in.offset();
@@ -65,6 +91,10 @@ public final class SpoolReader implements AutoCloseable {
         uncompressedBytes += lastFrameBytes;
       } while (!in.atEnd());
       file = new SpoolFile(disk, path, header, dataOffset, header.rows(), uncompressedBytes);
+      Optional<byte[]> whole = content.or(in::copyIfSmall);
+      if (whole.isPresent()) {
+        kept.put(file, whole.get());
+      }
     }
     if (file.rows() > 0 && lastFrameBytes % FULL_FRAME_UNIT != 0) {
       return file;
@@ -78,8 +108,11 @@ public final class SpoolReader implements AutoCloseable {
       }
       throw e;
     }
-    return new SpoolFile(
-        disk, path, file.header(), file.dataOffset(), rows[0], file.uncompressedBytes());
+    SpoolFile counted =
+        new SpoolFile(
+            disk, path, file.header(), file.dataOffset(), rows[0], file.uncompressedBytes());
+    Optional.ofNullable(kept.remove(file)).ifPresent(whole -> kept.put(counted, whole));
+    return counted;
   }
 
   /** Reads the next frame into {@link #frame} and verifies it. */
@@ -100,7 +133,7 @@ public final class SpoolReader implements AutoCloseable {
 
   /** Passes on the frames of a file as they are stored. */
   public void frames(SpoolFile file, ShardConnection.FrameSink to) throws IOException {
-    try (Input in = new Input(file.disk(), file.path(), file.dataOffset())) {
+    try (Input in = frames(file)) {
       while (!in.atEnd()) {
         nextFrame(in);
         to.accept(frame.view());
@@ -108,9 +141,14 @@ public final class SpoolReader implements AutoCloseable {
     }
   }
 
+  private Input frames(SpoolFile file) throws IOException {
+    return new Input(
+        file.disk(), file.path(), Optional.ofNullable(kept.get(file)), file.dataOffset());
+  }
+
   /** Decodes the blocks of a file. */
   public void blocks(SpoolFile file, BlockSink to) throws IOException {
-    try (Input in = new Input(file.disk(), file.path(), file.dataOffset());
+    try (Input in = frames(file);
         FrameSource plain = new FrameSource(in, allocator)) {
       do {
         try (VectorSchemaRoot block = read(plain, file, in.name)) {
@@ -132,8 +170,32 @@ public final class SpoolReader implements AutoCloseable {
 
   @Override
   public void close() {
+    kept.clear();
     window.close();
     frame.close();
+  }
+
+  private static final class InMemory implements ReadableFile {
+    private final byte[] content;
+
+    InMemory(byte[] content) {
+      this.content = content;
+    }
+
+    @Override
+    public long sizeBytes() {
+      return content.length;
+    }
+
+    @Override
+    public int read(long offset, ByteBuffer target) {
+      int count = (int) Math.min(target.remaining(), content.length - offset);
+      target.put(content, (int) offset, count);
+      return count;
+    }
+
+    @Override
+    public void close() {}
   }
 
   /** A file from some offset on, through the shared window. */
@@ -145,17 +207,28 @@ public final class SpoolReader implements AutoCloseable {
     /** The offset in the file of the byte after the window. */
     private long next;
 
-    Input(Disk disk, String path, long offset) throws IOException {
+    Input(Disk disk, String path, Optional<byte[]> content, long offset) throws IOException {
       window.reserve(WINDOW_BYTES);
       name = Destination.masked(disk.describe(path));
       next = offset;
-      file = disk.open(path);
+      file = content.isPresent() ? new InMemory(content.get()) : disk.open(path);
       try {
         sizeBytes = file.sizeBytes();
       } catch (IOException e) {
         file.close();
         throw e;
       }
+    }
+
+    /** The whole file, if it is all in the window and there is room to keep it. */
+    Optional<byte[]> copyIfSmall() {
+      if (limit - window.address() != sizeBytes || sizeBytes > roomBytes) {
+        return Optional.empty();
+      }
+      roomBytes -= sizeBytes;
+      byte[] copy = new byte[(int) sizeBytes];
+      Memory.copy(window.address(), copy, 0, copy.length);
+      return Optional.of(copy);
     }
 
     long offset() {

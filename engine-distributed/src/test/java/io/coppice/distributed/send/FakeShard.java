@@ -38,6 +38,7 @@ final class FakeShard {
 
   Function<List<Long>, Optional<ErrorCode>> judge = inserted -> Optional.empty();
   List<ShardConnection.Column> columns = List.of(new ShardConnection.Column("k", "Int64"));
+  ErrorCode refusalOfLarge = ErrorCode.TOO_MANY_ROWS_OR_BYTES;
   boolean down;
   int repliesToLose;
   int connections;
@@ -70,6 +71,10 @@ final class FakeShard {
     public List<Column> begin(Request given) {
       request = given;
       requests.add(given);
+      if (kind == Kind.COPPICE_REPLICATED
+          && BlockIds.NONE.equals(given.settings().get(BlockIds.SETTING))) {
+        throw new EngineException(refusalOfLarge, "the blocks need ids");
+      }
       return columns;
     }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.sim.SimDisk;
@@ -23,6 +24,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -30,6 +32,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SenderTest {
   private static final String QUEUE = "shard1_replica1/";
@@ -294,6 +297,82 @@ class SenderTest {
     a.attempts.clear();
     front.runDue();
     assertThat(a.attempts.stream().map(List::size)).anyMatch(size -> size > 200);
+  }
+
+  private List<Integer> batchSizes() {
+    return a.attempts.stream().map(List::size).toList();
+  }
+
+  @Test
+  void aBacklogGoesInLargeBatchesWhereNoIdsAreKept() throws IOException {
+    a = shard("a", Kind.CLICKHOUSE_REPLICATED);
+    spool(1500);
+    a.judge =
+        rows -> {
+          a.repliesToLose = a.attempts.size() == 4 ? 1 : 0;
+          return Optional.empty();
+        };
+    front.runDue();
+    start();
+    front.runDue();
+    assertThat(batchSizes()).containsExactly(1, 256, 512, 731, 731);
+    assertThat(a.rows).isEqualTo(keys(1, 1500));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aTableThatKeepsIdsRefusesOneLargeBatch(boolean earlierRelease) throws IOException {
+    a = shard("a", Kind.COPPICE_REPLICATED);
+    a.refusalOfLarge = earlierRelease ? ErrorCode.BAD_ARGUMENTS : ErrorCode.TOO_MANY_ROWS_OR_BYTES;
+    spool(1100);
+    front.runDue();
+    assertThat(batchSizes()).containsExactly(1, 256, 256, 256, 256, 75);
+    assertThat(a.requests).hasSize(7);
+    assertThat(a.rows).isEqualTo(keys(1, 1100));
+    assertThat(front.queue().errorCount()).isZero();
+  }
+
+  @Test
+  void aRefusedRowInALargeBatchSplitsOnlyTheOrdinaryBatchAroundIt() throws IOException {
+    spool(1100);
+    a.judge =
+        rows -> Optional.of(ErrorCode.VIOLATED_CONSTRAINT).filter(code -> rows.contains(1090L));
+    front.runDue();
+    assertThat(batchSizes()).startsWith(1, 256, 512, 331, 256, 75, 1).hasSize(6 + 75);
+    assertThat(a.rows).hasSize(1099).doesNotHaveDuplicates().doesNotContain(1090L);
+  }
+
+  @Test
+  void aForegroundInsertWritesNoFile() throws IOException {
+    start();
+    front.runDue();
+    long before = disk.operations();
+    front.insert("distributed_foreground_insert = 1", new long[] {1, 2}, new long[] {3});
+    assertThat(a.rows).isEqualTo(keys(1, 3));
+    assertThat(disk.operations()).isEqualTo(before);
+  }
+
+  @Test
+  void aForegroundInsertUsesTheDiskWhenTheHeapIsTaken() throws IOException {
+    start();
+    front.runDue();
+    long[] keys = new Random(1).longs(Math.min(Heap.budgetBytes() / 64, 64 << 20) / 7).toArray();
+    long before = disk.operations();
+    long reserved = Heap.reservedBytes();
+    Heap.reserve(Heap.budgetBytes(), 0, "other work");
+    try {
+      front.insert(
+          "distributed_foreground_insert = 1, min_insert_block_size_rows = 1",
+          new long[] {1},
+          keys,
+          new long[] {2});
+    } finally {
+      Heap.release(Heap.budgetBytes());
+    }
+    assertThat(a.attempts.stream().map(List::size)).containsExactly(1, keys.length, 1);
+    assertThat(disk.operations()).isGreaterThan(before);
+    assertThat(files(QUEUE + "tmp")).isEmpty();
+    assertThat(Heap.reservedBytes()).isEqualTo(reserved);
   }
 
   @Test
