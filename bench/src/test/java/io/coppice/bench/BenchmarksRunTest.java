@@ -114,6 +114,17 @@ class BenchmarksRunTest {
   }
 
   @Test
+  void narrowTablesRunAndPrintARowEach() throws Exception {
+    System.setProperty("coppice.bench.dir", data.toString());
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    new NarrowTables(
+            new PrintStream(out, true, StandardCharsets.UTF_8),
+            "--rows 2000 --rounds 1 --warm-up 0 --only Gorilla --no-chdb".split(" ", -1))
+        .run();
+    assertThat(out.toString(StandardCharsets.UTF_8)).contains("| Gorilla |", "| geometric mean");
+  }
+
+  @Test
   void smallInsertsRunForASecond() throws Exception {
     System.setProperty("coppice.bench.dir", data.toString());
     ByteArrayOutputStream out = new ByteArrayOutputStream();
