@@ -50,6 +50,7 @@ final class EngineResources {
   private final FrameCache frames = new FrameCache(FRAME_CACHE_BYTES);
   private final ConditionCache conditions = new ConditionCache(FRAME_CACHE_BYTES / 4);
   private final ExecutorService workers;
+  private final ExecutorService syncs;
   private final ScheduledExecutorService housekeeping;
   private final EngineStatistics statistics;
   private final AsyncInserts asyncInserts;
@@ -89,6 +90,7 @@ final class EngineResources {
     backgroundAllocator = memory.newChildAllocator("background", 0, config.memoryBytes());
     pool = pooled.pool();
     workers = Executors.newFixedThreadPool(config.threads(), task -> thread(task, "coppice-work"));
+    syncs = Executors.newCachedThreadPool(task -> thread(task, "coppice-sync"));
     housekeeping =
         Executors.newSingleThreadScheduledExecutor(task -> thread(task, "coppice-housekeeping"));
     asyncInserts =
@@ -175,6 +177,11 @@ final class EngineResources {
     return workers;
   }
 
+  /** Threads that wait for the disk, so that the workers need not. */
+  ExecutorService syncs() {
+    return syncs;
+  }
+
   ScheduledExecutorService housekeeping() {
     return housekeeping;
   }
@@ -238,6 +245,8 @@ final class EngineResources {
     workers.shutdown();
     awaitEnd(housekeeping);
     awaitEnd(workers);
+    syncs.shutdown();
+    awaitEnd(syncs);
     long heldBytes = memory.getAllocatedMemory();
     try (memory;
         backgroundAllocator) {

@@ -179,6 +179,7 @@ final class InsertPipeline {
                 surroundings,
                 table.allocator())
             .on(table.resources().workers(), table.resources().config().threads())
+            .syncingOn(table.resources().syncs())
             .blockLimits(settings.blocks())
             .partitionLimit(settings.partitions());
     List<String> given =

@@ -300,6 +300,15 @@ public final class LocalDisk implements Disk {
     }
 
     @Override
+    public void writeBack() throws IOException {
+      try {
+        sync();
+      } catch (ClosedChannelException e) {
+        // Its owner has synced it, or has given it up.
+      }
+    }
+
+    @Override
     public long sizeBytes() {
       return sizeBytes;
     }

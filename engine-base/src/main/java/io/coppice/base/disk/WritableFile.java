@@ -12,6 +12,13 @@ public interface WritableFile extends Closeable {
   /** Makes everything written so far durable. */
   void sync() throws IOException;
 
+  /**
+   * Writes what the file has so far to the device, so that a later {@link #sync} has less to do. It
+   * promises nothing, but its failure counts as one of that sync. Unlike the other methods, any
+   * thread may call it at any time, also after {@link #close}.
+   */
+  default void writeBack() throws IOException {}
+
   /** Bytes written so far. */
   long sizeBytes();
 

@@ -21,11 +21,19 @@ public final class RowRuns {
   /** Up to this a copy by values is faster than a call. */
   private static final int SHORT_BYTES = 64;
 
+  /** Runs that are shorter than this on average are copied row by row. */
+  private static final int SHORT_RUN_ROWS = 8;
+
   private int[] sources = new int[64];
   private int[] starts = new int[64];
   private int[] counts = new int[64];
   private int size;
   private int rows;
+
+  /** For each of the first {@link #placed} rows: its source, and below that its row there. */
+  private long[] places = new long[0];
+
+  private int placed;
 
   /** Kept from one copy of arrays to the next; null before the first. */
   private RowRuns elements;
@@ -74,6 +82,7 @@ public final class RowRuns {
   /** Forgets all runs. */
   public void clear() {
     size = 0;
+    placed = 0;
     rows = 0;
   }
 
@@ -207,15 +216,15 @@ public final class RowRuns {
   private void copyFixed(FieldVector[] from, FieldVector to, int at, int width) {
     long[] data = data(from);
     long target = Vectors.data(to) + (long) at * width;
+    if (rows < SHORT_RUN_ROWS * (long) size && width <= 8 && Integer.bitCount(width) == 1) {
+      copyByRows(data, target, width);
+      return;
+    }
     for (int run = 0; run < size; run++) {
       long source = data[sources[run]] + (long) starts[run] * width;
       long bytes = (long) counts[run] * width;
       long end = target + bytes;
-      if (bytes == 8) { // rows of sources that take turns: a loop costs more than the value
-        Memory.putLong(target, Memory.getLong(source));
-      } else if (bytes == 4) {
-        Memory.putInt(target, Memory.getInt(source));
-      } else if (bytes > SHORT_BYTES) {
+      if (bytes > SHORT_BYTES) {
         Memory.copy(source, target, bytes);
       } else if (width == 4) {
         for (; target < end; target += 4, source += 4) {
@@ -232,6 +241,55 @@ public final class RowRuns {
       }
       target = end;
     }
+  }
+
+  /** Where sources take turns, a branch on the length of each run costs more than its values. */
+  private void copyByRows(long[] data, long target, int width) {
+    long[] from = places();
+    switch (width) {
+      case 1 -> {
+        for (int i = 0; i < rows; i++) {
+          Memory.putByte(target + i, Memory.getByte(address(data, from[i], 1)));
+        }
+      }
+      case 2 -> {
+        for (int i = 0; i < rows; i++) {
+          Memory.putShort(target + i * 2L, Memory.getShort(address(data, from[i], 2)));
+        }
+      }
+      case 4 -> {
+        for (int i = 0; i < rows; i++) {
+          Memory.putInt(target + i * 4L, Memory.getInt(address(data, from[i], 4)));
+        }
+      }
+      default -> {
+        for (int i = 0; i < rows; i++) {
+          Memory.putLong(target + i * 8L, Memory.getLong(address(data, from[i], 8)));
+        }
+      }
+    }
+  }
+
+  private static long address(long[] data, long place, long width) {
+    return data[(int) (place >>> Integer.SIZE)] + (int) place * width;
+  }
+
+  private long[] places() {
+    if (placed != rows) {
+      if (places.length < rows + 2) {
+        places = new long[rows + 2];
+      }
+      for (int run = 0, row = 0; run < size; row += counts[run++]) {
+        long first = (long) sources[run] << Integer.SIZE | starts[run];
+        places[row] = first; // two without asking: the next run overwrites what is too much
+        places[row + 1] = first + 1;
+        for (int i = 2; i < counts[run]; i++) {
+          places[row + i] = first + i;
+        }
+      }
+      placed = rows;
+    }
+    return places;
   }
 
   private void copyVariable(FieldVector[] from, BaseVariableWidthVector to, int at) {

@@ -104,8 +104,14 @@ public record SparseChoice(boolean sparse, long rows, long defaults, List<Sparse
     int[] sampled = new int[(int) sample + 1];
     int looked = 0;
     // Row i is looked at when it is the first at or behind the next of `sample` even steps.
-    for (long row = 0; row < rows; row = ((long) looked * rows + sample - 1) / sample) {
+    long step = rows / sample;
+    long stepRest = rows % sample;
+    for (long row = 0, rest = sample - 1; row < rows; ) {
       sampled[looked++] = selection[(int) row];
+      rest += stepRest;
+      long carry = (sample - 1 - rest) >>> 63;
+      row += step + carry;
+      rest -= carry * sample;
     }
     long found = defaults.count(vector, sampled, looked);
     return (long) ((double) found / looked * rows);

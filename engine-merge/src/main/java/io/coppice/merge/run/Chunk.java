@@ -4,7 +4,6 @@ import io.coppice.parts.column.SharedDictionaries;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.write.KeyLongs;
 import io.coppice.parts.write.TableKeys;
-import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
 
@@ -30,6 +29,7 @@ final class Chunk {
    * Takes the vectors; the caller has the first hold.
    *
    * @param longs of the key's elements
+   * @param leading the same, or with narrow neighbours joined into one
    * @param shared dictionaries of each column
    * @param lent whether the columns stay the caller's, who closes them behind the last hold
    */
@@ -37,6 +37,7 @@ final class Chunk {
       List<FieldVector> columns,
       TableKeys.Evaluated key,
       KeyLongs[] longs,
+      List<KeyLongs> leading,
       int rows,
       List<SharedDictionaries> shared,
       boolean lent) {
@@ -49,9 +50,9 @@ final class Chunk {
       this.longs[i] = longs[i].values();
       this.exact[i] = longs[i].exact();
     }
-    this.first = longs.length > 0 ? this.longs[0] : new long[rows];
-    this.second = longs.length > 1 && exact[0] ? this.longs[1] : first;
-    this.toldByTwo = longs.length <= 2 && Arrays.stream(longs).allMatch(KeyLongs::exact);
+    this.first = leading.isEmpty() ? new long[rows] : leading.get(0).values();
+    this.second = leading.size() > 1 && leading.get(0).exact() ? leading.get(1).values() : first;
+    this.toldByTwo = leading.size() <= 2 && leading.stream().allMatch(KeyLongs::exact);
     this.rows = rows;
     this.shared = shared;
   }
@@ -74,7 +75,7 @@ final class Chunk {
     return exact;
   }
 
-  /** The long of the key's first element; 0 without a key. */
+  /** The long of the key's first elements; 0 without a key. */
   long first(int row) {
     return first[row];
   }

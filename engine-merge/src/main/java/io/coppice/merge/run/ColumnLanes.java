@@ -71,7 +71,11 @@ final class ColumnLanes implements AutoCloseable {
 
   /** Throws what a lane has failed with. */
   void check() throws IOException {
-    Throwable first = failure.get();
+    rethrow(failure.get());
+  }
+
+  /** Throws the failure of another thread, unless it is null. */
+  static void rethrow(Throwable first) throws IOException {
     if (first instanceof IOException e) {
       throw e;
     } else if (first instanceof RuntimeException e) {

@@ -3,12 +3,15 @@ package io.coppice.merge.run;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.SharedDictionaries;
 import io.coppice.parts.column.TypeOperators;
+import io.coppice.parts.column.TypeOperators.Representation;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.KeyLongs;
 import io.coppice.parts.write.TableKeys;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.FieldVector;
 
 /** Compares rows of chunks by the sorting key of a table. Immutable. */
@@ -58,7 +61,46 @@ final class KeyOrder {
     for (int i = 0; i < types.length; i++) {
       longs[i] = KeyLongs.of(key.vectors().get(i), types[i], rows, descending[i]);
     }
-    return new Chunk(columns, key, longs, rows, shared, lent);
+    return new Chunk(columns, key, longs, joined(longs, key.vectors()), rows, shared, lent);
+  }
+
+  /** Joins narrow integers into one long, so that two longs decide more of a long key. */
+  private List<KeyLongs> joined(KeyLongs[] longs, List<FieldVector> key) {
+    if (longs.length <= 2) {
+      return List.of(longs);
+    }
+    List<KeyLongs> joined = new ArrayList<>();
+    int used = Long.SIZE;
+    for (int i = 0; i < longs.length; i++) {
+      int bits = bits(i, key.get(i));
+      if (joined.size() <= 2 && used + bits < Long.SIZE) {
+        long[] high = joined.remove(joined.size() - 1).values();
+        joined.add(new KeyLongs(join(high, longs[i].values(), bits), true));
+        used += bits;
+      } else {
+        joined.add(longs[i]);
+        used = bits;
+      }
+    }
+    return joined;
+  }
+
+  /** The longs of an element span at most 2 to this power. */
+  private int bits(int element, FieldVector vector) {
+    Representation representation = operators[element].representation();
+    boolean integer =
+        representation == Representation.SIGNED || representation == Representation.UNSIGNED;
+    return integer && !operators[element].nullable()
+        ? Byte.SIZE * ((BaseFixedWidthVector) vector).getTypeWidth()
+        : Long.SIZE;
+  }
+
+  private static long[] join(long[] high, long[] low, int lowBits) {
+    long[] both = new long[high.length];
+    for (int row = 0; row < both.length; row++) {
+      both[row] = (high[row] << lowBits) + low[row];
+    }
+    return both;
   }
 
   /** Negative, 0 or positive as row {@code x} of {@code a} comes before, with or behind. */

@@ -93,6 +93,8 @@ public final class MergeTask implements AutoCloseable {
   private Optional<ProjectionTask> projections = Optional.empty();
   private Optional<PartAppender.WrittenFiles> written = Optional.empty();
   private final ColumnLanes lanes = new ColumnLanes();
+  private Optional<BlockLane> blocks = Optional.empty();
+  private long rowsWritten;
   private Executor executor = Runnable::run;
   private int threads = 1;
   private State state = State.NEW;
@@ -216,8 +218,8 @@ public final class MergeTask implements AutoCloseable {
   }
 
   /**
-   * Lets a vertical merge write several columns at a time, which then go on between the steps too.
-   * The bytes are the same. Before the first step.
+   * Lets other threads write the merged blocks, further columns of a vertical merge, and the syncs.
+   * They go on between the steps too. The bytes are the same. Before the first step.
    *
    * @param starting starts a thread for each task
    * @param count threads that work at once, the caller's among them
@@ -276,7 +278,11 @@ public final class MergeTask implements AutoCloseable {
       sources.add(
           new MergeSource(source, scope.whole(), surroundings, allocator, this::requireWanted));
     }
-    part = Optional.of(PartAppender.open(inside, table, plan.form(), surroundings, allocator));
+    part =
+        Optional.of(
+            laneCount() > 0
+                ? PartAppender.open(inside, table, plan.form(), surroundings, executor, allocator)
+                : PartAppender.open(inside, table, plan.form(), surroundings, allocator));
     if (plan.vertical()) {
       rowSources = Optional.of(new RowSources(inside, ROW_SOURCES));
     }
@@ -318,6 +324,9 @@ public final class MergeTask implements AutoCloseable {
       distinct = Optional.of(new DistinctRows(first, options.distinctIn(), order, allocator));
     }
     left.addAll(part.get().left());
+    if (laneCount() > 0 && expiring.isEmpty() && distinct.isEmpty()) {
+      blocks = Optional.of(BlockLane.start(part.get(), executor));
+    }
     state = State.ROWS;
   }
 
@@ -338,6 +347,9 @@ public final class MergeTask implements AutoCloseable {
         write(held.get());
       }
     }
+    if (blocks.isPresent()) {
+      blocks.get().finish();
+    }
     merge.close();
     distinct.ifPresent(DistinctRows::close);
     distinct = Optional.empty();
@@ -354,9 +366,16 @@ public final class MergeTask implements AutoCloseable {
     state = State.COLUMNS;
   }
 
+  /** How many other threads may work on the merge now. */
+  private int laneCount() {
+    return plan.rowCount() < LANES_FROM_ROWS
+        ? 0
+        : (int) Math.min(threads - 1, allocator.getHeadroom() / LANE_BYTES);
+  }
+
   private void startLanes() {
-    int count = (int) Math.min(threads - 1, allocator.getHeadroom() / LANE_BYTES);
-    if (count == 0 || plan.rowCount() < LANES_FROM_ROWS) {
+    int count = laneCount();
+    if (count == 0) {
       return;
     }
     // A default that is computed may draw random numbers, whose generator has one thread.
@@ -403,11 +422,23 @@ public final class MergeTask implements AutoCloseable {
 
   private void write(MergedBlock merged) throws IOException {
     PartAppender to = part.orElseThrow();
-    try (MergedBlock block = merged.only(places)) {
+    MergedBlock block = merged.only(places);
+    boolean taken = false;
+    try {
       if (block.rows() > 0) {
-        to.add(
-            block.columns(), block.rows(), to.bytes(block.columns(), block.rows(), block.shared()));
+        rowsWritten += block.rows();
         ranges.ifPresent(all -> all.add(block.columns(), block.rows()));
+        long bytes = to.bytes(block.columns(), block.rows(), block.shared());
+        if (blocks.isPresent()) {
+          taken = true;
+          blocks.get().take(block, bytes);
+        } else {
+          to.add(block.columns(), block.rows(), bytes);
+        }
+      }
+    } finally {
+      if (!taken) {
+        block.close();
       }
     }
   }
@@ -419,9 +450,7 @@ public final class MergeTask implements AutoCloseable {
   }
 
   private void report(double share) {
-    progress =
-        new Progress(
-            rows.orElseThrow().rowsRead(), part.orElseThrow().rowCount(), share, plan.vertical());
+    progress = new Progress(rows.orElseThrow().rowsRead(), rowsWritten, share, plan.vertical());
   }
 
   private void gatherColumn() throws IOException {
@@ -553,6 +582,7 @@ public final class MergeTask implements AutoCloseable {
     boolean remove = state != State.TAKEN && state != State.NEW;
     state = State.CLOSED;
     List<AutoCloseable> all = new ArrayList<>();
+    blocks.ifPresent(all::add);
     all.add(lanes);
     projections.ifPresent(all::add);
     all.add(this::closeColumn);

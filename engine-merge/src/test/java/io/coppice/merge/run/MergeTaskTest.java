@@ -126,7 +126,7 @@ class MergeTaskTest {
           checksums.add(inner.readAll("tmp_merge_all_1_3_1/checksums.txt", 1 << 20));
         }
       }
-      assertThat(lanes).hasValue(2);
+      assertThat(lanes).as("one for the blocks, two for the columns").hasValue(3);
       assertThat(checksums.get(1)).isEqualTo(checksums.get(0));
       for (long at : List.of(operations / 3, operations / 2, operations * 2 / 3)) {
         TrackingDisk disk = new TrackingDisk(new FaultyDisk(inner).failAt(at));

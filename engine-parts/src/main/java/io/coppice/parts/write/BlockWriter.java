@@ -57,6 +57,7 @@ final class BlockWriter implements AutoCloseable {
   private final PartWriter writer;
   private Optional<String> staging = Optional.empty();
   private Optional<SyncedFiles> synced = Optional.empty();
+  private Syncs syncs = Syncs.AT_ONCE;
   private final Workers workers;
   private final Optional<BlockFold> fold;
   private final Optional<PatchParts> patch;
@@ -161,6 +162,11 @@ final class BlockWriter implements AutoCloseable {
 
   void reusing(Optional<SyncedFiles> files) {
     synced = files;
+  }
+
+  /** Where large parts are synced. Those that are staged are durable when it has been awaited. */
+  void syncing(Syncs given) {
+    syncs = given;
   }
 
   private List<DataType> partitionTypes() {
@@ -380,6 +386,8 @@ final class BlockWriter implements AutoCloseable {
     }
     disk.deleteRecursively(temporary);
     disk.createDirectories(temporary);
+    Syncs its =
+        workers.forValues((long) block.rows() * columns.size()).several() ? syncs : Syncs.AT_ONCE;
     PartWriter.Result result;
     try {
       result =
@@ -388,14 +396,17 @@ final class BlockWriter implements AutoCloseable {
               table,
               block,
               synced.map(files -> files.into(disk, temporary)),
-              projections.write(writer, disk.within(temporary), block.origin(), order));
+              projections.write(writer, disk.within(temporary), block.origin(), order),
+              its);
       if (table.settings().fsyncPartDirectory()) {
-        disk.syncDirectory(temporary);
+        its.directory(disk, temporary);
       }
       if (staging.isEmpty()) {
+        its.await();
         disk.rename(temporary, name.text());
       }
     } catch (Throwable e) {
+      its.settle();
       try {
         disk.deleteRecursively(temporary);
       } catch (IOException left) {

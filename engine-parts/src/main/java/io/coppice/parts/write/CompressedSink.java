@@ -69,6 +69,7 @@ final class CompressedSink extends Sink {
     private final DirectBytes frame;
     private final FileHash hash = new FileHash();
     private WritableFile file;
+    private long writtenBackBytes;
     private long sizeBytes;
 
     /**
@@ -100,19 +101,23 @@ final class CompressedSink extends Sink {
       return sizeBytes;
     }
 
+    /** Has the file written back, if it has grown by so much since the last time. */
+    void writeBack(Syncs syncs, long stepBytes) throws IOException {
+      if (sizeBytes - writtenBackBytes >= stepBytes) {
+        writtenBackBytes = sizeBytes;
+        syncs.ahead(file);
+      }
+    }
+
     Hash128 hash() {
       return hash.value();
     }
 
-    /** Ends the file, which exists from then on even if nothing was written. */
-    void finish(boolean sync) throws IOException {
-      if (file == null) {
-        file = disk.create(path);
-      }
-      if (sync) {
-        file.sync();
-      }
-      file.close();
+    /** Ends the file, which exists even if nothing was written; the caller closes the result. */
+    WritableFile finish() throws IOException {
+      WritableFile whole = file == null ? disk.create(path) : file;
+      file = null;
+      return whole;
     }
 
     @Override

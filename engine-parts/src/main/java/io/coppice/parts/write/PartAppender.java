@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 
@@ -60,6 +61,7 @@ public final class PartAppender implements AutoCloseable {
   private final Form form;
   private final boolean counting;
   private final BufferAllocator allocator;
+  private final Syncs syncs;
   private final PartTools tools;
   private final OpenPart part;
   private final Granules granules;
@@ -111,9 +113,35 @@ public final class PartAppender implements AutoCloseable {
       Form form,
       Surroundings surroundings,
       BufferAllocator allocator) {
+    return open(directory, table, form, surroundings, Syncs.AT_ONCE, allocator);
+  }
+
+  /**
+   * As the other, but files are synced on other threads while writing goes on. They are durable
+   * when {@link #finish} returns.
+   *
+   * @param syncing starts each task at once
+   */
+  public static PartAppender open(
+      Disk directory,
+      TableDefinition table,
+      Form form,
+      Surroundings surroundings,
+      Executor syncing,
+      BufferAllocator allocator) {
+    return open(directory, table, form, surroundings, new Syncs(syncing), allocator);
+  }
+
+  private static PartAppender open(
+      Disk directory,
+      TableDefinition table,
+      Form form,
+      Surroundings surroundings,
+      Syncs syncs,
+      BufferAllocator allocator) {
     PartTools tools = PartTools.of(allocator);
     try {
-      return new PartAppender(directory, table, form, surroundings, tools, allocator);
+      return new PartAppender(directory, table, form, surroundings, syncs, tools, allocator);
     } catch (Throwable e) {
       tools.close();
       throw e;
@@ -125,9 +153,11 @@ public final class PartAppender implements AutoCloseable {
       TableDefinition table,
       Form form,
       Surroundings surroundings,
+      Syncs syncs,
       PartTools tools,
       BufferAllocator allocator) {
     this.form = form;
+    this.syncs = syncs;
     this.tools = tools;
     this.allocator = allocator;
     this.table = table;
@@ -159,7 +189,7 @@ public final class PartAppender implements AutoCloseable {
     }
     this.part =
         new OpenPart(
-            new PartFiles(directory, tools.compressor(), form.sync()),
+            new PartFiles(directory, tools.compressor(), form.sync(), syncs),
             table,
             form.compact(),
             granules,
@@ -406,6 +436,7 @@ public final class PartAppender implements AutoCloseable {
     Check.argument(ended, "rows have not ended");
     boolean all = mutated && OpenPart.listsAll(table.settings());
     PartWriter.Result result = part.finish(smallFiles, known(all), alone());
+    syncs.await();
     return new WrittenFiles(rowCount, result.compact(), result.markCount(), result.sizeBytes());
   }
 
@@ -450,6 +481,7 @@ public final class PartAppender implements AutoCloseable {
     try {
       part.close();
     } finally {
+      syncs.settle();
       tools.close();
     }
   }

@@ -72,6 +72,7 @@ public final class PartBuilder implements AutoCloseable {
   private Optional<BlockFold> fold = Optional.empty();
   private Optional<PatchParts> patch = Optional.empty();
   private Workers workers = Workers.NONE;
+  private Syncs syncs = Syncs.AT_ONCE;
   private PartitionLimit partitions = PartitionLimit.NONE;
   private long rowsAdded;
   private long nextBlock = 1;
@@ -178,6 +179,19 @@ public final class PartBuilder implements AutoCloseable {
     workers = threads > 1 ? new Workers(executor, threads) : Workers.NONE;
     writer = new BlockWriter(table, disk, forKeys, allocator, workers, fold, patch);
     gatherer.on(workers);
+    return this;
+  }
+
+  /**
+   * Syncs the files of large parts on other threads while the next are written, before the first
+   * batch. It has an effect only with several threads in {@link #on}. Parts under a {@link
+   * #staging} prefix are durable when {@link #finish} returns, the others when they have their
+   * name.
+   *
+   * @param executor starts each task at once; the tasks wait for the disk
+   */
+  public PartBuilder syncingOn(Executor executor) {
+    syncs = new Syncs(executor);
     return this;
   }
 
@@ -379,6 +393,7 @@ public final class PartBuilder implements AutoCloseable {
   public List<WrittenPart> finish() throws IOException {
     try {
       gatherer.finish();
+      syncs.await();
     } catch (OutOfMemoryException | OversizedAllocationException e) {
       throw DirectMemory.lacking(e, "building parts of table " + table.name());
     }
@@ -401,6 +416,7 @@ public final class PartBuilder implements AutoCloseable {
     } else {
       writer.staging(staging);
       writer.reusing(synced);
+      writer.syncing(syncs);
       writer.write(block, rows, nextBlock, partitions, this::keep);
     }
     if (observer.isPresent()) {
@@ -434,6 +450,7 @@ public final class PartBuilder implements AutoCloseable {
   @Override
   public void close() {
     gatherer.close();
+    syncs.settle();
     writer.close();
     allocator.close();
   }

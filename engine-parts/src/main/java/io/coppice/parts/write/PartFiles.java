@@ -24,9 +24,13 @@ final class PartFiles implements Closeable {
   /** So many small files may be open and wait for their sync. */
   private static final int MOST_WAITING = 12;
 
+  /** A file that will be synced is written back in such steps while it grows. */
+  private static final long WRITE_BACK_BYTES = 4 << 20;
+
   private final Disk disk;
   private final Compressor compressor;
   private final boolean sync;
+  private final Syncs syncs;
   private final SortedMap<String, ChecksumsFile.Entry> entries;
   private final LongAdder sizeBytes;
   private final List<WritableFile> waiting = new ArrayList<>();
@@ -44,15 +48,22 @@ final class PartFiles implements Closeable {
    * @param sync whether each file is made durable before the next
    */
   PartFiles(Disk disk, Compressor compressor, boolean sync) {
-    this(disk, compressor, sync, ChecksumsFile.newFiles(), new LongAdder());
+    this(disk, compressor, sync, Syncs.AT_ONCE);
+  }
+
+  /** As the other, but files are durable only when {@code syncs} has been awaited. */
+  PartFiles(Disk disk, Compressor compressor, boolean sync, Syncs syncs) {
+    this(disk, compressor, sync, syncs, ChecksumsFile.newFiles(), new LongAdder());
   }
 
   private PartFiles(
       Disk disk,
       Compressor compressor,
       boolean sync,
+      Syncs syncs,
       SortedMap<String, ChecksumsFile.Entry> entries,
       LongAdder sizeBytes) {
+    this.syncs = syncs;
     this.disk = disk;
     this.compressor = compressor;
     this.sync = sync;
@@ -62,7 +73,7 @@ final class PartFiles implements Closeable {
 
   /** The same files, for another thread with its own compressor. */
   PartFiles with(Compressor other) {
-    return new PartFiles(disk, other, sync, entries, sizeBytes);
+    return new PartFiles(disk, other, sync, syncs, entries, sizeBytes);
   }
 
   /**
@@ -76,10 +87,17 @@ final class PartFiles implements Closeable {
   }
 
   void syncWaiting() throws IOException {
-    for (WritableFile file : waiting) {
-      file.sync();
+    while (!waiting.isEmpty()) {
+      syncs.take(waiting.remove(0));
     }
-    close();
+  }
+
+  private void end(WritableFile file) throws IOException {
+    if (sync) {
+      syncs.take(file);
+    } else {
+      file.close();
+    }
   }
 
   @Override
@@ -160,11 +178,21 @@ final class PartFiles implements Closeable {
       file.write(ByteBuffer.wrap(content));
       return;
     }
-    try (WritableFile file = disk.create(name)) {
+    WritableFile file = disk.create(name);
+    try {
       file.write(ByteBuffer.wrap(content));
-      if (sync) {
-        file.sync();
+    } catch (Throwable e) {
+      try (file) {
+        throw e;
       }
+    }
+    end(file);
+  }
+
+  /** Notes that a file of frames may have grown. */
+  void grown(CompressedSink.FrameFile file) throws IOException {
+    if (sync) {
+      file.writeBack(syncs, WRITE_BACK_BYTES);
     }
   }
 
@@ -172,7 +200,7 @@ final class PartFiles implements Closeable {
   void finish(
       String name, CompressedSink.FrameFile file, long uncompressedBytes, Hash128 uncompressedHash)
       throws IOException {
-    file.finish(sync);
+    end(file.finish());
     sizeBytes.add(file.sizeBytes());
     list(
         name,

@@ -83,20 +83,24 @@ final class PartWriter implements AutoCloseable {
    */
   Result write(Disk directory, TableDefinition table, Block block, Optional<PartFiles.Reuse> reuse)
       throws IOException {
-    return write(directory, table, block, reuse, Map.of());
+    return write(directory, table, block, reuse, Map.of(), Syncs.AT_ONCE);
   }
 
-  /** The same into a directory that has the part's projections, with their entries. */
+  /**
+   * The same into a directory that has the part's projections, with their entries. The files are
+   * durable when {@code syncs} has been awaited.
+   */
   Result write(
       Disk directory,
       TableDefinition table,
       Block block,
       Optional<PartFiles.Reuse> reuse,
-      Map<String, ChecksumsFile.Entry> projections)
+      Map<String, ChecksumsFile.Entry> projections,
+      Syncs syncs)
       throws IOException {
     PartTools tools = pool.take();
     try {
-      return write(directory, table, block, reuse, projections, tools);
+      return write(directory, table, block, reuse, projections, syncs, tools);
     } finally {
       pool.give(tools);
     }
@@ -108,6 +112,7 @@ final class PartWriter implements AutoCloseable {
       Block block,
       Optional<PartFiles.Reuse> reuse,
       Map<String, ChecksumsFile.Entry> projections,
+      Syncs syncs,
       PartTools tools)
       throws IOException {
     TableSettings settings = table.settings();
@@ -127,7 +132,7 @@ final class PartWriter implements AutoCloseable {
             .map(c -> c.map(SparseChoice::kind).orElse(Encodings.Kind.DEFAULT))
             .toList();
     try (PartFiles files =
-            new PartFiles(directory, tools.compressor(), settings.fsyncAfterInsert())
+            new PartFiles(directory, tools.compressor(), settings.fsyncAfterInsert(), syncs)
                 .syncingLate(reuse);
         OpenPart part =
             new OpenPart(

@@ -219,6 +219,7 @@ final class WideColumns {
     for (Stream stream : streams) {
       if (stream.sink.full() || stream.sink.pending() >= settings.minCompressBlockSize()) {
         stream.sink.flush();
+        files.grown(stream.file);
       }
       stream.marks.add(stream.sink.fileOffset(), stream.sink.pending());
     }

@@ -180,7 +180,7 @@ public final class Workers {
     }
   }
 
-  private static IOException rethrown(Throwable e) {
+  static IOException rethrown(Throwable e) {
     if (e instanceof RuntimeException runtime) {
       throw runtime;
     }

@@ -25,6 +25,7 @@ final class WrittenInfo {
   private final boolean exact;
   private final boolean sparseNullable;
   private SerializationFile.Info counted;
+  private int[] rows = new int[0];
 
   private WrittenInfo(
       DataType type, SerializationFile.Info begun, boolean exact, boolean sparseNullable) {
@@ -162,10 +163,10 @@ final class WrittenInfo {
     counted = plus(counted, found);
   }
 
-  private static int[] rows(int from, int to) {
-    int[] rows = new int[to - from];
-    for (int i = 0; i < rows.length; i++) {
-      rows[i] = from + i;
+  /** Most blocks have the rows of the one before. */
+  private int[] rows(int from, int to) {
+    if (rows.length != to - from || (from < to && rows[0] != from)) {
+      rows = IntStream.range(from, to).toArray();
     }
     return rows;
   }

@@ -6,11 +6,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.sim.FaultyDisk;
 import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.base.disk.sim.TrackingDisk;
+import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Golden;
 import io.coppice.fixtures.RandomData;
 import io.coppice.fixtures.RandomSchemas;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.column.Defaults;
+import io.coppice.parts.column.Vectors;
 import io.coppice.parts.name.PartitionId;
+import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings.Profile;
 import java.io.IOException;
@@ -32,6 +37,7 @@ import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.Float8Vector;
 import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.Schema;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -62,6 +68,7 @@ class ThreadsTest {
     try (PartBuilder builder =
         PartBuilder.open(table.table(), disk, allocator)
             .on(executor, threads)
+            .syncingOn(task -> new Thread(task).start())
             .blockLimits(new BlockLimits(BLOCK_ROWS, 0, BLOCK_ROWS, 0, false))) {
       for (int i = 0; i < 10; i++) {
         try (VectorSchemaRoot batch = data.batch(table.schema().columns(), 1_700, allocator)) {
@@ -110,6 +117,66 @@ class ThreadsTest {
       pool.shutdown();
     }
     assertThat(handedOver.get()).as("pieces that other threads got").isGreaterThan(100);
+  }
+
+  private static final TableDefinition DURABLE =
+      TableDefinition.parse(
+          "CREATE TABLE t (a UInt64, b Int32, c UInt8, d UInt16, e Date, f Int64) ENGINE = MergeTree"
+              + " ORDER BY (c, b) SETTINGS min_bytes_for_wide_part = 0, fsync_after_insert = 1,"
+              + " fsync_part_directory = 1",
+          Profile.MODERN);
+
+  /** Builds two parts that are large enough for other threads to sync them. */
+  private static void buildDurable(Disk disk, boolean staged, BufferAllocator allocator)
+      throws IOException {
+    Executor starting = task -> new Thread(task).start();
+    try (PartBuilder builder =
+            PartBuilder.open(DURABLE, disk, allocator)
+                .on(starting, 2)
+                .syncingOn(starting)
+                .blockLimits(new BlockLimits(BLOCK_ROWS, 0, BLOCK_ROWS, 0, false));
+        VectorSchemaRoot batch =
+            VectorSchemaRoot.create(
+                new Schema(
+                    DURABLE.storedColumns().stream()
+                        .map(column -> ArrowMapping.field(column.name(), column.type()))
+                        .toList()),
+                allocator)) {
+      if (staged) {
+        builder.staging("tmp_");
+      }
+      for (int i = 0; i < batch.getFieldVectors().size(); i++) {
+        Defaults.of(DURABLE.storedColumns().get(i).type())
+            .append(batch.getVector(i), 0, BLOCK_ROWS);
+        Vectors.finish(batch.getVector(i), BLOCK_ROWS);
+      }
+      batch.setRowCount(BLOCK_ROWS);
+      builder.add(batch);
+      builder.add(batch);
+      assertThat(builder.finish()).hasSize(2);
+      disk.syncDirectory("");
+    }
+  }
+
+  @Test
+  void partsThatOtherThreadsSyncAreDurableAtTheEndAndEveryFailedSyncIsThrown() throws IOException {
+    try (BufferAllocator allocator = new RootAllocator()) {
+      for (boolean staged : new boolean[] {true, false}) {
+        SimDisk inner = new SimDisk(Seeds.seed());
+        FaultyDisk counted = new FaultyDisk(inner);
+        buildDurable(counted, staged, allocator);
+        Map<String, String> files = files(inner);
+        inner.crash();
+        assertThat(files(inner.reboot())).isEqualTo(files);
+        for (long at = 1; at < counted.operationCount() - 1; at += 7) {
+          TrackingDisk disk = new TrackingDisk(new FaultyDisk(new SimDisk(1)).failAt(at));
+          assertThatThrownBy(() -> buildDurable(disk, staged, allocator))
+              .as("operation %d", at)
+              .isInstanceOf(IOException.class);
+          disk.checkNothingOpen();
+        }
+      }
+    }
   }
 
   @Test

@@ -1,0 +1,114 @@
+package io.coppice.merge.run;
+
+import io.coppice.parts.write.PartAppender;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * Adds blocks to a part on another thread, in their order, while the merge makes the next. Blocks
+ * are closed on the merge's thread, because their chunks are confined to it.
+ *
+ * <p>Confined to the merge's thread, which leaves the part alone until it has closed this.
+ */
+final class BlockLane implements AutoCloseable {
+  private static final int MOST_BLOCKS = 64;
+  private static final long MOST_BYTES = 16 << 20;
+
+  private final PartAppender part;
+
+  /** An empty element ends the lane. */
+  private final BlockingQueue<Optional<Waiting>> queue = new LinkedBlockingQueue<>();
+
+  /** Gets a permit for each element that the lane is done with. */
+  private final Semaphore done = new Semaphore(0);
+
+  private final AtomicReference<Throwable> failure = new AtomicReference<>();
+  private final Deque<Waiting> held = new ArrayDeque<>();
+  private long heldBytes;
+  private volatile boolean closed;
+
+  private record Waiting(MergedBlock block, long bytes) {}
+
+  private BlockLane(PartAppender part) {
+    this.part = part;
+  }
+
+  /** Starts a lane on an executor that gives it a thread at once. */
+  static BlockLane start(PartAppender part, Executor executor) {
+    BlockLane lane = new BlockLane(part);
+    executor.execute(lane::run);
+    return lane;
+  }
+
+  private void run() {
+    for (boolean more = true; more; ) {
+      Optional<Waiting> next;
+      try {
+        next = queue.take();
+      } catch (InterruptedException e) {
+        continue; // only the merge ends its lane
+      }
+      more = next.isPresent();
+      try {
+        if (more && !closed && failure.get() == null) {
+          MergedBlock block = next.get().block();
+          part.add(block.columns(), block.rows(), next.get().bytes());
+        }
+      } catch (Throwable e) {
+        failure.set(e);
+      }
+      done.release();
+    }
+  }
+
+  /**
+   * Takes a block. Waits while too many are unwritten, and throws what an earlier one failed with.
+   */
+  void take(MergedBlock block, long bytes) throws IOException {
+    Waiting waiting = new Waiting(block, bytes);
+    queue.add(Optional.of(waiting));
+    held.add(waiting);
+    heldBytes += bytes;
+    while (done.availablePermits() > 0
+        || held.size() > MOST_BLOCKS
+        || (held.size() > 1 && heldBytes > MOST_BYTES)) {
+      closeFirst();
+    }
+    ColumnLanes.rethrow(failure.get());
+  }
+
+  private void closeFirst() {
+    done.acquireUninterruptibly();
+    Waiting first = held.remove();
+    heldBytes -= first.bytes();
+    first.block().close();
+  }
+
+  /** Returns when all blocks are in the part, and closes this. */
+  void finish() throws IOException {
+    while (!held.isEmpty()) {
+      closeFirst();
+    }
+    close();
+    ColumnLanes.rethrow(failure.get());
+  }
+
+  /** Stops the lane at its next block, and waits for that. */
+  @Override
+  public void close() {
+    if (!closed) {
+      closed = true;
+      queue.add(Optional.empty());
+      done.acquireUninterruptibly(held.size() + 1);
+      held.forEach(waiting -> waiting.block().close());
+      held.clear();
+    }
+  }
+}
