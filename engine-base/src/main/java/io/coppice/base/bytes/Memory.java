@@ -216,6 +216,12 @@ public final class Memory {
     UNSAFE.copyMemory(from, Unsafe.ARRAY_FLOAT_BASE_OFFSET, null, to, count * 4L);
   }
 
+  /** Copies the first {@code count} flags to memory, a byte of 0 or 1 each. */
+  public static void copy(boolean[] from, long to, int count) {
+    Objects.checkFromIndexSize(0, count, from.length);
+    UNSAFE.copyMemory(from, Unsafe.ARRAY_BOOLEAN_BASE_OFFSET, null, to, count);
+  }
+
   /** Eight flags from {@code index}, a byte of 0 or 1 each. */
   public static long getLong(boolean[] flags, int index) {
     Objects.checkIndex(index, flags.length - 7);

@@ -323,7 +323,7 @@ final class ArrayFunctions {
             columns[k] = elements.pick(places[k], total);
           }
           Values elements =
-              columns.length == 1 ? columns[0] : ConditionalFunctions.choose(columns, whose, total);
+              columns.length == 1 ? columns[0] : Choices.choose(columns, whose, total);
           return new Values.Lists(offsets, elements, Families.allConstant(args), null);
         });
   }

@@ -21,12 +21,47 @@ final class Calendar {
 
   private static final Map<String, Calendar> ZONES = new ConcurrentHashMap<>();
 
+  /** The changes of clocks are indexed in steps of 2 to this power of seconds, which is 12 days. */
+  private static final int STEP_BITS = 20;
+
+  private static final long FIRST_INDEXED = (MIN_DAY - 400) * 86400;
+  private static final int STEPS = (int) ((MAX_DAY - MIN_DAY + 800) * 86400 >> STEP_BITS);
+
+  /** When each offset begins. The first is the least long, and the greatest long ends the last. */
   private final long[] starts;
+
   private final int[] offsets;
+
+  /** The offset in force at the start of each step, or -1 if the clocks change twice in it. */
+  private final short[] steps;
+
+  /** Tables of the days of a Date, and of the months from 1900 on, made when first used. */
+  private static final class Tables {
+    static final int FIRST_YEAR = 1900;
+    static final int[] MONTH_STARTS = new int[400 * 12 + 1];
+    static final int[] DATES = new int[1 << 16];
+
+    static {
+      MONTH_STARTS[0] = (int) MIN_DAY;
+      for (int i = 1; i < MONTH_STARTS.length; i++) {
+        int year = FIRST_YEAR + (i - 1) / 12;
+        int month = (i - 1) % 12 + 1;
+        MONTH_STARTS[i] = MONTH_STARTS[i - 1] + daysInMonth(year, month);
+        fillMonth(DATES, MONTH_STARTS[i - 1], MONTH_STARTS[i], year << 9 | month << 5);
+      }
+    }
+  }
+
+  private static void fillMonth(int[] dates, int from, int to, int month) {
+    for (int day = Math.max(from, 0); day < Math.min(to, dates.length); day++) {
+      dates[day] = month | day - from + 1;
+    }
+  }
 
   private Calendar(ZoneRules rules) {
     if (rules.isFixedOffset()) {
-      starts = new long[] {Long.MIN_VALUE};
+      starts = new long[] {Long.MIN_VALUE, Long.MAX_VALUE};
+      steps = new short[0];
       offsets = new int[] {rules.getOffset(Instant.EPOCH).getTotalSeconds()};
       return;
     }
@@ -47,8 +82,18 @@ final class Calendar {
       count++;
       at = next.getInstant();
     }
-    starts = Arrays.copyOf(times, count);
+    starts = Arrays.copyOf(times, count + 1);
+    starts[count] = Long.MAX_VALUE;
     offsets = Arrays.copyOf(seconds, count);
+    steps = new short[STEPS];
+    for (int step = 0, index = 0; step < STEPS; step++) {
+      long start = FIRST_INDEXED + ((long) step << STEP_BITS);
+      while (starts[index + 1] <= start) {
+        index++;
+      }
+      boolean twice = index + 2 < starts.length && starts[index + 2] < start + (1 << STEP_BITS);
+      steps[step] = (short) (twice ? -1 : index);
+    }
   }
 
   static Calendar of(String zone) {
@@ -61,42 +106,23 @@ final class Calendar {
 
   /** Seconds to add to UTC at {@code second}. */
   int offset(long second) {
-    if (offsets.length == 1) {
-      return offsets[0];
-    }
-    int low = 0;
-    int high = starts.length - 1;
-    while (low < high) {
-      int middle = (low + high + 1) >>> 1;
-      if (starts[middle] <= second) {
-        low = middle;
-      } else {
-        high = middle - 1;
-      }
-    }
-    return offsets[low];
+    return offsets[offsets.length == 1 ? 0 : index(second)];
+  }
+
+  /** Which offset is in force at a moment. */
+  private int index(long second) {
+    long step = (second - FIRST_INDEXED) >>> STEP_BITS;
+    int index = step < steps.length ? steps[(int) step] : -1;
+    return index < 0 ? search(second) : index + (int) (Bits.less(second, starts[index + 1]) ^ 1);
+  }
+
+  private int search(long second) {
+    int found = Arrays.binarySearch(starts, 0, offsets.length, second);
+    return found >= 0 ? found : -found - 2;
   }
 
   long local(long second) {
     return second + offset(second);
-  }
-
-  /** {@link #local} of many seconds. The offset is looked up again only when it has changed. */
-  void locals(long[] seconds, long[] to) {
-    long from = Long.MAX_VALUE;
-    long until = Long.MIN_VALUE;
-    int offset = 0;
-    for (int i = 0; i < seconds.length; i++) {
-      long second = seconds[i];
-      if (second < from || second >= until) {
-        int found = Arrays.binarySearch(starts, second);
-        int index = found >= 0 ? found : -found - 2;
-        from = starts[index];
-        until = index + 1 < starts.length ? starts[index + 1] : Long.MAX_VALUE;
-        offset = offsets[index];
-      }
-      to[i] = second + offset;
-    }
   }
 
   /**
@@ -128,10 +154,17 @@ final class Calendar {
    */
   long startOfDay(long day) {
     long local = day * 86400;
-    long early = utc(local);
     if (offsets.length == 1) {
-      return early;
+      return local - offsets[0];
     }
+    int index = index(local - 3 * 86400);
+    return local + 3 * 86400 < starts[index + 1]
+        ? local - offsets[index]
+        : midnightNearChange(local);
+  }
+
+  private long midnightNearChange(long local) {
+    long early = utc(local);
     long late = local - offset(early + 86400);
     if (local(early) != local) {
       return starts[indexAfter(early)];
@@ -142,8 +175,7 @@ final class Calendar {
 
   /** The first change of clocks behind a moment. */
   private int indexAfter(long second) {
-    int index = Arrays.binarySearch(starts, second + 1);
-    return index >= 0 ? index : -index - 1;
+    return search(second) + 1;
   }
 
   static long floorDay(long second) {
@@ -152,6 +184,10 @@ final class Calendar {
 
   /** Year, month and day of a day in one number: {@code year << 9 | month << 5 | day}. */
   static int ymd(long day) {
+    return day >>> 16 == 0 ? Tables.DATES[(int) day] : computedYmd(day);
+  }
+
+  private static int computedYmd(long day) {
     long z = day + 719468;
     long era = Math.floorDiv(z, 146097L);
     long doe = z - era * 146097;
@@ -177,6 +213,12 @@ final class Calendar {
   }
 
   static long days(long year, int month, int day) {
+    return year >= Tables.FIRST_YEAR && year < Tables.FIRST_YEAR + 400 && month >= 1 && month <= 12
+        ? Tables.MONTH_STARTS[(int) (year - Tables.FIRST_YEAR) * 12 + month - 1] + (day - 1L)
+        : computedDays(year, month, day);
+  }
+
+  private static long computedDays(long year, int month, int day) {
     long y = month <= 2 ? year - 1 : year;
     long era = Math.floorDiv(y, 400L);
     long yoe = y - era * 400;
@@ -197,6 +239,16 @@ final class Calendar {
   static long addMonths(long day, long months) {
     int ymd = ymd(day);
     long total = year(ymd) * 12L + month(ymd) - 1 + months;
+    long index = total - Tables.FIRST_YEAR * 12;
+    if (index >= 0 && index < Tables.MONTH_STARTS.length - 1) {
+      return Math.min(
+              Tables.MONTH_STARTS[(int) index] + day(ymd), Tables.MONTH_STARTS[(int) index + 1])
+          - 1L;
+    }
+    return computedMonth(total, ymd);
+  }
+
+  private static long computedMonth(long total, int ymd) {
     int year = (int) Math.floorDiv(total, 12L);
     int month = (int) Math.floorMod(total, 12L) + 1;
     return days(year, month, Math.min(day(ymd), daysInMonth(year, month)));
@@ -226,7 +278,7 @@ final class Calendar {
   boolean setBack(long from, long to) {
     int at = Arrays.binarySearch(starts, from);
     for (int i = Math.max(1, at >= 0 ? at + 1 : -at - 1);
-        i < starts.length && starts[i] <= to;
+        i < offsets.length && starts[i] <= to;
         i++) {
       if (offsets[i] < offsets[i - 1]) {
         return true;

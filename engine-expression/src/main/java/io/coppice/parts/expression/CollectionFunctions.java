@@ -200,7 +200,7 @@ final class CollectionFunctions {
               }
               columns[k] = column.pick(spread, total);
             }
-            elements = width == 1 ? columns[0] : ConditionalFunctions.choose(columns, which, total);
+            elements = width == 1 ? columns[0] : Choices.choose(columns, which, total);
           }
           return new Values.Lists(offsets, elements, Families.allConstant(args), null);
         };
@@ -339,7 +339,7 @@ final class CollectionFunctions {
     if (elements.size() == 0) {
       return filler.pick(new int[count], count);
     }
-    return ConditionalFunctions.choose(there, elements.pick(picked, count), filler, count);
+    return Choices.choose(there, elements.pick(picked, count), filler, count);
   }
 
   private static Resolved mapElement(Call call, MapType map) {

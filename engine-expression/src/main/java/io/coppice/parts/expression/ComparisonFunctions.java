@@ -153,24 +153,60 @@ final class ComparisonFunctions {
     }
     DataType a = call.type(0);
     DataType b = call.type(1);
-    if (a.isIntegerOrBool() && b.isIntegerOrBool() && !Types.big(a) && !Types.big(b)) {
-      return new Resolved(PlainType.UINT8, integers(sign, a, b), test(call, sign));
-    }
     java.util.function.BiFunction<Values, Values, Order> order = order(call);
-    Kernel kernel =
+    Kernel byRow =
         (args, rows) -> {
-          int count = Families.rows(args, rows);
-          long[] out = new long[count];
           Order pair = order.apply(args[0], args[1]);
-          for (int i = 0; i < count; i++) {
-            int result = pair.of(i);
-            boolean holds =
-                result == Order.UNORDERED ? sign == Sign.NOT_EQUALS : sign.holds(result);
-            out[i] = holds ? 1 : 0;
-          }
-          return new Values.Longs(out, Families.allConstant(args), null);
+          return Loops.rows(
+              Families.rows(args, rows),
+              Families.allConstant(args),
+              PlainType.BOOL,
+              i -> {
+                int result = pair.of(i);
+                return (result == Order.UNORDERED ? sign == Sign.NOT_EQUALS : sign.holds(result))
+                    ? 1
+                    : 0;
+              });
         };
-    return new Resolved(PlainType.UINT8, kernel, test(call, sign));
+    return new Resolved(
+        PlainType.UINT8, Overflow.either(byColumn(call, sign, byRow), byRow), test(call, sign));
+  }
+
+  /** The comparison of scalars by the loops of their kind; {@code byRow} for all else. */
+  private static Kernel byColumn(Call call, Sign sign, Kernel byRow) {
+    DataType a = call.type(0);
+    DataType b = call.type(1);
+    if (a.isNumber() && b.isNumber()) {
+      return (args, rows) -> ComparisonLoops.numbers(sign, args[0], a, args[1], b);
+    }
+    if (TimeComparison.needsFractions(a, b)) {
+      return (args, rows) ->
+          ComparisonLoops.scaled(
+              sign,
+              TimeComparison.instants(args[0], a, b, call),
+              a,
+              TimeComparison.instants(args[1], b, a, call),
+              b,
+              PlainType.INT128);
+    }
+    if (a.isStringOrFixedString() && b.isStringOrFixedString() && !a.equals(b)) {
+      return byRow; // the shorter is padded
+    }
+    DataType type = a.isContainer() || a.equals(b) ? a : comparedAs(call, a, b);
+    boolean bytes =
+        Types.bytes(type)
+            && (type != PlainType.UUID || sign == Sign.EQUALS || sign == Sign.NOT_EQUALS);
+    if (!bytes && !(Defaults.of(type) instanceof Values.Longs)) {
+      return byRow;
+    }
+    return (args, rows) -> {
+      Values x = Conversions.convert(args[0], a, type, call, rows);
+      Values y = Conversions.convert(args[1], b, type, call, rows);
+      return bytes
+          ? ComparisonLoops.strings(
+              sign, (Values.Strings) x, (Values.Strings) y, Families.rows(args, rows))
+          : ComparisonLoops.signed(sign, x, y);
+    };
   }
 
   /** The comparison as a test of the side that is no constant. */
@@ -268,33 +304,6 @@ final class ComparisonFunctions {
     return converted instanceof Values.Longs longs
         ? Optional.of(ArgumentTest.longs(variable, sign, longs.values()[0], type))
         : Optional.empty();
-  }
-
-  private static Kernel integers(Sign sign, DataType a, DataType b) {
-    boolean ua = a == PlainType.UINT64;
-    boolean ub = b == PlainType.UINT64;
-    return (args, rows) -> {
-      int count = Families.rows(args, rows);
-      Values.Longs left = (Values.Longs) args[0];
-      Values.Longs right = (Values.Longs) args[1];
-      long[] x = left.values();
-      long[] y = right.values();
-      int mx = left.mask();
-      int my = right.mask();
-      if (ua != ub) {
-        long[] out = new long[count];
-        for (int i = 0; i < count; i++) {
-          long l = x[i & mx];
-          long r = y[i & my];
-          // The unsigned one beyond Int64 is greater than all of the other.
-          int order = ua && l < 0 ? 1 : ub && r < 0 ? -1 : Long.compare(l, r);
-          out[i] = sign.holds(order) ? 1 : 0;
-        }
-        return new Values.Longs(out, Families.allConstant(args), null);
-      }
-      long[] out = PlainLoops.compare(sign, left, right, count, ua);
-      return new Values.Longs(out, Families.allConstant(args), null);
-    };
   }
 
   /** How two columns of these types are compared, once they are there. */
@@ -545,14 +554,13 @@ final class ComparisonFunctions {
                   : (Values.Longs)
                       equal.run(
                           new Values[] {args[0].withNulls(null), args[1].withNulls(null)}, rows);
-          long[] out = new long[count];
-          for (int i = 0; i < count; i++) {
-            boolean na = args[0].isNull(i);
-            boolean nb = args[1].isNull(i);
-            boolean is = (na || nb) ? na == nb : equals.values()[equals.at(i)] != 0;
-            out[i] = is == same ? 1 : 0;
-          }
-          return new Values.Longs(out, Families.allConstant(args), null);
+          boolean[] a = NullFlags.of(args[0], count);
+          boolean[] b = NullFlags.of(args[1], count);
+          boolean[] is =
+              NullFlags.either(
+                  NullFlags.without(Choices.truths(equals, count), NullFlags.either(a, b)),
+                  a == null || b == null ? null : NullFlags.both(a, b));
+          return NullFlags.column(same ? is : NullFlags.not(is), Families.allConstant(args));
         });
   }
 
@@ -575,30 +583,10 @@ final class ComparisonFunctions {
     Set<Object> members = members(call, set.get(), call.type(1), type);
     boolean plain =
         (type.isIntegerOrBool() || type.isEnum() || type.isDateOrInstant()) && !Types.big(type);
-    boolean strings = type == PlainType.STRING;
     KeyLookup lookup = new KeyLookup();
-    if (plain || strings) {
-      members.forEach(member -> lookup.add(member, new ByteWriter()));
-    }
-    Kernel kernel =
-        (args, rows) -> {
-          int count = args[0].constant() ? 1 : rows;
-          long[] out = new long[count];
-          for (int i = 0; i < count; i++) {
-            boolean found;
-            if (args[0].isNull(i)) {
-              found = !in;
-            } else if (plain && args[0] instanceof Values.Longs longs) {
-              found = lookup.contains(longs.values()[longs.at(i)]);
-            } else if (strings && args[0] instanceof Values.Strings text) {
-              found = lookup.contains(text.bytes, text.from(i), text.to(i));
-            } else {
-              found = members.contains(key(args[0], i, type));
-            }
-            out[i] = found == in ? 1 : 0;
-          }
-          return new Values.Longs(out, args[0].constant(), nullable ? args[0].nulls() : null);
-        };
+    ByteWriter scratch = new ByteWriter();
+    members.forEach(member -> lookup.add(member, scratch));
+    Kernel kernel = lookup.kernel(type, in, false);
     return new Resolved(
         nullable ? new NullableType(PlainType.UINT8) : PlainType.UINT8,
         kernel,

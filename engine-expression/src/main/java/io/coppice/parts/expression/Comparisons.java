@@ -3,7 +3,6 @@ package io.coppice.parts.expression;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
-import java.util.Arrays;
 
 /** The order of values of one type, as ClickHouse sorts them; NULL and NaN last. */
 final class Comparisons {
@@ -47,7 +46,7 @@ final class Comparisons {
         return compareUuids(x, i, y, j);
       }
       return Integer.signum(
-          Arrays.compareUnsigned(x.bytes, x.from(i), x.to(i), y.bytes, y.from(j), y.to(j)));
+          ComparisonLoops.compare(x.bytes, x.from(i), x.to(i), y.bytes, y.from(j), y.to(j)));
     }
     if (a instanceof Values.Tuples x && b instanceof Values.Tuples y) {
       TupleType tuple = (TupleType) type.bare();

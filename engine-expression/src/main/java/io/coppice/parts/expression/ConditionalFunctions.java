@@ -5,7 +5,6 @@ import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.PASSES_NULLS;
 
-import io.coppice.base.bytes.Heap;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.PlainType;
@@ -14,7 +13,6 @@ import io.coppice.parts.expression.Function.Kernel;
 import io.coppice.parts.expression.Function.MonotonicityRule;
 import io.coppice.parts.expression.Function.Resolved;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 
 /** if, multiIf, and what is done about NULL. */
@@ -87,141 +85,6 @@ final class ConditionalFunctions {
         HANDLES_NULLS);
   }
 
-  /** {@code yes} where {@code first}, else {@code no}; of one type. */
-  static Values choose(boolean[] first, Values yes, Values no, int rows) {
-    // Side by side, then picked: row i of yes is i, of no is rows + i.
-    return choose(new Values[] {yes, no}, indexOf(first, rows), rows);
-  }
-
-  private static int[] indexOf(boolean[] first, int rows) {
-    int[] index = new int[rows];
-    for (int i = 0; i < rows; i++) {
-      index[i] = first[i] ? 0 : 1;
-    }
-    return index;
-  }
-
-  /** Row i from column {@code which[i]}; all columns are of one kind. */
-  static Values choose(Values[] columns, int[] chosen, int rows) {
-    int[] which = chosen;
-    boolean[] nulls = null;
-    for (Values column : columns) {
-      if (column.nulls() != null) {
-        nulls = new boolean[rows];
-      }
-    }
-    if (nulls != null) {
-      for (int i = 0; i < rows; i++) {
-        nulls[i] = columns[which[i]].isNull(i);
-      }
-    }
-    Values sample = null;
-    for (Values column : columns) {
-      if (!(column instanceof Values.Nothings)) {
-        sample = column;
-      }
-    }
-    if (sample == null) {
-      return Values.Nothings.of(rows, false);
-    }
-    boolean keep = columns.length == 2 && nulls != null;
-    if (keep && columns[0] != columns[1]) {
-      for (int c = 0; c < 2; c++) {
-        if (columns[c] instanceof Values.Nothings) {
-          // As in ClickHouse the other column's values stay, under NULL: parts hold them.
-          which = new int[rows];
-          Arrays.fill(which, 1 - c);
-        }
-      }
-    }
-    if (sample instanceof Values.Longs) {
-      long[] out = new long[rows];
-      for (int i = 0; i < rows; i++) {
-        Values column = columns[which[i]];
-        if (column instanceof Values.Longs longs) {
-          out[i] = longs.values()[longs.at(i)];
-        }
-      }
-      return new Values.Longs(out, false, nulls);
-    }
-    if (sample instanceof Values.Doubles) {
-      double[] out = new double[rows];
-      for (int i = 0; i < rows; i++) {
-        if (columns[which[i]] instanceof Values.Doubles doubles) {
-          out[i] = doubles.values()[doubles.at(i)];
-        }
-      }
-      return new Values.Doubles(out, false, nulls);
-    }
-    if (sample instanceof Values.Bigs) {
-      java.math.BigInteger[] out = ValueSizes.bigs(rows);
-      for (int i = 0; i < rows; i++) {
-        out[i] =
-            columns[which[i]] instanceof Values.Bigs bigs
-                ? bigs.values()[bigs.at(i)]
-                : java.math.BigInteger.ZERO;
-      }
-      return new Values.Bigs(out, false, nulls);
-    }
-    if (sample instanceof Values.Strings) {
-      Values.StringsBuilder out = new Values.StringsBuilder(rows);
-      for (int i = 0; i < rows; i++) {
-        if (columns[which[i]] instanceof Values.Strings strings) {
-          out.add(strings.bytes, strings.from(i), strings.to(i));
-        } else {
-          out.end();
-        }
-      }
-      return out.build(nulls);
-    }
-    if (sample instanceof Values.Tuples tuples) {
-      List<Values> elements = new ArrayList<>();
-      for (int k = 0; k < tuples.elements.size(); k++) {
-        Values[] inner = new Values[columns.length];
-        for (int c = 0; c < columns.length; c++) {
-          inner[c] = ((Values.Tuples) columns[c].full(rows)).elements.get(k);
-        }
-        elements.add(choose(inner, which, rows));
-      }
-      return new Values.Tuples(rows, elements, false, nulls);
-    }
-    int[] offsets = new int[rows + 1];
-    Values[] elements = new Values[columns.length];
-
-    for (int c = 0; c < columns.length; c++) {
-      elements[c] = ((Values.Lists) columns[c]).elements;
-    }
-    for (int i = 0; i < rows; i++) {
-      Values.Lists list = (Values.Lists) columns[which[i]];
-      offsets[i + 1] = offsets[i] + list.offsets[list.at(i) + 1] - list.offsets[list.at(i)];
-    }
-    int total = offsets[rows];
-    int[] from = Heap.ints(total);
-    int[] row = Heap.ints(total);
-    int n = 0;
-    for (int i = 0; i < rows; i++) {
-      Values.Lists list = (Values.Lists) columns[which[i]];
-      for (int j = list.offsets[list.at(i)]; j < list.offsets[list.at(i) + 1]; j++) {
-        from[n] = which[i];
-        row[n++] = j;
-      }
-    }
-    Values[] picked = new Values[columns.length];
-    for (int c = 0; c < columns.length; c++) {
-      int[] rowsOf = Heap.ints(total);
-      for (int i = 0; i < total; i++) {
-        rowsOf[i] = from[i] == c ? row[i] : 0;
-      }
-      picked[c] = elements[c].size() == 0 && total > 0 ? null : elements[c].pick(rowsOf, total);
-    }
-    for (int c = 0; c < columns.length; c++) {
-      if (picked[c] == null) {
-        picked[c] = picked[from[0]]; // no element is taken from a column that has none
-      }
-    }
-    return new Values.Lists(offsets, choose(picked, from, total), false, nulls);
-  }
-
   private static Resolved choice(Call call) {
     int count = call.count();
     if (count < 3 || count % 2 == 0) {
@@ -248,15 +111,9 @@ final class ConditionalFunctions {
         (args, rows) -> {
           int n = Families.rows(args, rows);
           int branches = count / 2 + 1;
-          int[] which = new int[n];
-          java.util.Arrays.fill(which, branches - 1);
-          for (int b = branches - 2; b >= 0; b--) {
-            byte[] truth = LogicFunctions.truth(args[2 * b], n);
-            for (int i = 0; i < n; i++) {
-              if (truth[i] == 1) {
-                which[i] = b;
-              }
-            }
+          List<boolean[]> flags = new ArrayList<>();
+          for (int b = 0; b < branches - 1; b++) {
+            flags.add(Choices.truths(args[2 * b], n));
           }
           Values[] columns = new Values[branches];
           for (int b = 0; b < branches; b++) {
@@ -270,7 +127,7 @@ final class ConditionalFunctions {
                     ? args[at]
                     : Conversions.convert(args[at], call.type(at), result, call, rows);
           }
-          Values chosen = choose(columns, which, n);
+          Values chosen = Choices.choose(flags, columns, result.withoutNullable(), n);
           return Families.allConstant(args) ? chosen.asConstant() : chosen;
         };
     return new Resolved(result, kernel);
@@ -281,11 +138,8 @@ final class ConditionalFunctions {
     return new Resolved(
         PlainType.UINT8,
         (args, rows) -> {
-          long[] out = new long[args[0].size()];
-          for (int i = 0; i < out.length; i++) {
-            out[i] = args[0].isNull(i) == is ? 1 : 0;
-          }
-          return new Values.Longs(out, args[0].constant(), null);
+          boolean[] nulls = args[0].nulls() == null ? new boolean[args[0].size()] : args[0].nulls();
+          return NullFlags.column(is ? nulls : NullFlags.not(nulls), args[0].constant());
         });
   }
 
@@ -300,12 +154,8 @@ final class ConditionalFunctions {
         (args, rows) -> {
           Values numbers =
               args[0] instanceof Values.Bigs ? Numbers.doubles(args[0], type) : args[0];
-          byte[] truth = LogicFunctions.truth(numbers, args[0].size());
-          long[] out = new long[truth.length];
-          for (int i = 0; i < out.length; i++) {
-            out[i] = truth[i] == 1 ? 0 : 1;
-          }
-          return new Values.Longs(out, args[0].constant(), null);
+          return NullFlags.column(
+              NullFlags.not(Choices.truths(numbers, numbers.size())), numbers.constant());
         });
   }
 
@@ -336,14 +186,10 @@ final class ConditionalFunctions {
     Kernel kernel =
         (args, rows) -> {
           int n = Families.rows(args, rows);
-          int[] which = new int[n];
-          java.util.Arrays.fill(which, branches - 1);
-          for (int b = branches - 2; b >= 0; b--) {
-            for (int i = 0; i < n; i++) {
-              if (!args[b].isNull(i)) {
-                which[i] = b;
-              }
-            }
+          List<boolean[]> flags = new ArrayList<>();
+          for (int b = 0; b < branches - 1; b++) {
+            boolean[] nulls = NullFlags.of(args[b], n);
+            flags.add(NullFlags.not(nulls == null ? new boolean[n] : nulls));
           }
           Values[] columns = new Values[branches];
           for (int b = 0; b < branches; b++) {
@@ -358,7 +204,7 @@ final class ConditionalFunctions {
                     : Conversions.convert(
                         args[b], call.type(b), Types.nullable(result), call, rows);
           }
-          Values chosen = choose(columns, which, n);
+          Values chosen = Choices.choose(flags, columns, result.withoutNullable(), n);
           if (!result.nullable() && chosen.nulls() != null) {
             chosen = chosen.withNulls(null);
           }
@@ -378,14 +224,7 @@ final class ConditionalFunctions {
         (args, rows) -> {
           int n = Families.rows(args, rows);
           Values equals = equal.kernel().run(args, rows);
-          boolean[] nulls = new boolean[n];
-          for (int i = 0; i < n; i++) {
-            boolean same =
-                equals instanceof Values.Longs longs
-                    && !equals.isNull(i)
-                    && longs.values()[longs.at(i)] != 0;
-            nulls[i] = args[0].isNull(i) || same;
-          }
+          boolean[] nulls = NullFlags.either(Choices.truths(equals, n), NullFlags.of(args[0], n));
           Values full = Families.allConstant(args) ? args[0] : args[0].full(rows);
           return full.withNulls(nulls);
         });

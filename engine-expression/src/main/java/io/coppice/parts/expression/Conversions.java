@@ -18,9 +18,7 @@ import io.coppice.parts.state.StateLayout;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.value.TextBytes;
 import io.coppice.parts.value.ValuePrinter;
-import java.math.BigDecimal;
 import java.math.BigInteger;
-import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
 import java.time.ZoneId;
 import java.util.ArrayList;
@@ -315,7 +313,9 @@ final class Conversions {
       return TimeConversions.intervals(
           (Values.Longs) values, (IntervalType) from, (IntervalType) to);
     }
-    return to instanceof EnumType names ? elements(values, from, names) : numbers(values, from, to);
+    return to instanceof EnumType names
+        ? elements(values, from, names)
+        : NumberConversions.convert(values, from, to);
   }
 
   /** Numbers as the elements of an enum that have them. */
@@ -387,119 +387,6 @@ final class Conversions {
               values.size()));
     }
     return new Values.Tuples(values.size(), elements, values.constant(), values.nulls());
-  }
-
-  // Numbers
-
-  private static Values numbers(Values values, DataType from, DataType to) {
-    int size = values.size();
-    if (to == PlainType.BOOL) {
-      long[] out = new long[size];
-      for (int i = 0; i < size; i++) {
-        out[i] =
-            values instanceof Values.Doubles doubles
-                ? (doubles.values()[i] != 0 ? 1 : 0)
-                : Types.bigAt(values, from, i).signum() != 0 ? 1 : 0;
-      }
-      return new Values.Longs(out, values.constant(), values.nulls());
-    }
-
-    if (to.isFloat()) {
-      double[] out = Numbers.doubles(values, from).values().clone();
-      Numbers.round(out, to);
-      return new Values.Doubles(out, values.constant(), values.nulls());
-    }
-    if (to instanceof DecimalType decimal) {
-      return decimals(values, from, decimal);
-    }
-    if (values instanceof Values.Longs longs && from.scale() == 0 && !Types.big(to)) {
-      long[] out = longs.values().clone();
-      Types.wrap(out, to);
-      return new Values.Longs(out, values.constant(), values.nulls());
-    }
-    BigInteger[] out = ValueSizes.bigs(size);
-    for (int i = 0; i < size; i++) {
-      if (values instanceof Values.Doubles doubles) {
-        double value = doubles.values()[i];
-        if (!Double.isFinite(value)) {
-          if (values.isNull(i)) {
-            out[i] = BigInteger.ZERO;
-            continue;
-          }
-          throw EngineException.of(
-              ErrorCode.CANNOT_CONVERT_TYPE,
-              "unexpected inf or nan to integer conversion to %s",
-              to.text());
-        }
-        out[i] =
-            Types.big(to)
-                ? Math.abs(value) < 9e18
-                    ? BigInteger.valueOf((long) value)
-                    : new BigDecimal(value).toBigInteger()
-                : BigInteger.valueOf(truncated(value, to));
-      } else {
-        BigInteger whole = Types.bigAt(values, from, i);
-        out[i] = from.scale() == 0 ? whole : whole.divide(Numbers.power10(from.scale()));
-        boolean checked = from.isDecimal() && !Numbers.fits(out[i], to);
-        if (checked && !values.isNull(i)) {
-          throw EngineException.of(
-              ErrorCode.DECIMAL_OVERFLOW, "%s is too large for %s", out[i], to.text());
-        }
-      }
-      out[i] = Types.wrap(out[i], to);
-    }
-    return Numbers.ofBigs(out, to, values.constant()).withNulls(values.nulls());
-  }
-
-  /**
-   * The bits of a number as 26.7 has them: what does not fit the register that the processor
-   * converts in (64 bits for UInt32 and wider, 32 bits else) has its top bit alone.
-   */
-  private static long truncated(double value, DataType to) {
-    boolean wide = to.widthBytes() == 8 || to.widthBytes() == 4 && !Types.signed(to);
-    if (to == PlainType.UINT64 && value >= 0x1p63) {
-      return value < 0x1p64 ? (long) (value - 0x1p63) + Long.MIN_VALUE : Long.MIN_VALUE;
-    }
-    if (wide) {
-      return value >= 0x1p63 ? Long.MIN_VALUE : (long) value;
-    }
-    return value >= 0x1p31 || value <= -0x1p31 - 1 ? Integer.MIN_VALUE : (int) value;
-  }
-
-  private static Values decimals(Values values, DataType from, DecimalType to) {
-    int size = values.size();
-    BigInteger[] out = ValueSizes.bigs(size);
-    BigInteger limit = Numbers.power10(to.precision());
-    for (int i = 0; i < size; i++) {
-      if (values.isNull(i)) {
-        out[i] = BigInteger.ZERO;
-        continue;
-      }
-      if (values instanceof Values.Doubles doubles) {
-        double factor = Numbers.power10(to.scale()).doubleValue();
-        double product = doubles.values()[i] * factor;
-        double scaled = from == PlainType.FLOAT32 ? (float) product : product;
-        if (!Double.isFinite(scaled)) {
-          throw EngineException.of(
-              ErrorCode.DECIMAL_OVERFLOW, "%s cannot be a %s", doubles.values()[i], to.text());
-        }
-        out[i] = new BigDecimal(scaled).toBigInteger();
-      } else {
-        out[i] =
-            Numbers.decimal(values, from, i)
-                .setScale(to.scale(), RoundingMode.DOWN)
-                .unscaledValue();
-      }
-      boolean over =
-          (values instanceof Values.Doubles || !from.isDecimal())
-              ? !Numbers.fits(out[i], to)
-              : out[i].abs().compareTo(limit) >= 0 && !Numbers.fits(out[i], to);
-      if (over) {
-        throw EngineException.of(
-            ErrorCode.DECIMAL_OVERFLOW, "%s is too large for %s", out[i], to.text());
-      }
-    }
-    return Numbers.ofBigs(out, to, values.constant()).withNulls(values.nulls());
   }
 
   // Text

@@ -10,6 +10,7 @@ import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.Kernel;
 import io.coppice.parts.expression.Function.Resolved;
 import java.math.BigInteger;
+import java.util.function.LongBinaryOperator;
 
 /**
  * Arithmetic where at least one side is a decimal and none is floating point.
@@ -133,79 +134,75 @@ final class DecimalArithmetic {
           }
           return Numbers.ofBigs(out, result, Families.allConstant(args));
         };
-    boolean narrow = width <= Long.BYTES && !Types.big(a) && !Types.big(b);
-    return new Resolved(result, narrow ? narrow(operation, operands, scale, any) : any);
+    return new Resolved(result, Overflow.either(inWords(operation, operands, scale, any), any));
   }
 
-  /** Sums and products in machine words; what overflows them is left to the other kernel. */
-  private static Kernel narrow(Operation operation, Operands operands, int scale, Kernel any) {
-    if (operation != Operation.PLUS
-        && operation != Operation.MINUS
-        && operation != Operation.MULTIPLY) {
+  /** The operation in 64 or 128 bits, as {@link Overflow} says; {@code any} if there is none. */
+  private static Kernel inWords(Operation operation, Operands operands, int scale, Kernel any) {
+    boolean sum = operation == Operation.PLUS || operation == Operation.MINUS;
+    int leftDigits =
+        sum
+            ? scale - operands.scaleLeft()
+            : operation == Operation.DIVIDE
+                ? scale - operands.scaleLeft() + operands.scaleRight()
+                : 0;
+    int rightDigits = sum ? scale - operands.scaleRight() : 0;
+    if (operands.integer.widthBytes() > Long.BYTES) {
+      WideIntegers.Operator operator =
+          switch (operation) {
+            case PLUS -> WideIntegers::add;
+            case MINUS -> WideIntegers::subtract;
+            case MULTIPLY -> WideIntegers::multiply;
+            case DIVIDE -> WideIntegers::divide;
+            default -> null;
+          };
+      return operator == null
+          ? any
+          : (args, rows) ->
+              WideIntegers.apply(
+                  WideIntegers.scaled(WideIntegers.of(args[0], operands.a), leftDigits),
+                  WideIntegers.scaled(WideIntegers.of(args[1], operands.b), rightDigits),
+                  operator);
+    }
+    if (Types.big(operands.a) || Types.big(operands.b) || leftDigits > 18) {
       return any;
     }
-    boolean product = operation == Operation.MULTIPLY;
-    long ofLeft = product ? 1 : Numbers.power10(scale - operands.scaleLeft()).longValueExact();
-    long ofRight = product ? 1 : Numbers.power10(scale - operands.scaleRight()).longValueExact();
-    long sign = operation == Operation.MINUS ? -1 : 1;
-    boolean ints = operands.integer.widthBytes() == Integer.BYTES;
-    return (args, rows) -> {
-      if (!(args[0] instanceof Values.Longs left) || !(args[1] instanceof Values.Longs right)) {
-        return any.run(args, rows);
-      }
-      int count = Families.rows(args, rows);
-      int leftBits = PlainLoops.bits(left) + digitBits(ofLeft);
-      int rightBits = PlainLoops.bits(right) + digitBits(ofRight);
-      int bits = product ? leftBits + rightBits : Math.max(leftBits, rightBits) + 1;
-      if (bits < (ints ? Integer.SIZE : Long.SIZE) - 1) { // nothing can overflow
-        long[] exact =
-            PlainLoops.longs(operation, times(left, ofLeft), times(right, ofRight), count);
-        return new Values.Longs(exact, Families.allConstant(args), null);
-      }
-      long[] out = new long[count];
-      for (int i = 0; i < out.length; i++) {
-        long x = left.values()[left.at(i)];
-        long y = right.values()[right.at(i)];
-        x = ints ? (int) x : x;
-        y = ints ? (int) y : y;
-        long high;
-        long low;
-        if (product) {
-          high = Math.multiplyHigh(x, y);
-          low = x * y;
-        } else {
-          long scaledLeft = x * ofLeft;
-          long scaledRight = y * ofRight;
-          low = scaledLeft + sign * scaledRight;
-          boolean over =
-              Math.multiplyHigh(x, ofLeft) != scaledLeft >> 63
-                  || Math.multiplyHigh(y, ofRight) != scaledRight >> 63
-                  || ints && ((int) scaledLeft != scaledLeft || (int) scaledRight != scaledRight)
-                  || sign < 0 && scaledRight == Long.MIN_VALUE
-                  || ((scaledLeft ^ low) & (sign * scaledRight ^ low)) < 0;
-          high = over ? ~(low >> 63) : low >> 63;
-        }
-        if (high != low >> 63 || ints && (int) low != low) {
-          return any.run(args, rows);
-        }
-        out[i] = low;
-      }
-      return new Values.Longs(out, Families.allConstant(args), null);
-    };
+    Word word = new Word(Long.SIZE - Byte.SIZE * operands.integer.widthBytes());
+    long left = Numbers.power10(leftDigits).longValueExact();
+    long right = Numbers.power10(rightDigits).longValueExact();
+    LongBinaryOperator operator =
+        switch (operation) {
+          case PLUS -> (x, y) -> word.fit(Math.addExact(word.times(x, left), word.times(y, right)));
+          case MINUS ->
+              (x, y) -> word.fit(Math.subtractExact(word.times(x, left), word.times(y, right)));
+          case MULTIPLY -> (x, y) -> word.times(x, word.cut(y));
+          case DIVIDE ->
+              (x, y) ->
+                  word.fit(
+                      Overflow.within(word.times(x, left), -Long.MAX_VALUE, Long.MAX_VALUE)
+                          / word.cut(y));
+          case MODULO -> (x, y) -> word.cut(x) % word.cut(y);
+          default -> (x, y) -> word.fit(Math.floorMod(word.cut(x), Math.absExact(word.cut(y))));
+        };
+    return (args, rows) -> Loops.longs(args[0], args[1], PlainType.INT64, operator);
   }
 
-  /** The bits that a multiplication with a power of ten adds at most. */
-  private static int digitBits(long factor) {
-    return Long.SIZE - Long.numberOfLeadingZeros(factor - 1);
-  }
-
-  private static Values.Longs times(Values.Longs values, long factor) {
-    if (factor == 1) {
-      return values;
+  /** The integer of a small decimal, which leaves so many bits of a long unused. */
+  private record Word(int spareBits) {
+    long cut(long x) {
+      return x << spareBits >> spareBits;
     }
-    long[] scaled =
-        PlainLoops.longs(Operation.MULTIPLY, values, Values.Longs.constant(factor), values.size());
-    return new Values.Longs(scaled, values.constant(), null);
+
+    long fit(long x) {
+      if (cut(x) != x) {
+        throw Overflow.error();
+      }
+      return x;
+    }
+
+    long times(long x, long factor) {
+      return fit(Math.multiplyExact(cut(x), factor));
+    }
   }
 
   private static BigInteger value(
@@ -281,26 +278,20 @@ final class DecimalArithmetic {
 
   /** How an integer and a decimal, or two decimals, compare: 26.7's integer for it, and errors. */
   static ComparisonFunctions.Order order(Values x, DataType a, Values y, DataType b, Call call) {
-    int width = !b.isDecimal() ? a.widthBytes() : Math.max(a.widthBytes(), b.widthBytes());
-    DataType integer = Types.integerOf(true, Math.max(4, width));
+    DataType integer = comparedIn(a, b);
     int scale = Math.max(a.scale(), b.scale());
     BigInteger left = Numbers.power10(scale - a.scale());
     BigInteger right = Numbers.power10(scale - b.scale());
-    if (x instanceof Values.Longs first
-        && y instanceof Values.Longs second
-        && a != PlainType.UINT64
-        && b != PlainType.UINT64) {
-      int room = Math.min(Long.SIZE, Byte.SIZE * integer.widthBytes()) - 1;
-      if (PlainLoops.bits(first) + digitBits(left.longValueExact()) < room
-          && PlainLoops.bits(second) + digitBits(right.longValueExact()) < room) {
-        Values.Longs l = times(first, left.longValueExact());
-        Values.Longs r = times(second, right.longValueExact());
-        return row -> Long.compare(l.values()[l.at(row)], r.values()[r.at(row)]);
-      }
-    }
+
     return row ->
         comparable(Types.bigAt(x, a, row), left, integer, call)
             .compareTo(comparable(Types.bigAt(y, b, row), right, integer, call));
+  }
+
+  /** The integer in which 26.7 compares two exact numbers of which one is a decimal. */
+  static DataType comparedIn(DataType a, DataType b) {
+    int width = !b.isDecimal() ? a.widthBytes() : Math.max(a.widthBytes(), b.widthBytes());
+    return Types.integerOf(true, Math.max(4, width));
   }
 
   /** A scaled number may exceed 256 bits; exceeding a narrower integer is an error, as in 26.7. */

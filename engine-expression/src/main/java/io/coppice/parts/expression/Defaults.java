@@ -65,13 +65,6 @@ final class Defaults {
     if (values instanceof Values.Nothings) {
       return filler;
     }
-    int rows = values.size();
-    boolean[] keep = new boolean[rows];
-    for (int i = 0; i < rows; i++) {
-      keep[i] = !values.isNull(i);
-    }
-    Values plain = values.withNulls(null);
-    Values chosen = ConditionalFunctions.choose(keep, plain, filler, rows);
-    return values.constant() ? chosen.asConstant() : chosen;
+    return Choices.replaceNulls(values, filler, type.bare());
   }
 }

@@ -49,7 +49,7 @@ final class EffectFunctions {
   }
 
   private static Values zeros(int rows) {
-    return new Values.Longs(new long[rows]);
+    return NullFlags.column(new boolean[rows], false);
   }
 
   private static Resolved throwIf(Call call) {

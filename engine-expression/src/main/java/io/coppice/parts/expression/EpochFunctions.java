@@ -11,6 +11,7 @@ import io.coppice.parts.expression.Function.Resolved;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.LongUnaryOperator;
 
 /** A DateTime64 as a number of seconds or their fractions since 1970, and back. Stateless. */
 final class EpochFunctions {
@@ -41,25 +42,27 @@ final class EpochFunctions {
     if (!(call.type(0) instanceof DateTime64Type type)) {
       throw Families.illegal(call, 0);
     }
-    long factor = Numbers.power10(Math.abs(scale - type.scale())).longValueExact();
-    Resolved number =
-        RowWise.longs(
-            PlainType.INT64,
-            (args, i) -> {
-              long ticks = RowWise.number(args[0], i);
-              if (scale <= type.scale()) {
-                return ticks / factor;
-              }
-              if (Math.multiplyHigh(ticks, factor) != (ticks * factor) >> 63) {
-                throw EngineException.of(
-                    ErrorCode.DECIMAL_OVERFLOW, "function %s: Int64 overflows", call.name());
-              }
-              return ticks * factor;
-            });
-    // A bound of a range may overflow where no stored value does.
-    return scale <= type.scale()
-        ? new Resolved(number.type(), number.kernel(), MonotonicityRule.INCREASING)
-        : number;
+    Divisor power = Divisor.ofScale(Math.abs(scale - type.scale()));
+    if (scale <= type.scale()) {
+      return new Resolved(
+          PlainType.INT64,
+          (args, rows) ->
+              scale == type.scale()
+                  ? args[0]
+                  : Loops.longs(args[0], PlainType.INT64, power::truncated),
+          MonotonicityRule.INCREASING);
+    }
+    // It is not monotonic, since a bound of a range may overflow where no stored value does.
+    LongUnaryOperator finer =
+        ticks -> {
+          if (Math.multiplyHigh(ticks, power.value) != (ticks * power.value) >> 63) {
+            throw EngineException.of(
+                ErrorCode.DECIMAL_OVERFLOW, "function %s: Int64 overflows", call.name());
+          }
+          return ticks * power.value;
+        };
+    return new Resolved(
+        PlainType.INT64, (args, rows) -> Loops.longs(args[0], PlainType.INT64, finer));
   }
 
   private static Resolved fromNumber(Call call, int scale) {

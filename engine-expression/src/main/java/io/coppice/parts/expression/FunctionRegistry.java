@@ -15,6 +15,7 @@ import io.coppice.parts.expression.Function.Resolved;
 import io.coppice.parts.function.FunctionCatalog;
 import io.coppice.parts.function.FunctionDeclaration;
 import io.coppice.parts.function.FunctionDeclaration.Kind;
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -182,13 +183,7 @@ final class FunctionRegistry {
           if (values.constant() && !allConstant) {
             values = values.full(rows);
           }
-          if (values.nulls() != null) {
-            boolean[] own = values.nulls();
-            for (int i = 0; i < nulls.length; i++) {
-              nulls[i] |= own[i];
-            }
-          }
-          return values.withNulls(nulls);
+          return values.withNulls(NullFlags.either(nulls, NullFlags.of(values, nulls.length)));
         };
     // A test is asked only of rows that are not NULL; a constant that is NULL passes no row.
     boolean nullConstant =
@@ -201,24 +196,14 @@ final class FunctionRegistry {
         resolved.test().filter(test -> !nullConstant));
   }
 
-  /** Rows that are NULL in any argument; of length 1 if all are constants; null for none. */
+  /**
+   * Rows that are NULL in any argument; of length 1 if all are constants; null for none. Not to be
+   * changed.
+   */
   static boolean[] eitherNull(Values[] args, int rows) {
-    boolean any = false;
-    boolean constant = true;
+    boolean[] nulls = null;
     for (Values arg : args) {
-      any |= arg.nulls() != null;
-      constant &= arg.constant();
-    }
-    if (!any) {
-      return null;
-    }
-    boolean[] nulls = new boolean[constant ? 1 : rows];
-    for (Values arg : args) {
-      if (arg.nulls() != null) {
-        for (int i = 0; i < nulls.length; i++) {
-          nulls[i] |= arg.isNull(i);
-        }
-      }
+      nulls = NullFlags.either(nulls, NullFlags.of(arg, Families.rows(args, rows)));
     }
     return nulls;
   }
@@ -232,26 +217,12 @@ final class FunctionRegistry {
     if (type.isEnum()) {
       return Defaults.inPlaceOfNulls(values, type);
     }
-    if (values instanceof Values.Longs longs) {
-      long[] filled = longs.values().clone();
-      for (int i = 0; i < nulls.length; i++) {
-        if (nulls[i]) {
-          filled[i] = 1;
-        }
-      }
-      return new Values.Longs(filled, values.constant(), null);
+    if (values instanceof Values.Longs) {
+      return Choices.replaceNulls(values, Values.Longs.constant(1), type);
     }
-    if (values instanceof Values.Bigs bigs) {
-      java.math.BigInteger[] filled = bigs.values().clone();
-      for (int i = 0; i < nulls.length; i++) {
-        if (nulls[i]) {
-          filled[i] = java.math.BigInteger.ONE;
-        }
-      }
-      return new Values.Bigs(filled, values.constant(), null);
-    }
-    if (values instanceof Values.Strings strings && type == PlainType.STRING) {
-      return new Values.Strings(strings.bytes, strings.offsets, values.constant(), null);
+    if (values instanceof Values.Bigs) {
+      return Choices.replaceNulls(
+          values, new Values.Bigs(new BigInteger[] {BigInteger.ONE}, true, null), type);
     }
     return values.withNulls(null);
   }

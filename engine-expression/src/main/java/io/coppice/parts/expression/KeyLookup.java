@@ -5,6 +5,9 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.Function.Kernel;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -19,6 +22,7 @@ final class KeyLookup {
   private static final int MOST_SLOTS = 1 << 30;
   private static final int SPARSE_SLOTS = 1 << 16;
   private static final int AHEAD = 32;
+  private static final int DENSE_BITS = 1 << 23;
 
   /** The longs; 0 marks an empty slot. */
   private long[] numbers = new long[FIRST_SLOTS];
@@ -31,6 +35,11 @@ final class KeyLookup {
 
   private int numberCount;
   private boolean hasZero;
+  private long least = Long.MAX_VALUE;
+  private long most = Long.MIN_VALUE;
+
+  /** A bit for each long from {@link #least} on and a 0 behind them, if they lie close together. */
+  private volatile long[] dense;
 
   /** For strings: the hash in the high half, the number of the key plus one in the low half. */
   private long[] slots = new long[FIRST_SLOTS];
@@ -70,6 +79,11 @@ final class KeyLookup {
 
   /** Adds a long; false if it was there. */
   boolean add(long key) {
+    if (dense != null) {
+      dense = null;
+    }
+    least = Math.min(least, key);
+    most = Math.max(most, key);
     if (key == 0) {
       boolean added = !hasZero;
       hasZero = true;
@@ -104,6 +118,98 @@ final class KeyLookup {
     int bit = filterBit(key);
     return (filter[(bit >>> 6) & (filter.length - 1)] & 1L << bit) != 0
         && numbers[slotOf(numbers, key)] != 0;
+  }
+
+  /**
+   * {@code IN} or {@code NOT IN} these keys, which are complete and of the type of the first
+   * argument.
+   *
+   * @param onlyPositive whether the argument's top bit means something else than the keys'
+   */
+  Kernel kernel(DataType type, boolean in, boolean onlyPositive) {
+    return (args, rows) -> {
+      Values values = args[0];
+      boolean[] found = Choices.truths(find(values, type, onlyPositive), values.size());
+      boolean[] result = NullFlags.without(in ? found : NullFlags.not(found), values.nulls());
+      return NullFlags.column(result, values.constant()).withNulls(values.nulls());
+    };
+  }
+
+  private Values find(Values values, DataType type, boolean onlyPositive) {
+    int rows = values.size();
+    if (values instanceof Values.Longs longs) {
+      long forbidden = onlyPositive ? 1 : 0;
+      long[] bits = dense();
+      if (bits != null) {
+        long first = least;
+        long end = most - least + 1;
+        return Loops.longs(
+            longs,
+            PlainType.BOOL,
+            x -> {
+              long bit = Bits.select(Bits.lessUnsigned(x - first, end), x - first, end);
+              return bits[(int) (bit >>> 6)] >>> bit & 1 & ~(x >>> 63 & forbidden);
+            });
+      }
+      if (numbers.length <= SPARSE_SLOTS) {
+        return Loops.longs(
+            longs, PlainType.BOOL, x -> contains(x) ? ~(x >>> 63 & forbidden) & 1 : 0);
+      }
+      long[] keys = longs.values();
+      return Loops.rows(
+          rows,
+          false,
+          PlainType.BOOL,
+          i -> {
+            readAhead(values, i, rows);
+            return contains(keys[i]) ? ~(keys[i] >>> 63 & forbidden) & 1 : 0;
+          });
+    }
+    if (values instanceof Values.Doubles) {
+      return Loops.ofDoubles(
+          values, PlainType.BOOL, x -> contains(Double.doubleToLongBits(x + 0.0)) ? 1 : 0);
+    }
+    if (values instanceof Values.Strings strings) {
+      boolean large = slots.length > SPARSE_SLOTS;
+      return Loops.rows(
+          rows,
+          false,
+          PlainType.BOOL,
+          i -> {
+            if (large) {
+              readAhead(values, i, rows);
+            }
+            return contains(strings.bytes, strings.from(i), strings.to(i)) ? 1 : 0;
+          });
+    }
+    ByteWriter scratch = new ByteWriter();
+    return Loops.rows(
+        rows,
+        false,
+        PlainType.BOOL,
+        i -> {
+          scratch.clear();
+          encode(ComparisonFunctions.key(values, i, type), scratch);
+          return contains(scratch.array(), 0, scratch.size()) ? 1 : 0;
+        });
+  }
+
+  /** The bitmap, or null if it would be much larger than the table. */
+  private long[] dense() {
+    long limit = Math.min(DENSE_BITS, Math.max(1 << 16, 64L * numbers.length));
+    if (dense == null && least <= most && Long.compareUnsigned(most - least, limit) < 0) {
+      long[] bits = new long[(int) ((most - least + 1) >>> 6) + 1];
+      for (long key : numbers) {
+        if (key != 0) {
+          bits[(int) ((key - least) >>> 6)] |= 1L << (key - least);
+        }
+      }
+      if (hasZero) {
+        bits[(int) (-least >>> 6)] |= 1L << -least;
+      }
+      dense = bits;
+    }
+    return dense;
   }
 
   private void mark(long key) {
@@ -241,9 +347,14 @@ final class KeyLookup {
       sum = (sum + Memory.getLong(key, i)) * 0x9E3779B97F4A7C15L;
       sum ^= sum >>> 32;
     }
-    for (; i < to; i++) {
-      sum = (sum + key[i]) * 0x100000001B3L;
+    long tail = 0;
+    if (i >= 0 && i <= key.length - 8) {
+      tail = Memory.getLong(key, i) & ((1L << 8 * (to - i)) - 1);
+    } else {
+      for (int shift = 0; i < to; shift += 8) {
+        tail |= (key[i++] & 0xffL) << shift;
+      }
     }
-    return hash(sum);
+    return hash(sum * 0xBF58476D1CE4E5B9L + tail);
   }
 }

@@ -2,9 +2,7 @@ package io.coppice.parts.expression;
 
 import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
 
-import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.TypedExpression.FunctionResult;
-import java.math.BigInteger;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -56,41 +54,12 @@ final class LazyBranches {
 
   /** The same with defaults under NULL. */
   private static Values cleared(Values values) {
-    boolean[] nulls = values.nulls();
-    int rows = values.size();
-    if (values instanceof Values.Longs longs) {
-      long[] out = new long[rows];
-      for (int i = 0; i < rows; i++) {
-        out[i] = nulls[i] ? 0 : longs.values()[i];
-      }
-      return new Values.Longs(out, values.constant(), nulls);
-    }
-    if (values instanceof Values.Doubles doubles) {
-      double[] out = new double[rows];
-      for (int i = 0; i < rows; i++) {
-        out[i] = nulls[i] ? 0 : doubles.values()[i];
-      }
-      return new Values.Doubles(out, values.constant(), nulls);
-    }
-    if (values instanceof Values.Bigs bigs) {
-      BigInteger[] out = ValueSizes.bigs(rows);
-      for (int i = 0; i < rows; i++) {
-        out[i] = nulls[i] ? BigInteger.ZERO : bigs.values()[i];
-      }
-      return new Values.Bigs(out, values.constant(), nulls);
-    }
-    if (values instanceof Values.Strings strings && !values.constant()) {
-      Values.StringsBuilder out = new Values.StringsBuilder(rows);
-      for (int i = 0; i < rows; i++) {
-        if (nulls[i]) {
-          out.end();
-        } else {
-          out.add(strings.bytes, strings.from(i), strings.to(i));
-        }
-      }
-      return out.build(nulls);
-    }
-    return values;
+    boolean container = values instanceof Values.Tuples || values instanceof Values.Lists;
+    return container
+            || values instanceof Values.Nothings
+            || (values instanceof Values.Strings && values.constant())
+        ? values
+        : Choices.zerosUnderNull(values).withNulls(values.nulls());
   }
 
   private static boolean isNull(TypedExpression branch) {
@@ -109,13 +78,10 @@ final class LazyBranches {
     List<TypedExpression> arguments = of.arguments();
     return switch (name) {
       case "intDiv", "modulo", "positiveModulo" -> arguments.get(1).constantValue().isEmpty();
-      case "divide" -> arguments.stream().anyMatch(a -> bare(a).isDecimal());
-      case "toDate", "toDate32", "toDateTime", "toDateTime64" -> !bare(arguments.get(0)).isNumber();
+      case "divide" -> arguments.stream().anyMatch(a -> a.type().bare().isDecimal());
+      case "toDate", "toDate32", "toDateTime", "toDateTime64" ->
+          !arguments.get(0).type().bare().isNumber();
       default -> !Functions.has(name, EAGER);
     };
-  }
-
-  private static DataType bare(TypedExpression expression) {
-    return expression.type().bare();
   }
 }

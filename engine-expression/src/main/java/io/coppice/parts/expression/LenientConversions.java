@@ -166,7 +166,7 @@ final class LenientConversions {
           }
           Values plain =
               read instanceof Values.Nothings ? Defaults.of(target) : read.withNulls(null);
-          Values chosen = ConditionalFunctions.choose(keep, plain, other, count);
+          Values chosen = Choices.choose(keep, plain, other, count);
           return Families.allConstant(args) ? chosen.asConstant() : chosen;
         });
   }

@@ -16,9 +16,6 @@ import io.coppice.parts.expression.Function.Resolved;
 
 /** and, or, xor, not of three values: NULL stands for what is not known. */
 final class LogicFunctions {
-  private static final byte FALSE = 0;
-  private static final byte TRUE = 1;
-  private static final byte UNKNOWN = 2;
 
   private LogicFunctions() {}
 
@@ -28,14 +25,14 @@ final class LogicFunctions {
         "and(condition, condition)",
         "Whether all arguments are true; false wins over NULL.",
         "and(0, NULL) => 0",
-        call -> several(call, FALSE, TRUE),
+        call -> several(call, false),
         HANDLES_NULLS,
         DROPS_LOW_CARDINALITY);
     eager.add(
         "or(condition, condition)",
         "Whether any argument is true; true wins over NULL.",
         "or(1, NULL) => 1",
-        call -> several(call, TRUE, FALSE),
+        call -> several(call, true),
         HANDLES_NULLS,
         DROPS_LOW_CARDINALITY);
     eager.add(
@@ -52,27 +49,35 @@ final class LogicFunctions {
   /**
    * @param decisive the value that decides however the others are
    */
-  private static Resolved several(Call call, byte decisive, byte neutral) {
+  private static Resolved several(Call call, boolean decisive) {
     DataType type = resultType(call);
     Kernel kernel =
         (args, rows) -> {
           int count = Families.rows(args, rows);
-          byte[] state = new byte[count];
-          java.util.Arrays.fill(state, neutral);
-          for (int k = 0; k < args.length; k++) {
-            byte[] next = truth(args[k], count);
-            for (int i = 0; i < count; i++) {
-              if (state[i] != decisive) {
-                state[i] =
-                    next[i] == decisive
-                        ? decisive
-                        : state[i] == UNKNOWN || next[i] == UNKNOWN ? UNKNOWN : neutral;
-              }
+          boolean[] truths = null;
+          boolean[] decided = null;
+          boolean[] nulls = null;
+          for (Values arg : args) {
+            boolean[] next = Choices.truths(arg, count);
+            truths =
+                truths == null || decisive
+                    ? NullFlags.either(truths, next)
+                    : NullFlags.both(truths, next);
+            if (type.nullable()) {
+              nulls = NullFlags.either(nulls, NullFlags.of(arg, count));
+              decided = decisive ? truths : NullFlags.either(decided, falsehoods(arg, count));
             }
           }
-          return values(state, type, Families.allConstant(args));
+          return values(
+              truths, nulls == null ? null : NullFlags.without(nulls, decided), type, args);
         };
     return new Resolved(type, kernel);
+  }
+
+  /** The rows in which a number is 0, and not NULL. */
+  static boolean[] falsehoods(Values values, int rows) {
+    return NullFlags.without(
+        NullFlags.not(Choices.truths(values, rows)), NullFlags.of(values, rows));
   }
 
   private static Resolved xor(Call call) {
@@ -80,15 +85,16 @@ final class LogicFunctions {
     Kernel kernel =
         (args, rows) -> {
           int count = Families.rows(args, rows);
-          byte[] state = new byte[count];
+          boolean[] odd = new boolean[count];
+          boolean[] nulls = null;
           for (Values arg : args) {
-            byte[] next = truth(arg, count);
+            boolean[] next = Choices.truths(arg, count);
             for (int i = 0; i < count; i++) {
-              state[i] =
-                  state[i] == UNKNOWN || next[i] == UNKNOWN ? UNKNOWN : (byte) (state[i] ^ next[i]);
+              odd[i] ^= next[i];
             }
+            nulls = NullFlags.either(nulls, NullFlags.of(arg, count));
           }
-          return values(state, type, Families.allConstant(args));
+          return values(NullFlags.without(odd, nulls), nulls, type, args);
         };
     return new Resolved(type, kernel);
   }
@@ -102,14 +108,7 @@ final class LogicFunctions {
     DataType result = type == PlainType.BOOL ? PlainType.BOOL : PlainType.UINT8;
     return new Resolved(
         result,
-        (args, rows) -> {
-          byte[] state = truth(args[0], args[0].size());
-          long[] out = new long[state.length];
-          for (int i = 0; i < out.length; i++) {
-            out[i] = state[i] == FALSE ? 1 : 0;
-          }
-          return new Values.Longs(out, args[0].constant(), null);
-        });
+        (args, rows) -> NullFlags.column(falsehoods(args[0], args[0].size()), args[0].constant()));
   }
 
   private static DataType resultType(Call call) {
@@ -140,43 +139,9 @@ final class LogicFunctions {
     return nullable ? new NullableType(result) : result;
   }
 
-  static byte[] truth(Values values, int rows) {
-    byte[] state = new byte[rows];
-    if (values instanceof Values.Nothings) {
-      java.util.Arrays.fill(state, UNKNOWN);
-    } else if (values instanceof Values.Longs longs) {
-      int mask = longs.mask();
-      for (int i = 0; i < rows; i++) {
-        state[i] = longs.values()[i & mask] != 0 ? TRUE : FALSE;
-      }
-    } else {
-      Values.Doubles doubles = (Values.Doubles) values;
-      for (int i = 0; i < rows; i++) {
-        state[i] = doubles.values()[doubles.at(i)] != 0 ? TRUE : FALSE;
-      }
-    }
-    if (values.nulls() != null) {
-      for (int i = 0; i < rows; i++) {
-        if (values.isNull(i)) {
-          state[i] = UNKNOWN;
-        }
-      }
-    }
-    return state;
-  }
-
-  private static Values values(byte[] state, DataType type, boolean constant) {
-    if (Types.isNothing(type)) {
-      return Values.Nothings.of(state.length, constant);
-    }
-    long[] out = new long[state.length];
-    boolean[] nulls = type.nullable() ? new boolean[state.length] : null;
-    for (int i = 0; i < out.length; i++) {
-      out[i] = state[i] == TRUE ? 1 : 0;
-      if (nulls != null) {
-        nulls[i] = state[i] == UNKNOWN;
-      }
-    }
-    return new Values.Longs(out, constant, nulls);
+  private static Values values(boolean[] truths, boolean[] nulls, DataType type, Values[] args) {
+    return Types.isNothing(type)
+        ? Values.Nothings.of(truths.length, Families.allConstant(args))
+        : NullFlags.column(truths, Families.allConstant(args)).withNulls(nulls);
   }
 }

@@ -15,8 +15,9 @@ import java.util.function.LongUnaryOperator;
 
 /**
  * Applies a function of one row to columns of numbers. The arguments are read where they lie, at
- * their own width. The result has the width of its type, and wraps round as in C++. It has no
- * NULLs, and is a constant if all arguments are. Stateless.
+ * their own width. The result has the width of its type, and wraps round as in C++. A Bool is held
+ * as flags, which conditions read fastest. It has no NULLs, and is a constant if all arguments are.
+ * Stateless.
  *
  * <p>Each lambda of the source code gets a loop of its own from {@link LoopCopies}, and the JIT
  * inlines it there. So write one lambda for each operation. A lambda that calls another through an
@@ -62,6 +63,11 @@ final class Loops {
     void rows(NumberBuffer out, IntToLongFunction function);
 
     void doubleRows(NumberBuffer out, IntToDoubleFunction function);
+
+    void select(NumberBuffer first, NumberBuffer a, NumberBuffer b, NumberBuffer out);
+
+    void words(
+        long[] x, int xMask, long[] y, int yMask, long[] out, WideIntegers.Operator operator);
 
     void each(int count, IntConsumer action);
   }
@@ -151,6 +157,24 @@ final class Loops {
     return asDoubles(out, type, constant);
   }
 
+  /** The numbers of {@code yes} where a flag is set, else those of {@code no}. Never a constant. */
+  static Values select(boolean[] first, Values yes, Values no, DataType type) {
+    NumberBuffer flags = NumberBuffer.of(first);
+    NumberBuffer x = buffer(yes);
+    NumberBuffer y = buffer(no);
+    NumberBuffer out = result(type, flags, x, y);
+    loops(COPIES, out, flags, x, y).select(flags, x, y, out);
+    return type.isFloat() ? asDoubles(out, type, false) : asLongs(out, false);
+  }
+
+  /**
+   * Fills {@code out} with a function of two columns of 128 bits; see {@link WideIntegers#apply}.
+   */
+  static void words(
+      long[] x, int xMask, long[] y, int yMask, long[] out, WideIntegers.Operator operator) {
+    COPIES.of(operator, out.length / 2).words(x, xMask, y, yMask, out, operator);
+  }
+
   /** Runs an action for each row number, in order. */
   static void each(int count, IntConsumer action) {
     COPIES.of(action, count).each(count, action);
@@ -165,8 +189,7 @@ final class Loops {
 
   /** Fills a buffer with the first numbers of another, which may have another layout. */
   static NumberBuffer copy(NumberBuffer from, NumberBuffer out) {
-    int kind = out.layout & ~NumberBuffer.NATIVE;
-    if (kind != NumberBuffer.FLOAT32 && kind != NumberBuffer.FLOAT64) {
+    if (!NumberBuffer.floats(out.layout)) {
       return fill(out, from, x -> x);
     }
     Objects.checkFromIndexSize(0, out.size, from.constant() ? out.size : from.size);

@@ -13,6 +13,7 @@ import io.coppice.parts.floating.Logarithms;
 import io.coppice.parts.floating.Powers;
 import io.coppice.parts.floating.Roots;
 import java.util.function.DoubleBinaryOperator;
+import java.util.function.DoubleToLongFunction;
 import java.util.function.DoubleUnaryOperator;
 
 /**
@@ -72,17 +73,17 @@ final class MathFunctions {
     eager.add(
         "pi()", "The number π.", "pi() => 3.141592653589793", call -> constant(call, Math.PI));
     eager.add("e()", "Euler's number.", "e() => 2.718281828459045", call -> constant(call, Math.E));
-    eager.add("isNaN(Float64)", "Whether it is NaN.", "isNaN(0 / 0) => 1", test(Double::isNaN));
+    eager.add("isNaN(Float64)", "Whether it is NaN.", "isNaN(0 / 0) => 1", test(Bits::nan));
     eager.add(
         "isInfinite(Float64)",
         "Whether it is an infinity.",
         "isInfinite(1 / 0) => 1",
-        test(Double::isInfinite));
+        test(x -> Double.isInfinite(x) ? 1 : 0));
     eager.add(
         "isFinite(Float64)",
         "Whether it is neither an infinity nor NaN.",
         "isFinite(1) => 1",
-        test(Double::isFinite));
+        test(x -> Double.isFinite(x) ? 1 : 0));
   }
 
   private static Function ofOne(DoubleUnaryOperator operator) {
@@ -93,14 +94,13 @@ final class MathFunctions {
     return call -> ofTwo(call, operator);
   }
 
-  private static Function test(Claim claim) {
+  private static Function test(DoubleToLongFunction claim) {
     return call -> told(call, claim);
   }
 
   private static Resolved constant(Call call, double value) {
     Families.count(call, 0, 0);
-    return new Resolved(
-        PlainType.FLOAT64, (args, rows) -> new Values.Doubles(new double[] {value}, true, null));
+    return new Resolved(PlainType.FLOAT64, (args, rows) -> Values.Doubles.constant(value));
   }
 
   private static void number(Call call, int index) {
@@ -115,13 +115,7 @@ final class MathFunctions {
     DataType type = call.type(0);
     return new Resolved(
         PlainType.FLOAT64,
-        (args, rows) -> {
-          double[] out = Numbers.doubles(args[0], type).values().clone();
-          for (int i = 0; i < out.length; i++) {
-            out[i] = operator.applyAsDouble(out[i]);
-          }
-          return new Values.Doubles(out, args[0].constant(), null);
-        });
+        (args, rows) -> Loops.doubles(Numbers.floats(args[0], type), PlainType.FLOAT64, operator));
   }
 
   private static Resolved ofTwo(Call call, DoubleBinaryOperator operator) {
@@ -130,34 +124,20 @@ final class MathFunctions {
     number(call, 1);
     return new Resolved(
         PlainType.FLOAT64,
-        (args, rows) -> {
-          int count = Families.rows(args, rows);
-          Values.Doubles x = Numbers.doubles(args[0], call.type(0));
-          Values.Doubles y = Numbers.doubles(args[1], call.type(1));
-          double[] out = new double[count];
-          for (int i = 0; i < count; i++) {
-            out[i] = operator.applyAsDouble(x.values()[x.at(i)], y.values()[y.at(i)]);
-          }
-          return new Values.Doubles(out, Families.allConstant(args), null);
-        });
+        (args, rows) ->
+            Loops.doubles(
+                Numbers.floats(args[0], call.type(0)),
+                Numbers.floats(args[1], call.type(1)),
+                PlainType.FLOAT64,
+                operator));
   }
 
-  private interface Claim {
-    boolean of(double value);
-  }
-
-  private static Resolved told(Call call, Claim claim) {
+  private static Resolved told(Call call, DoubleToLongFunction claim) {
     Families.count(call, 1, 1);
     number(call, 0);
     return new Resolved(
         PlainType.UINT8,
-        (args, rows) -> {
-          double[] values = Numbers.doubles(args[0], call.type(0)).values();
-          long[] out = new long[values.length];
-          for (int i = 0; i < out.length; i++) {
-            out[i] = claim.of(values[i]) ? 1 : 0;
-          }
-          return new Values.Longs(out, args[0].constant(), null);
-        });
+        (args, rows) ->
+            Loops.ofDoubles(Numbers.floats(args[0], call.type(0)), PlainType.BOOL, claim));
   }
 }

@@ -3,7 +3,9 @@ package io.coppice.parts.expression;
 import io.coppice.base.bytes.Memory;
 import java.util.Arrays;
 
-/** Arrays that say which rows are NULL, and Arrow's bitmaps. Stateless. */
+/**
+ * Arrays with a flag for each row, which say what is NULL or true, and their bitmaps. Stateless.
+ */
 final class NullFlags {
   private static final long ONES = 0x0101010101010101L;
 
@@ -76,6 +78,39 @@ final class NullFlags {
       either[i] |= b[i];
     }
     return either;
+  }
+
+  /** The flags that {@code others}, which may be null, lacks. Not to be changed. */
+  static boolean[] without(boolean[] flags, boolean[] others) {
+    if (others == null) {
+      return flags;
+    }
+    boolean[] left = new boolean[flags.length];
+    int i = 0;
+    for (; i <= left.length - 8; i += 8) {
+      Memory.putLong(left, i, Memory.getLong(flags, i) & ~Memory.getLong(others, i));
+    }
+    for (; i < left.length; i++) {
+      left[i] = flags[i] && !others[i];
+    }
+    return left;
+  }
+
+  static boolean[] not(boolean[] flags) {
+    boolean[] opposite = new boolean[flags.length];
+    Arrays.fill(opposite, true);
+    for (int i = 0; i < opposite.length; i++) {
+      opposite[i] ^= flags[i];
+    }
+    return opposite;
+  }
+
+  static boolean[] both(boolean[] a, boolean[] b) {
+    boolean[] both = a.clone();
+    for (int i = 0; i < both.length; i++) {
+      both[i] &= b[i];
+    }
+    return both;
   }
 
   /** The flags as a column of 0 and 1. */

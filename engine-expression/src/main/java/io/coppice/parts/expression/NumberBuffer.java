@@ -106,7 +106,8 @@ final class NumberBuffer {
     }
     return switch (plain) {
       case INT8 -> INT8;
-      case UINT8, BOOL -> UINT8;
+      case UINT8 -> UINT8;
+      case BOOL -> FLAGS;
       case INT16 -> INT16;
       case UINT16, DATE -> UINT16;
       case INT32, DATE32, TIME -> INT32;
@@ -127,6 +128,10 @@ final class NumberBuffer {
       case 16 -> INT128;
       default -> throw new IllegalArgumentException("no integer has " + widthBytes + " bytes");
     };
+  }
+
+  static boolean floats(int layout) {
+    return (layout & ~NATIVE) == FLOAT32 || (layout & ~NATIVE) == FLOAT64;
   }
 
   boolean constant() {
@@ -155,11 +160,7 @@ final class NumberBuffer {
       case INT64 -> Memory.copy(longs, target, count);
       case FLOAT32 -> Memory.copy(floats, target, count);
       case FLOAT64 -> Memory.copy(doubles, target, count);
-      case FLAGS -> {
-        for (int i = 0; i < count; i++) {
-          Memory.putByte(target + i, (byte) (flags[i] ? 1 : 0));
-        }
-      }
+      case FLAGS -> Memory.copy(flags, target, count);
       default -> Memory.copy(address, target, (long) count * widthBytes());
     }
   }

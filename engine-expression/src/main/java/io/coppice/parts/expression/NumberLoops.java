@@ -133,6 +133,29 @@ final class NumberLoops implements Loops.Bodies {
   }
 
   @Override
+  public void select(NumberBuffer first, NumberBuffer a, NumberBuffer b, NumberBuffer out) {
+    for (int i = 0, count = out.size; i < count; i++) {
+      long flag = getLong(first, layout(first, 1), i);
+      if (NumberBuffer.floats(layout(out, 0))) {
+        long x = Double.doubleToRawLongBits(getDouble(a, layout(a, 2), i));
+        long y = Double.doubleToRawLongBits(getDouble(b, layout(b, 3), i));
+        putDouble(out, layout(out, 0), i, Double.longBitsToDouble(Bits.select(flag, x, y)));
+      } else {
+        long x = getLong(a, layout(a, 2), i);
+        putLong(out, layout(out, 0), i, Bits.select(flag, x, getLong(b, layout(b, 3), i)));
+      }
+    }
+  }
+
+  @Override
+  public void words(
+      long[] x, int xMask, long[] y, int yMask, long[] out, WideIntegers.Operator operator) {
+    for (int i = 0; i < out.length; i += 2) {
+      operator.apply(x[i & xMask], x[(i & xMask) + 1], y[i & yMask], y[(i & yMask) + 1], out, i);
+    }
+  }
+
+  @Override
   public void each(int count, IntConsumer action) {
     for (int i = 0; i < count; i++) {
       action.accept(i);
@@ -166,7 +189,7 @@ final class NumberLoops implements Loops.Bodies {
       case UINT8 -> Memory.getByte(address + i) & 0xff;
       case INT16 -> Memory.getShort(address + 2L * i);
       case UINT16 -> Memory.getShort(address + 2L * i) & 0xffff;
-      case INT32, FLOAT32 -> Memory.getInt(address + 4L * i);
+      case INT32 -> Memory.getInt(address + 4L * i);
       case UINT32 -> Memory.getInt(address + 4L * i) & 0xffffffffL;
       case INT128 -> Memory.getLong(address + 16L * i);
       default -> Memory.getLong(address + 8L * i);
@@ -190,7 +213,7 @@ final class NumberLoops implements Loops.Bodies {
       case INT16, UINT16 -> to.shorts[i] = (short) value;
       case INT32, UINT32 -> to.ints[i] = (int) value;
       case INT64 -> to.longs[i] = value;
-      case FLAGS -> to.flags[i] = value != 0;
+      case FLAGS -> to.flags[i] = (int) Bits.nonZero(value) != 0; // needs no branch
       default -> putNative(to.address, layout - NATIVE, i, value);
     }
   }

@@ -33,16 +33,17 @@ final class Numbers {
     return Types.bigAt(values, type, row);
   }
 
+  static double finite(double value) {
+    if (!Double.isFinite(value)) {
+      throw EngineException.of(
+          ErrorCode.CANNOT_CONVERT_TYPE, "expected a finite number, found %s", FloatText.of(value));
+    }
+    return value;
+  }
+
   static BigDecimal decimal(Values values, DataType type, int row) {
     if (values instanceof Values.Doubles doubles) {
-      double value = doubles.values()[doubles.at(row)];
-      if (!Double.isFinite(value)) {
-        throw EngineException.of(
-            ErrorCode.CANNOT_CONVERT_TYPE,
-            "expected a finite number, found %s",
-            FloatText.of(value));
-      }
-      return new BigDecimal(value);
+      return new BigDecimal(finite(doubles.values()[doubles.at(row)]));
     }
     return new BigDecimal(big(values, type, row), type.scale());
   }
@@ -96,24 +97,51 @@ final class Numbers {
     if (values instanceof Values.Doubles doubles) {
       return doubles;
     }
-    double[] out = new double[values.size()];
-    int scale = type.scale();
-    if (values instanceof Values.Longs longs) {
-      double divisor = scale == 0 ? 1 : power10(scale).doubleValue();
-      for (int i = 0; i < out.length; i++) {
-        out[i] = Types.doubleOf(longs.values()[i], type);
-        if (scale != 0) {
-          out[i] /= divisor;
-        }
-      }
+    DataType to = PlainType.FLOAT64;
+    double divisor = power10(type.scale()).doubleValue();
+    Values.Doubles out;
+    if (values instanceof Values.Bigs bigs) {
+      long[] words = bigs.words();
+      out =
+          words == null
+              ? Loops.doubleRows(
+                  bigs.size(), bigs.constant(), to, i -> bigs.values()[i].doubleValue() / divisor)
+              : Loops.doubleRows(
+                  bigs.size(),
+                  bigs.constant(),
+                  to,
+                  i -> WideIntegers.toDouble(words[2 * i], words[2 * i + 1]) / divisor);
+    } else if (type == PlainType.UINT64) {
+      // Both halves are exact, so their sum is rounded once.
+      out =
+          Loops.toDoubles(
+              values, to, x -> (double) (x >>> 32) * 0x1p32 + (double) (x & 0xffffffffL));
     } else {
-      Values.Bigs bigs = (Values.Bigs) values;
-      double divisor = scale == 0 ? 1 : power10(scale).doubleValue();
-      for (int i = 0; i < out.length; i++) {
-        out[i] = bigs.values()[i].doubleValue() / divisor;
-      }
+      out =
+          divisor == 1
+              ? Loops.doubles(values, to, x -> x)
+              : Loops.doubles(values, to, x -> x / divisor);
     }
-    return new Values.Doubles(out, values.constant(), values.nulls());
+    return out.withNulls(values.nulls());
+  }
+
+  /**
+   * Numbers as {@link Loops} can read them as floats. Most integers need no conversion for that.
+   */
+  static Values floats(Values values, DataType type) {
+    return values instanceof Values.Longs && type != PlainType.UINT64 && type.scale() == 0
+        ? values
+        : doubles(values, type);
+  }
+
+  /** The least value of a type that a long holds. */
+  static long least(DataType type) {
+    return min(type).max(BigInteger.valueOf(Long.MIN_VALUE)).longValue();
+  }
+
+  /** The greatest value of a type that a long holds. */
+  static long most(DataType type) {
+    return max(type).min(BigInteger.valueOf(Long.MAX_VALUE)).longValue();
   }
 
   /** Cuts doubles to the precision of {@code type}. */

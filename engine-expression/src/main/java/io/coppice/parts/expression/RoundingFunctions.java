@@ -7,9 +7,12 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
+import io.coppice.parts.expression.Function.Kernel;
 import io.coppice.parts.expression.Function.MonotonicityRule;
 import io.coppice.parts.expression.Function.Resolved;
 import java.math.BigInteger;
+import java.util.function.DoubleUnaryOperator;
+import java.util.function.LongUnaryOperator;
 
 /** round (half to even for floats), floor, ceiling, trunc, to digits before or after the point. */
 final class RoundingFunctions {
@@ -67,8 +70,7 @@ final class RoundingFunctions {
     boolean wraps = type.isIntegerOrBool() && Numbers.fits(unit, type) && mode != Mode.BANKERS;
     // For round(), 26.7 adds to a positive number of one or two bytes in a wider type.
     boolean widened = mode == Mode.ROUND && type.widthBytes() < Integer.BYTES;
-    return new Resolved(
-        type,
+    Kernel exact =
         (args, rows) -> {
           int size = args[0].size();
           BigInteger[] out = ValueSizes.bigs(size);
@@ -82,7 +84,12 @@ final class RoundingFunctions {
                     : Types.wrap(moved, type).divide(unit).multiply(unit);
           }
           return Numbers.ofBigs(out, type, args[0].constant());
-        },
+        };
+    return new Resolved(
+        type,
+        unit.bitLength() < 62
+            ? Overflow.either(inWords(mode, unit.longValue(), type), exact)
+            : exact,
         mode == Mode.TRUNC ? MonotonicityRule.INCREASING : awayFromEnds(type, unit));
   }
 
@@ -135,25 +142,57 @@ final class RoundingFunctions {
     return result.multiply(unit);
   }
 
-  private static Function.Kernel floats(Mode mode, int digits, DataType type) {
-    double scale = Math.pow(10, Math.abs(digits));
-    return (args, rows) -> {
-      double[] out = ((Values.Doubles) args[0]).values().clone();
-      for (int i = 0; i < out.length; i++) {
-        double value = out[i];
-        double exact = digits == 0 ? value : digits > 0 ? value * scale : value / scale;
-        double scaled = type == PlainType.FLOAT32 ? (float) exact : exact;
-        double rounded =
-            switch (mode) {
-              case ROUND, BANKERS -> Math.rint(scaled);
-              case FLOOR -> Math.floor(scaled);
-              case CEILING -> Math.ceil(scaled);
-              case TRUNC -> scaled < 0 ? Math.ceil(scaled) : Math.floor(scaled);
+  /** Rounds numbers that are more than a unit away from the ends of their type and of a long. */
+  private static Kernel inWords(Mode mode, long unit, DataType type) {
+    Divisor by = new Divisor(unit);
+    long least = Types.signed(type) ? Numbers.least(type) + unit : 0;
+    long most = Numbers.most(type) - unit;
+    long ifPositive = mode == Mode.ROUND ? unit / 2 : mode == Mode.CEILING ? unit - 1 : 0;
+    long ifNegative = mode == Mode.ROUND ? unit / 2 : mode == Mode.FLOOR ? unit - 1 : 0;
+    LongUnaryOperator rounded =
+        mode == Mode.BANKERS
+            ? x -> {
+              long size = Bits.abs(Overflow.within(x, least, most));
+              return Bits.withSign(
+                  by.unsigned(size + unit / 2 - 1 + (by.unsigned(size) & 1)) * unit, x);
+            }
+            : x -> {
+              long size = Bits.abs(Overflow.within(x, least, most));
+              return Bits.withSign(
+                  by.unsigned(size + Bits.select(x >>> 63, ifNegative, ifPositive)) * unit, x);
             };
-        out[i] = digits == 0 ? rounded : digits > 0 ? rounded / scale : rounded * scale;
-      }
-      Numbers.round(out, type);
-      return new Values.Doubles(out, args[0].constant(), null);
+    return (args, rows) -> {
+      Values out = Loops.longs(WideIntegers.narrow(args[0], type), type, rounded);
+      return Types.big(type) ? WideIntegers.of(out, PlainType.INT64) : out;
     };
+  }
+
+  /** Moves the point of a float by some digits, and back. */
+  private record Point(int digits, double scale, boolean single) {
+    double moved(double x) {
+      double exact = digits == 0 ? x : digits > 0 ? x * scale : x / scale;
+      return single ? (float) exact : exact;
+    }
+
+    double back(double x) {
+      return digits == 0 ? x : digits > 0 ? x / scale : x * scale;
+    }
+  }
+
+  private static Kernel floats(Mode mode, int digits, DataType type) {
+    Point point = new Point(digits, Math.pow(10, Math.abs(digits)), type == PlainType.FLOAT32);
+    DoubleUnaryOperator rounded =
+        switch (mode) {
+          case ROUND, BANKERS -> x -> point.back(Math.rint(point.moved(x)));
+          case FLOOR -> x -> point.back(Math.floor(point.moved(x)));
+          case CEILING -> x -> point.back(Math.ceil(point.moved(x)));
+          case TRUNC -> x -> point.back(truncated(point.moved(x)));
+        };
+    return (args, rows) -> Loops.doubles(args[0], type, rounded);
+  }
+
+  /** Rounds towards zero. */
+  static double truncated(double x) {
+    return Math.copySign(Math.floor(Math.abs(x)), x);
   }
 }

@@ -14,8 +14,6 @@ import java.util.Set;
  */
 final class ShortCircuit {
   private static final Set<String> FUNCTIONS = Set.of("and", "or", "if", "multiIf");
-  private static final byte FALSE = 0;
-  private static final byte TRUE = 1;
 
   /** Constants further back are not looked for, so that a long OR compiles in linear time. */
   private static final int MOST_LOOKED_AT = 16;
@@ -29,12 +27,12 @@ final class ShortCircuit {
   /** Whether constants among the arguments so far mean that no row needs the next one. */
   static boolean rulesOutNext(String function, List<TypedExpression> earlier) {
     boolean logical = function.equals("and") || function.equals("or");
-    byte decisive = function.equals("and") ? FALSE : TRUE;
+
     for (int k = 0; guardsArguments(function) && k < earlier.size(); k += logical ? 1 : 2) {
       Values constant = earlier.get(k).constantValue().orElse(null);
       boolean ownCondition = !logical && k == earlier.size() - 1;
       if ((constant instanceof Values.Longs || constant instanceof Values.Nothings)
-          && (LogicFunctions.truth(constant, 1)[0] == decisive) != ownCondition) {
+          && deciding(function, constant, 1)[0] != ownCondition) {
         return true;
       }
       if (k >= MOST_LOOKED_AT) {
@@ -69,16 +67,23 @@ final class ShortCircuit {
     }
   }
 
+  /** The rows in which a condition has the value that ends the search. */
+  private static boolean[] deciding(String function, Values condition, int rows) {
+    return function.equals("and")
+        ? LogicFunctions.falsehoods(condition, rows)
+        : Choices.truths(condition, rows);
+  }
+
   private static int[] needing(
       TypedExpression.FunctionResult call, int index, Values[] earlier, int rows) {
     boolean logical = call.function().equals("and") || call.function().equals("or");
-    byte decisive = call.function().equals("and") ? FALSE : TRUE;
+
     boolean[] decided = new boolean[rows];
     for (int k = 0; k < index; k += logical ? 1 : 2) {
       boolean ownCondition = !logical && k == index - 1;
-      byte[] truth = LogicFunctions.truth(earlier[k], rows);
+      boolean[] deciding = deciding(call.function(), earlier[k], rows);
       for (int row = 0; row < rows; row++) {
-        decided[row] |= (truth[row] == decisive) != ownCondition;
+        decided[row] |= deciding[row] != ownCondition;
       }
     }
     return java.util.stream.IntStream.range(0, rows).filter(row -> !decided[row]).toArray();

@@ -16,7 +16,6 @@ import java.util.Optional;
  * that cannot hold it, so nothing wraps round: a Date of 2140 is greater than any DateTime.
  */
 final class TimeComparison {
-  private static final long NANOS = 1_000_000_000L;
 
   private TimeComparison() {}
 
@@ -42,30 +41,17 @@ final class TimeComparison {
 
   /** The order of two columns for which {@link #needsFractions} holds. */
   static ComparisonFunctions.Order order(Values x, DataType a, Values y, DataType b, Call call) {
-    DataType whole = new DateTime64Type(0, (a.isDateTime64() ? a : b).zone());
-    Values left = a.isDateOrDate32() ? Conversions.convert(x, a, whole, call, x.size()) : x;
-    Values right = b.isDateOrDate32() ? Conversions.convert(y, b, whole, call, y.size()) : y;
-    if (!fitsLong(a) || !fitsLong(b)) {
-      return row -> seconds(left, a, row).compareTo(seconds(right, b, row));
-    }
-    long[] leftTicks = ((Values.Longs) left).values();
-    long[] rightTicks = ((Values.Longs) right).values();
-    long perLeft = Numbers.power10(a.scale()).longValueExact();
-    long perRight = Numbers.power10(b.scale()).longValueExact();
-    return row -> {
-      long l = leftTicks[left.at(row)];
-      long r = rightTicks[right.at(row)];
-      int order = Long.compare(Math.floorDiv(l, perLeft), Math.floorDiv(r, perRight));
-      return order != 0
-          ? order
-          : Long.compare(
-              Math.floorMod(l, perLeft) * (NANOS / perLeft),
-              Math.floorMod(r, perRight) * (NANOS / perRight));
-    };
+    Values left = instants(x, a, b, call);
+    Values right = instants(y, b, a, call);
+    return row -> seconds(left, a, row).compareTo(seconds(right, b, row));
   }
 
-  private static boolean fitsLong(DataType type) {
-    return !Types.big(type) && type != PlainType.UINT64 && type.scale() <= 9;
+  /** Dates as the seconds of their midnights in the zone of the other side; all else as it is. */
+  static Values instants(Values values, DataType type, DataType other, Call call) {
+    return type.isDateOrDate32()
+        ? Conversions.convert(
+            values, type, new DateTime64Type(0, other.zone()), call, values.size())
+        : values;
   }
 
   private static BigDecimal seconds(Values values, DataType type, int row) {

@@ -11,6 +11,7 @@ import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.value.TimeParser;
 import java.math.BigInteger;
 import java.time.ZoneId;
+import java.util.function.LongUnaryOperator;
 
 /** Dates and times to each other and to numbers. */
 final class TimeConversions {
@@ -34,53 +35,56 @@ final class TimeConversions {
     if (!from.isDateOrInstant()) {
       return fromNumber(values, from, to, call);
     }
-    long[] in = ((Values.Longs) values).values();
-    long[] out = new long[in.length];
-    Calendar source = calendar(from, call);
-    Calendar target = calendar(to, call);
-    long ticksFrom = Numbers.power10(from.scale()).longValueExact();
-    long ticksTo = Numbers.power10(to.scale()).longValueExact();
-    boolean toSeconds = to.isDateTime();
-    boolean fromDay = from.isDateOrDate32();
-    for (int i = 0; i < in.length; i++) {
-      if (fromDay && to.isDateOrDate32()) {
-        out[i] = to == PlainType.DATE ? in[i] & DAY_BITS : in[i];
-        continue;
-      }
-      long seconds;
-      long rest = 0;
-      if (fromDay) {
-        seconds = target.startOfDay(in[i]);
-      } else {
-        seconds = Math.floorDiv(in[i], ticksFrom);
-        rest = Math.floorMod(in[i], ticksFrom);
-        if (to == PlainType.DATE && seconds < 0 && rest > 0) {
-          seconds++; // only here ClickHouse cuts the fraction towards 1970
-        }
-      }
-      if (to.isDateOrDate32()) {
-        long day = Calendar.floorDay(source.local(seconds));
-        // A zone may take a time at the end of its range to the day beyond.
-        out[i] = to == PlainType.DATE ? day & DAY_BITS : day;
-      } else if (toSeconds) {
-        if (fromDay && from == PlainType.DATE && seconds < 0) {
-          seconds += 86400; // east of Greenwich there is no such day before the second
-        }
-        out[i] = seconds & LAST_SECOND;
-      } else {
-        if (fromDay || values.isNull(i)) {
-          out[i] =
-              Math.max(Long.MIN_VALUE / ticksTo, Math.min(Long.MAX_VALUE / ticksTo, seconds))
-                  * ticksTo;
-        } else {
-          out[i] =
-              ticksTo >= ticksFrom
-                  ? finer(in[i], ticksTo / ticksFrom, to)
-                  : Math.floorDiv(in[i], ticksFrom / ticksTo);
-        }
-      }
+    Values converted =
+        to.isDateTime64()
+            ? toTicks(values, from, to, call)
+            : Loops.longs(values, to, toWhole(from, to, call));
+    return converted.withNulls(values.nulls());
+  }
+
+  /** A date or time as days or as seconds, which then wrap round in their type. */
+  private static LongUnaryOperator toWhole(DataType from, DataType to, Call call) {
+    if (from.isDateOrDate32()) {
+      Calendar target = calendar(to, call);
+      long missing =
+          from == PlainType.DATE ? 86400 : 0; // east of Greenwich, the first day is not there
+      return to.isDateOrDate32()
+          ? day -> day
+          : day -> {
+            long second = target.startOfDay(day);
+            return second + (second >> 63 & missing);
+          };
     }
-    return new Values.Longs(out, values.constant(), values.nulls());
+    WallClock clock = new WallClock(from, calendar(from, call));
+    if (to == PlainType.DATE && from.scale() > 0) {
+      Divisor ticks =
+          Divisor.ofScale(from.scale()); // only here ClickHouse cuts the fraction towards 1970
+      return t -> Calendar.floorDay(clock.calendar.local(ticks.truncated(t)));
+    }
+    return to.isDateOrDate32() ? clock::day : clock::second;
+  }
+
+  /** A date that the ticks do not reach gives their end, and so does what lies under NULL. */
+  private static Values toTicks(Values values, DataType from, DataType to, Call call) {
+    WallClock clock = new WallClock(from, calendar(to, call));
+    long perSecond = Numbers.power10(to.scale()).longValueExact();
+    long least = Long.MIN_VALUE / perSecond;
+    long most = Long.MAX_VALUE / perSecond;
+    LongUnaryOperator clamped = t -> Bits.max(least, Bits.min(most, clock.second(t))) * perSecond;
+    if (from.isDateOrDate32()) {
+      return Loops.longs(values, to, clamped);
+    }
+    Divisor power = Divisor.ofScale(Math.abs(to.scale() - from.scale()));
+    Values ticks =
+        Loops.longs(
+            Choices.zerosUnderNull(values),
+            to,
+            to.scale() >= from.scale() ? t -> finer(t, power.value, to) : power::floor);
+    return values.nulls() == null
+        ? ticks
+        : Conversions.constantLike(
+            Choices.choose(values.nulls(), Loops.longs(values, to, clamped), ticks, values.size()),
+            values);
   }
 
   /** Ticks in a finer unit. */
@@ -104,6 +108,13 @@ final class TimeConversions {
    */
   static Values toTimeOfDay(Values values, DataType from, DataType to) {
     long perSecond = Numbers.power10(to.scale()).longValueExact();
+    if (values instanceof Values.Longs && from.scale() == 0 && from != PlainType.UINT64) {
+      return Loops.longs(
+              Choices.zerosUnderNull(values),
+              to,
+              x -> Bits.max(-LAST_OF_DAY_TIME, Bits.min(LAST_OF_DAY_TIME, x)) * perSecond)
+          .withNulls(values.nulls());
+    }
     double[] seconds = Numbers.doubles(values, from).values();
     long[] out = new long[seconds.length];
     for (int i = 0; i < out.length; i++) {
@@ -194,28 +205,26 @@ final class TimeConversions {
                 ? PlainType.UINT16
                 : from == PlainType.DATE32 ? PlainType.INT32 : PlainType.UINT32;
     if (from.isDateTime64() && !fractional) {
-      long ticks = Numbers.power10(from.scale()).longValueExact();
-      long least = Numbers.min(to).max(BigInteger.valueOf(Long.MIN_VALUE)).longValue();
-      long most = Numbers.max(to).min(BigInteger.valueOf(Long.MAX_VALUE)).longValue();
-      long[] seconds = ((Values.Longs) values).values().clone();
-      for (int i = 0; i < seconds.length; i++) {
-        seconds[i] = Math.floorDiv(seconds[i], ticks);
-        if ((seconds[i] < least || seconds[i] > most) && !values.isNull(i)) {
-          throw EngineException.of(
-              ErrorCode.DECIMAL_OVERFLOW,
-              "%s: %d seconds of %s do not fit %s",
-              call.name(),
-              seconds[i],
-              from.text(),
-              to.text());
-        }
-      }
-      return Conversions.convert(
-          new Values.Longs(seconds, values.constant(), null),
-          PlainType.INT64,
-          to,
-          call,
-          values.size());
+      Divisor ticks = Divisor.ofScale(from.scale());
+      long least = Numbers.least(to);
+      long most = Numbers.most(to);
+      Values seconds = Loops.longs(values, PlainType.INT64, ticks::floor);
+      Loops.longs(
+          Choices.zerosUnderNull(seconds.withNulls(values.nulls())),
+          PlainType.BOOL,
+          second -> {
+            if (second < least || second > most) {
+              throw EngineException.of(
+                  ErrorCode.DECIMAL_OVERFLOW,
+                  "%s: %d seconds of %s do not fit %s",
+                  call.name(),
+                  second,
+                  from.text(),
+                  to.text());
+            }
+            return 0;
+          });
+      return Conversions.convert(seconds, PlainType.INT64, to, call, values.size());
     }
     return Conversions.convert(values.withNulls(null), number, to, call, values.size());
   }
@@ -263,34 +272,49 @@ final class TimeConversions {
       throw EngineException.of(
           ErrorCode.ILLEGAL_COLUMN, "%s does not take %s", call.name(), from.text());
     }
-    long[] out = new long[values.size()];
-    if (to instanceof DateTime64Type time) {
-      for (int i = 0; i < out.length; i++) {
-        out[i] = values.isNull(i) ? 0 : ticks(values, i, from, time);
-      }
-      return new Values.Longs(out, values.constant(), values.nulls());
+    Values numbers = Choices.zerosUnderNull(values);
+    if (to instanceof DateTime64Type time && !(from.isIntegerOrBool() && !Types.big(from))) {
+      return Loops.rows(values.size(), values.constant(), to, i -> ticks(numbers, i, from, time))
+          .withNulls(values.nulls());
     }
-    boolean day = to.isDateOrDate32();
+    return Loops.longs(wholeNumbers(numbers, from, to), to, ofWhole(to, call))
+        .withNulls(values.nulls());
+  }
+
+  /** Numbers as signed longs, those beyond as an end of that range. */
+  private static Values wholeNumbers(Values numbers, DataType from, DataType to) {
+    if (numbers instanceof Values.Longs) {
+      return from == PlainType.UINT64
+          ? Loops.longs(numbers, PlainType.INT64, x -> x & Long.MAX_VALUE | x >> 63 >>> 1)
+          : numbers;
+    }
+    if (numbers instanceof Values.Doubles) {
+      return Loops.ofDoubles(numbers, PlainType.INT64, x -> (long) Numbers.finite(x));
+    }
+    return Loops.rows(
+        numbers.size(),
+        numbers.constant(),
+        PlainType.INT64,
+        i -> {
+          BigInteger given = Numbers.big(numbers, from, i);
+          BigInteger big = to == PlainType.DATE32 ? given : low(given, to);
+          return big.bitLength() < Long.SIZE ? big.longValue() : big.signum() * Long.MAX_VALUE;
+        });
+  }
+
+  private static LongUnaryOperator ofWhole(DataType to, Call call) {
+    if (to.isInstant()) {
+      long perSecond = Numbers.power10(to.scale()).longValueExact();
+      long least = to.isDateTime() ? 0 : Math.max(FIRST_SECOND, Long.MIN_VALUE / perSecond);
+      long most =
+          to.isDateTime() ? LAST_SECOND : Math.min(LAST_OF_9999, Long.MAX_VALUE / perSecond);
+      return x -> Bits.max(least, Bits.min(most, x)) * perSecond;
+    }
     Calendar zone = Calendar.of(call.defaultZone());
-    for (int i = 0; i < out.length; i++) {
-      if (values.isNull(i)) {
-        continue;
-      }
-      BigInteger big = Numbers.decimal(values, from, i).toBigInteger();
-      if (Types.big(from) && to != PlainType.DATE32) {
-        big = low(big, to);
-      }
-      long value = big.bitLength() < 63 ? big.longValue() : big.signum() * (Long.MAX_VALUE / 2);
-      long lastDay = to == PlainType.DATE ? 65535 : Calendar.MAX_DAY;
-      if (day && value > lastDay) {
-        // Such a number is meant in seconds.
-        value = Calendar.floorDay(zone.local(Math.min(value, LAST_SECOND)));
-      }
-      out[i] =
-          to == PlainType.DATE32
-              ? Math.max(Calendar.MIN_DAY, Math.min(Calendar.MAX_DAY, value))
-              : Math.max(0, Math.min(day ? 65535 : LAST_SECOND, value));
-    }
-    return new Values.Longs(out, values.constant(), values.nulls());
+    long first = to == PlainType.DATE ? 0 : Calendar.MIN_DAY;
+    long last = to == PlainType.DATE ? DAY_BITS : Calendar.MAX_DAY;
+    // A number beyond the last day is meant in seconds.
+    return x ->
+        x > last ? Calendar.floorDay(zone.local(Bits.min(x, LAST_SECOND))) : Bits.max(first, x);
   }
 }

@@ -180,42 +180,10 @@ public final class ValueSet implements QueryBody {
     KeyLookup lookup = integers || side.equals(type) ? own : convertedTo(side, call);
     return new Function.Resolved(
         nullable ? new NullableType(PlainType.UINT8) : PlainType.UINT8,
-        (args, rows) -> {
-          Values values = args[0];
-          long[] out = new long[values.constant() ? 1 : rows];
-          ByteWriter scratch = new ByteWriter();
-          for (int row = 0; row < out.length; row++) {
-            lookup.readAhead(values, row, out.length);
-            boolean found;
-            if (values.isNull(row)) {
-              found = !in;
-            } else if (values instanceof Values.Longs longs) {
-              long value = longs.values()[row];
-              found = !(signsDiffer && value < 0) && lookup.contains(value);
-            } else {
-              found = contains(lookup, values, row, side, scratch);
-            }
-            out[row] = found == in ? 1 : 0;
-          }
-          return new Values.Longs(out, values.constant(), nullable ? values.nulls() : null);
-        },
+        lookup.kernel(side, in, signsDiffer),
         integers && !signsDiffer
             ? Optional.of(new ArgumentTest.Members(0, lookup, !in, !ArrowValues.signed(side)))
             : Optional.empty());
-  }
-
-  private static boolean contains(
-      KeyLookup lookup, Values values, int row, DataType type, ByteWriter scratch) {
-    if (values instanceof Values.Strings strings) {
-      return lookup.contains(strings.bytes, strings.from(row), strings.to(row));
-    }
-    Object key = ComparisonFunctions.key(values, row, type);
-    if (key instanceof Double number) {
-      return lookup.contains(Double.doubleToLongBits(number));
-    }
-    scratch.clear();
-    KeyLookup.encode(key, scratch);
-    return lookup.contains(scratch.array(), 0, scratch.size());
   }
 
   /** The members as values of another type. */
