@@ -34,22 +34,6 @@ public abstract class Aggregator implements AutoCloseable {
     return rows <= ALL_OF_ONE.length ? ALL_OF_ONE : Heap.ints(rows);
   }
 
-  /**
-   * The one group of some rows, or -1 if they have several or are left out. Rows that are grouped
-   * by a prefix of the sorting key come in long runs, which are added up in a register.
-   */
-  static int onlyGroup(int[] groups, int first, int size) {
-    int group = groups[first];
-    if (groups[first + size - 1] != group || groups[first + size / 2] != group) {
-      return -1;
-    }
-    int differ = 0;
-    for (int i = first; i < first + size; i++) {
-      differ |= groups[i] ^ group;
-    }
-    return differ == 0 ? group : -1;
-  }
-
   /** The type of the results. */
   public final DataType type() {
     return type;
@@ -100,6 +84,18 @@ public abstract class Aggregator implements AutoCloseable {
   /** Whether the results depend on the order in which rows are added or states merged. */
   public boolean ordered() {
     return true;
+  }
+
+  /** Whether the order of rows and of merges changes the results by rounding at most. */
+  public boolean commutative() {
+    return !ordered();
+  }
+
+  /**
+   * Whether rows that are left out cost it no branch, so that nothing is gained by removing them.
+   */
+  boolean masksRows() {
+    return false;
   }
 
   /** The results of groups [0, {@code groupCount}), in a new vector. */

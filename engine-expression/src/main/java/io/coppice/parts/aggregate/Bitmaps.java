@@ -151,6 +151,11 @@ final class Bitmaps extends Aggregator {
   }
 
   @Override
+  public boolean commutative() {
+    return true;
+  }
+
+  @Override
   public long heapBytes() {
     long sum = 8L * numbers.length;
     for (Numbered all : numbers) {

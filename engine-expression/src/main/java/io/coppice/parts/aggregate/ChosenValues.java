@@ -2,14 +2,23 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.column.ValueComparator;
+import io.coppice.parts.column.Vectors;
+import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 
 /**
  * One of the values of a group: {@code any}, {@code anyLast}, {@code min} and {@code max} of any
  * type, and {@code argMin} and {@code argMax}, where another column decides.
+ *
+ * <p>A batch is searched for the winning row of each group first. Only those rows are copied.
  */
 final class ChosenValues extends Aggregator {
   /** Which row of a group counts. */
@@ -26,8 +35,32 @@ final class ChosenValues extends Aggregator {
   /** What decides: the result itself, or a column beside it. */
   private final KeptValues deciding;
 
-  private ChosenValues(DataType type, Choice choice, KeptValues result, KeptValues deciding) {
+  private final DataType decidingType;
+
+  /** Null unless numbers decide. */
+  private final OrderedValues numbers;
+
+  /** Where numbers decide, each group's best as a key of which the least wins. */
+  private long[] least = new long[0];
+
+  private int groupCount;
+
+  /** The row of the present batch that wins in each group so far, or -1. */
+  private int[] winners = new int[0];
+
+  /** The groups that have such a row. */
+  private int[] changed = new int[0];
+
+  private int changedCount;
+  private final int[] oneGroup = new int[1];
+
+  private ChosenValues(
+      DataType type, DataType decidingType, Choice choice, KeptValues result, KeptValues deciding) {
     super(type);
+    this.decidingType = decidingType;
+    boolean compares = choice == Choice.LEAST || choice == Choice.GREATEST;
+    this.numbers =
+        compares && OrderedValues.takes(decidingType) ? new OrderedValues(decidingType) : null;
     this.choice = choice;
     this.result = result;
     this.deciding = deciding;
@@ -35,52 +68,156 @@ final class ChosenValues extends Aggregator {
 
   static ChosenValues of(DataType type, Choice choice, BufferAllocator allocator) {
     KeptValues values = new KeptValues(type, allocator);
-    return new ChosenValues(type, choice, values, values);
+    return new ChosenValues(type, type, choice, values, values);
   }
 
   /** The value of the row where another column is least or greatest, the first of equal ones. */
   static ChosenValues by(
       DataType type, DataType deciding, Choice choice, BufferAllocator allocator) {
     return new ChosenValues(
-        type, choice, new KeptValues(type, allocator), new KeptValues(deciding, allocator));
+        type,
+        deciding,
+        choice,
+        new KeptValues(type, allocator),
+        new KeptValues(deciding, allocator));
   }
 
   @Override
   void grow(int groups) {
     result.grow(groups);
     deciding.grow(groups);
+    groupCount = Math.max(groupCount, groups);
+    int before = winners.length;
+    if (groups > before) {
+      int size = capacity(before, groups);
+      winners = Heap.copyOf(winners, size);
+      Arrays.fill(winners, before, size, -1);
+      if (numbers != null) {
+        least = Heap.copyOf(least, size);
+        Arrays.fill(least, before, size, Long.MAX_VALUE);
+      }
+    }
   }
 
   @Override
   void take(List<FieldVector> arguments, int[] groups, int rows) {
-    FieldVector values = arguments.get(0);
+    if (rows == 0) {
+      return;
+    }
     FieldVector decisive = arguments.get(arguments.size() - 1);
-    boolean compares = choice == Choice.LEAST || choice == Choice.GREATEST;
-    int row = 0;
-    while (row < rows) {
-      if (compares) {
-        row = deciding.nextCandidate(decisive, groups, row, rows, choice == Choice.GREATEST);
-      }
-      if (row < rows && groups[row] >= 0) {
-        take(groups[row], values, row, decisive, row);
-      }
-      row++;
+    if (changed.length < rows) {
+      changed = Heap.ints(rows);
+    }
+    if (choice == Choice.FIRST) {
+      findFirst(groups, rows);
+    } else if (choice == Choice.LAST) {
+      findLast(groups, rows);
+    } else if (numbers != null) {
+      findByNumbers(decisive, groups, rows);
+    } else if (decidingType == PlainType.STRING) {
+      findByStrings(decisive, groups, rows);
+    } else {
+      findByValues(decisive, groups, rows);
+    }
+    int count = changedCount;
+    changedCount = 0;
+    if (count == 0) {
+      return;
+    }
+    int[] won = Heap.ints(count);
+    for (int i = 0; i < count; i++) {
+      won[i] = winners[changed[i]];
+      winners[changed[i]] = -1;
+    }
+    result.put(changed, arguments.get(0), won, count);
+    if (deciding != result) {
+      deciding.put(changed, decisive, won, count);
     }
   }
 
-  private void take(int group, FieldVector values, int row, FieldVector decisive, int at) {
-    boolean better =
-        !deciding.has(group)
-            || switch (choice) {
-              case FIRST -> false;
-              case LAST -> true;
-              case LEAST -> deciding.beats(decisive, at, group, false);
-              case GREATEST -> deciding.beats(decisive, at, group, true);
-            };
-    if (better) {
-      result.put(group, values, row);
-      if (deciding != result) {
-        deciding.put(group, decisive, at);
+  private void win(int group, int row) {
+    if (winners[group] < 0) {
+      changed[changedCount++] = group;
+    }
+    winners[group] = row;
+  }
+
+  private boolean isEmpty(int group) {
+    return winners[group] < 0 && !deciding.has(group);
+  }
+
+  private void findFirst(int[] groups, int rows) {
+    for (int row = 0; row < rows && result.count() + changedCount < groupCount; row++) {
+      if (groups[row] >= 0 && isEmpty(groups[row])) {
+        win(groups[row], row);
+      }
+    }
+  }
+
+  private void findLast(int[] groups, int rows) {
+    for (int row = rows - 1; row >= 0 && changedCount < groupCount; row--) {
+      if (groups[row] >= 0 && winners[groups[row]] < 0) {
+        win(groups[row], row);
+      }
+    }
+  }
+
+  private void findByNumbers(FieldVector decisive, int[] groups, int rows) {
+    for (int first = 0; first < rows; first += KeyColumns.BLOCK) {
+      int size = Math.min(KeyColumns.BLOCK, rows - first);
+      findLeast(
+          numbers.ranks(decisive, first, size, choice == Choice.GREATEST), groups, first, size);
+    }
+  }
+
+  private void findLeast(long[] keys, int[] groups, int first, int size) {
+    long[] best = least;
+    for (int i = 0; i < size; i++) {
+      int group = groups[first + i];
+      long key = keys[i];
+      if (group >= 0 && (key < best[group] || key == Long.MAX_VALUE && isEmpty(group))) {
+        best[group] = key;
+        win(group, first + i);
+      }
+    }
+  }
+
+  private void findByStrings(FieldVector decisive, int[] groups, int rows) {
+    long offsets = Vectors.offsets(decisive);
+    long data = Vectors.data(decisive);
+    int sign = choice == Choice.GREATEST ? -1 : 1;
+    for (int row = 0; row < rows; row++) {
+      int group = groups[row];
+      if (group < 0) {
+        continue;
+      }
+      int begin = Memory.getInt(offsets + row * 4L);
+      int size = Memory.getInt(offsets + row * 4L + 4) - begin;
+      int order = -sign;
+      if (winners[group] >= 0) {
+        long rival = offsets + winners[group] * 4L;
+        order =
+            ValueComparator.compareBytes(
+                data + begin,
+                size,
+                data + Memory.getInt(rival),
+                Memory.getInt(rival + 4) - Memory.getInt(rival));
+      } else if (deciding.has(group)) {
+        order = deciding.compare(data + begin, size, group);
+      }
+      if (Integer.signum(order) == -sign) {
+        win(group, row);
+      }
+    }
+  }
+
+  private void findByValues(FieldVector decisive, int[] groups, int rows) {
+    boolean greatest = choice == Choice.GREATEST;
+    for (int row = 0; row < rows; row++) {
+      int group = groups[row];
+      if (group >= 0
+          && (isEmpty(group) || deciding.beats(decisive, row, winners[group], group, greatest))) {
+        win(group, row);
       }
     }
   }
@@ -88,12 +225,20 @@ final class ChosenValues extends Aggregator {
   @Override
   void absorb(Aggregator other, int[] groups) {
     ChosenValues theirs = (ChosenValues) other;
-    FieldVector values = theirs.result.values();
-    FieldVector decisive = theirs.deciding.values();
-    for (int i = 0; i < groups.length; i++) {
-      if (groups[i] >= 0 && theirs.result.has(i)) {
-        take(groups[i], values, theirs.result.row(i), decisive, theirs.deciding.row(i));
-      }
+    int[] from =
+        IntStream.range(0, groups.length)
+            .filter(i -> groups[i] >= 0 && theirs.result.has(i))
+            .toArray();
+    if (from.length == 0) {
+      return;
+    }
+    try (FieldVector values = theirs.result.take(from, from.length);
+        FieldVector decisive =
+            deciding == result ? null : theirs.deciding.take(from, from.length)) {
+      take(
+          decisive == null ? List.of(values) : List.of(values, decisive),
+          Arrays.stream(from).map(i -> groups[i]).toArray(),
+          from.length);
     }
   }
 
@@ -118,13 +263,32 @@ final class ChosenValues extends Aggregator {
       any &= deciding.read(from);
     }
     if (any) {
-      take(group, result.incoming(), 0, deciding.incoming(), 0);
+      oneGroup[0] = group;
+      take(List.of(result.incoming(), deciding.incoming()), oneGroup, 1);
     }
   }
 
   @Override
+  public boolean clear() {
+    result.clear();
+    deciding.clear();
+    Arrays.fill(least, Long.MAX_VALUE);
+    groupCount = 0;
+    return true;
+  }
+
+  /** Which of two equal rows wins shows only if another column decides. */
+  @Override
+  public boolean commutative() {
+    return deciding == result && (choice == Choice.LEAST || choice == Choice.GREATEST);
+  }
+
+  @Override
   public long heapBytes() {
-    return result.heapBytes() + (deciding == result ? 0 : deciding.heapBytes());
+    return 4L * winners.length
+        + 8L * least.length
+        + result.heapBytes()
+        + (deciding == result ? 0 : deciding.heapBytes());
   }
 
   @Override

@@ -9,11 +9,8 @@ import java.util.List;
 import org.apache.arrow.vector.FieldVector;
 
 /** {@code count}: rows. */
-final class Counts extends Aggregator {
-  private long[] counts = new long[0];
-
-  /** Whether there are several groups; the rows of a single one are added up in a register. */
-  private boolean several;
+final class Counts extends BlockAggregator {
+  private long[] counts = new long[1];
 
   Counts() {
     super(PlainType.UINT64);
@@ -21,46 +18,39 @@ final class Counts extends Aggregator {
 
   @Override
   void grow(int groups) {
-    several |= groups > 1;
     if (groups > counts.length) {
       counts = Heap.copyOf(counts, capacity(counts.length, groups));
     }
   }
 
   @Override
-  void take(List<FieldVector> arguments, int[] groups, int rows) {
-    count(groups, rows, several, counts);
+  boolean masksRows() {
+    return true;
+  }
+
+  @Override
+  void read(List<FieldVector> arguments, int first, int size) {}
+
+  @Override
+  void addRun(int group, int from, int to) {
+    counts[group] += to - from;
+  }
+
+  @Override
+  void addEach(int[] groups, int first, int from, int to) {
+    countEach(groups, first + from, first + to, counts);
   }
 
   /** Adds to the count of each row's group. Rows are left out without a branch. */
-  static void count(int[] groups, int rows, boolean several, long[] counts) {
-    if (counts.length == 0) {
-      return;
-    }
-    if (groups == ALL_OF_ONE) {
-      counts[0] += rows;
-      return;
-    }
-    if (!several) {
-      int leftOut = 0;
-      for (int row = 0; row < rows; row++) {
-        leftOut -= groups[row];
+  static void countEach(int[] groups, int from, int to, long[] counts) {
+    if (counts.length == 1) { // each group is 0 or -1
+      int taken = to - from;
+      for (int row = from; row < to; row++) {
+        taken += groups[row];
       }
-      counts[0] += rows - leftOut;
+      counts[0] += taken;
       return;
     }
-    for (int first = 0; first < rows; first += KeyColumns.BLOCK) {
-      int size = Math.min(KeyColumns.BLOCK, rows - first);
-      int only = onlyGroup(groups, first, size);
-      if (only >= 0) {
-        counts[only] += size;
-      } else {
-        countEach(groups, first, first + size, counts);
-      }
-    }
-  }
-
-  private static void countEach(int[] groups, int from, int to, long[] counts) {
     for (int row = from; row < to; row++) {
       int taken = ~groups[row] >> 31;
       counts[groups[row] & taken] -= taken;

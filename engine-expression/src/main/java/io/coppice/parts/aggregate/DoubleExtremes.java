@@ -9,12 +9,15 @@ import java.util.List;
 import org.apache.arrow.vector.FieldVector;
 
 /** {@code min} and {@code max} of floats: NaN gives way to any number. */
-final class DoubleExtremes extends Aggregator {
+final class DoubleExtremes extends BlockAggregator {
   private final boolean greatest;
   private final int width;
+
+  /** NaN where there was no row. */
   private double[] best = new double[0];
+
   private boolean[] seen = new boolean[0];
-  private double[] values = new double[0];
+  private final double[] values = new double[KeyColumns.BLOCK];
 
   DoubleExtremes(DataType type, boolean greatest) {
     super(type);
@@ -24,29 +27,55 @@ final class DoubleExtremes extends Aggregator {
 
   @Override
   void grow(int groups) {
-    if (groups > best.length) {
-      int size = capacity(best.length, groups);
+    int before = best.length;
+    if (groups > before) {
+      int size = capacity(before, groups);
       best = Heap.copyOf(best, size);
+      Arrays.fill(best, before, size, Double.NaN);
       seen = Heap.copyOf(seen, size);
     }
   }
 
   @Override
-  void take(List<FieldVector> arguments, int[] groups, int rows) {
-    if (values.length < rows) {
-      values = Heap.doubles(rows);
+  void read(List<FieldVector> arguments, int first, int size) {
+    Numbers.doubles(arguments.get(0), first, size, values);
+  }
+
+  @Override
+  void addRun(int group, int from, int to) {
+    int next = from;
+    while (next < to && Double.isNaN(best[group])) {
+      take(group, values[next++]);
     }
-    Numbers.doubles(arguments.get(0), rows, values);
-    for (int row = 0; row < rows; row++) {
-      if (groups[row] >= 0) {
-        take(groups[row], values[row]);
+    double now = best[group];
+    for (int i = next; greatest && i < to; i++) {
+      if (values[i] > now) {
+        now = values[i];
+      }
+    }
+    for (int i = next; !greatest && i < to; i++) {
+      if (values[i] < now) {
+        now = values[i];
+      }
+    }
+    best[group] = now;
+  }
+
+  @Override
+  void addEach(int[] groups, int first, int from, int to) {
+    double[] all = best;
+    boolean up = greatest;
+    for (int i = from; i < to; i++) {
+      int group = groups[first + i];
+      if (group >= 0 && !(up ? values[i] <= all[group] : values[i] >= all[group])) {
+        take(group, values[i]);
       }
     }
   }
 
   private void take(int group, double value) {
     double now = best[group];
-    if (!seen[group] || Double.isNaN(now) || (greatest ? value > now : value < now)) {
+    if (Double.isNaN(now) || (greatest ? value > now : value < now)) {
       best[group] = value;
       seen[group] = true;
     }
@@ -79,8 +108,13 @@ final class DoubleExtremes extends Aggregator {
 
   @Override
   public boolean clear() {
-    Arrays.fill(best, 0);
+    Arrays.fill(best, Double.NaN);
     Arrays.fill(seen, false);
+    return true;
+  }
+
+  @Override
+  public boolean commutative() {
     return true;
   }
 
@@ -91,6 +125,8 @@ final class DoubleExtremes extends Aggregator {
 
   @Override
   void write(FieldVector to, int groups) {
-    Numbers.write(best, groups, to);
+    double[] results = Heap.doubles(groups);
+    Arrays.setAll(results, group -> seen[group] ? best[group] : 0);
+    Numbers.write(results, groups, to);
   }
 }

@@ -9,14 +9,11 @@ import java.util.List;
 import org.apache.arrow.vector.FieldVector;
 
 /** {@code sum} and {@code avg} of floats, added in the order of the rows. */
-final class DoubleSums extends Aggregator {
+final class DoubleSums extends BlockAggregator {
   private final boolean average;
-  private double[] sums = new double[0];
-  private long[] counts = new long[0];
+  private double[] sums = new double[1];
+  private long[] counts = new long[1];
   private final double[] values = new double[KeyColumns.BLOCK];
-
-  /** Whether there are several groups; the rows of a single one are added up in a register. */
-  private boolean several;
 
   DoubleSums(boolean average) {
     super(PlainType.FLOAT64);
@@ -31,7 +28,6 @@ final class DoubleSums extends Aggregator {
 
   @Override
   void grow(int groups) {
-    several |= groups > 1;
     if (groups > sums.length) {
       int size = capacity(sums.length, groups);
       sums = Heap.copyOf(sums, size);
@@ -40,38 +36,42 @@ final class DoubleSums extends Aggregator {
   }
 
   @Override
-  void take(List<FieldVector> arguments, int[] groups, int rows) {
-    for (int first = 0; first < rows && sums.length > 0; first += KeyColumns.BLOCK) {
-      int size = Math.min(KeyColumns.BLOCK, rows - first);
-      Numbers.doubles(arguments.get(0), first, size, values);
-      int only = several ? onlyGroup(groups, first, size) : 0;
-      if (only < 0) {
-        add(values, size, groups, first, sums);
-      } else {
-        sums[only] = sum(sums[only], values, size, groups, first);
-      }
+  void read(List<FieldVector> arguments, int first, int size) {
+    Numbers.doubles(arguments.get(0), first, size, values);
+  }
+
+  @Override
+  void addRun(int group, int from, int to) {
+    double sum = sums[group];
+    for (int i = from; i < to; i++) {
+      sum += values[i];
     }
+    sums[group] = sum;
     if (average) {
-      Counts.count(groups, rows, several, counts);
+      counts[group] += to - from;
     }
   }
 
-  private static void add(double[] values, int size, int[] groups, int first, double[] sums) {
-    for (int i = 0; i < size; i++) {
-      if (groups[first + i] >= 0) {
-        sums[groups[first + i]] += values[i];
+  @Override
+  void addEach(int[] groups, int first, int from, int to) {
+    double[] all = sums;
+    if (!average) {
+      for (int i = from; i < to; i++) {
+        int group = groups[first + i];
+        if (group >= 0) {
+          all[group] += values[i];
+        }
+      }
+      return;
+    }
+    long[] rows = counts;
+    for (int i = from; i < to; i++) {
+      int group = groups[first + i];
+      if (group >= 0) {
+        all[group] += values[i];
+        rows[group]++;
       }
     }
-  }
-
-  private static double sum(double before, double[] values, int size, int[] groups, int first) {
-    double sum = before;
-    for (int i = 0; i < size; i++) {
-      if (groups[first + i] >= 0) {
-        sum += values[i];
-      }
-    }
-    return sum;
   }
 
   @Override
@@ -107,6 +107,11 @@ final class DoubleSums extends Aggregator {
   public boolean clear() {
     Arrays.fill(sums, 0);
     Arrays.fill(counts, 0);
+    return true;
+  }
+
+  @Override
+  public boolean commutative() {
     return true;
   }
 

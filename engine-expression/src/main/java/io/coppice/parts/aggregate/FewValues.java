@@ -119,6 +119,11 @@ final class FewValues extends Aggregator {
   }
 
   @Override
+  public boolean commutative() {
+    return true;
+  }
+
+  @Override
   public long heapBytes() {
     return counts.length + 8L * values.length;
   }

@@ -8,6 +8,7 @@ import io.coppice.parts.column.RowBytes;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.table.ArrowMapping;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
@@ -28,6 +29,9 @@ public final class Groups implements AutoCloseable {
     /** By the bytes of the keys, row by row. */
     BYTES
   }
+
+  /** Of a run of so many equal rows, as a sorted key has, only the first is looked up. */
+  private static final int LEAST_RUN = 64;
 
   private final List<FieldVector> keys = new ArrayList<>();
   private final boolean flat;
@@ -86,13 +90,29 @@ public final class Groups implements AutoCloseable {
     if (groups.length < rows) {
       groups = Heap.ints(Aggregator.capacity(groups.length, rows));
     }
-    for (int first = 0; first < rows && count <= most; first += KeyColumns.BLOCK) {
-      int size = Math.min(KeyColumns.BLOCK, rows - first);
+    for (int first = 0; first < rows && count <= most; ) {
+      int run = run(vectors, first, rows - first);
+      int size = run > 0 ? 1 : Math.min(KeyColumns.BLOCK, rows - first);
       while (!add(vectors, first, size)) {
         nextWay();
       }
+      Arrays.fill(groups, first, first + run, groups[first]);
+      first += Math.max(size, run);
     }
     return groups;
+  }
+
+  /** The length of the run of equal rows that begins at a row; 0 if it is short. */
+  private int run(List<FieldVector> vectors, int first, int rows) {
+    int length = flat ? Math.min(rows, 4 * KeyColumns.BLOCK) : 0;
+    // Of sorted keys, the last is the first to change.
+    for (int key = vectors.size() - 1; key >= 0 && length >= LEAST_RUN; key--) {
+      length =
+          KeyColumns.flat(vectors.get(key))
+              ? KeyColumns.equalRows(vectors.get(key), first, length)
+              : 0;
+    }
+    return length >= LEAST_RUN ? length : 0;
   }
 
   /** Numbers a block of rows and keeps its new keys; false if the way fails. */

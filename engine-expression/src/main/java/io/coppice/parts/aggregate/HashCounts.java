@@ -127,6 +127,11 @@ final class HashCounts extends Aggregator {
   }
 
   @Override
+  public boolean commutative() {
+    return true;
+  }
+
+  @Override
   public long heapBytes() {
     return 8L * counters.length + counterBytes;
   }

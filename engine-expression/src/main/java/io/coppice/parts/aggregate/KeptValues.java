@@ -29,7 +29,7 @@ final class KeptValues implements AutoCloseable {
   private final DataType type;
   private final TypeOperators operators;
   private final BufferAllocator allocator;
-  private final int[] one = new int[1];
+
   private FieldVector store;
   private int used;
   private int live;
@@ -65,64 +65,90 @@ final class KeptValues implements AutoCloseable {
     return rowOf[group] >= 0;
   }
 
+  /** How many groups have a value. */
+  int count() {
+    return live;
+  }
+
   /**
-   * Whether a row's value is before, or behind, the one that is kept. NULL and NaN lose, at any
-   * depth.
+   * Whether a row's value is before, or behind, that of a rival row, or the kept one if the rival
+   * is -1. NULL and NaN lose, at any depth.
    */
-  boolean beats(FieldVector from, int row, int group, boolean greatest) {
+  boolean beats(FieldVector from, int row, int rival, int group, boolean greatest) {
     int missing = greatest ? -1 : 1;
-    int order = operators.compare(from, row, store, rowOf[group], missing, missing);
+    int order =
+        operators.compare(
+            from,
+            row,
+            rival < 0 ? store : from,
+            rival < 0 ? rowOf[group] : rival,
+            missing,
+            missing);
     return greatest ? order > 0 : order < 0;
   }
 
-  /**
-   * For strings, the next row from {@code first} on that may replace its group's value; {@code
-   * rows} if none does. Most rows do not, and this loop asks nothing of the vectors for them.
-   */
-  int nextCandidate(FieldVector from, int[] groups, int first, int rows, boolean greatest) {
-    if (type != PlainType.STRING || first >= rows) {
-      return first;
-    }
-    long offsets = Vectors.offsets(from);
-    long data = Vectors.data(from);
-    long keptOffsets = Vectors.offsets(store);
-    long keptData = Vectors.data(store);
-    for (int row = first; row < rows; row++) {
-      if (groups[row] < 0) {
-        continue;
-      }
-      int kept = rowOf[groups[row]];
-      if (kept < 0) {
-        return row;
-      }
-      int begin = Memory.getInt(offsets + row * 4L);
-      int keptBegin = Memory.getInt(keptOffsets + kept * 4L);
-      int order =
-          ValueComparator.compareBytes(
-              data + begin,
-              Memory.getInt(offsets + row * 4L + 4) - begin,
-              keptData + keptBegin,
-              Memory.getInt(keptOffsets + kept * 4L + 4) - keptBegin);
-      if (greatest ? order > 0 : order < 0) {
-        return row;
-      }
-    }
-    return rows;
+  /** For strings: compares bytes with a group's value. */
+  int compare(long at, int size, int group) {
+    long offsets = Vectors.offsets(store) + rowOf[group] * 4L;
+    int begin = Memory.getInt(offsets);
+    return ValueComparator.compareBytes(
+        at, size, Vectors.data(store) + begin, Memory.getInt(offsets + 4) - begin);
   }
 
-  /** Keeps a row's value for a group. */
-  void put(int group, FieldVector from, int row) {
-    one[0] = row;
-    if (rowOf[group] >= 0 && store instanceof BaseFixedWidthVector) {
-      Gather.append(from, one, 0, 1, store, rowOf[group]);
-      return;
-    }
+  /** Keeps the value of {@code rows[i]} for each of {@code count} different {@code groups[i]}. */
+  void put(int[] groups, FieldVector from, int[] rows, int count) {
     if (used > FEWEST_TO_CLEAN && used / 4 > live) {
       clean();
     }
-    Gather.append(from, one, 0, 1, store, used);
-    live += rowOf[group] < 0 ? 1 : 0;
-    rowOf[group] = used++;
+    int width =
+        store instanceof BaseFixedWidthVector fixed && !type.nullable() ? fixed.getTypeWidth() : 0;
+    int[] appended = rows;
+    int added = count;
+    if (width > 0) { // such a value takes the place of the one before
+      appended = Heap.ints(count);
+      added = 0;
+      long source = Vectors.data(from);
+      long target = Vectors.data(store);
+      for (int i = 0; i < count; i++) {
+        if (has(groups[i])) {
+          Memory.copy(
+              source + (long) rows[i] * width, target + (long) rowOf[groups[i]] * width, width);
+        } else {
+          appended[added++] = rows[i];
+        }
+      }
+    }
+    if (added == 0) {
+      return;
+    }
+    Gather.append(from, appended, 0, added, store, used);
+    for (int i = 0; i < count; i++) {
+      boolean fresh = !has(groups[i]);
+      live += fresh ? 1 : 0;
+      if (fresh || width == 0) {
+        rowOf[groups[i]] = used++;
+      }
+    }
+  }
+
+  /** Forgets all values. */
+  void clear() {
+    Arrays.fill(rowOf, -1);
+    used = 0;
+    live = 0;
+    if (KeyColumns.flat(store)) {
+      Vectors.finish(store, 0);
+    } else {
+      store.reset();
+    }
+  }
+
+  /** A new vector with the values of the first {@code count} of some groups that have one. */
+  FieldVector take(int[] groups, int count) {
+    Vectors.finish(store, used);
+    int[] rows = Heap.ints(count);
+    Arrays.setAll(rows, i -> rowOf[groups[i]]);
+    return Gather.take(store, rows, count, allocator);
   }
 
   private void clean() {
@@ -148,16 +174,6 @@ final class KeptValues implements AutoCloseable {
     store.close();
     store = fresh;
     used = n;
-  }
-
-  /** The vector with the values, and in {@link #row} where each group's is. */
-  FieldVector values() {
-    Vectors.finish(store, used);
-    return store;
-  }
-
-  int row(int group) {
-    return rowOf[group];
   }
 
   /** Fills an empty vector: a group's value, or the type's default. */

@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.Memory;
 import io.coppice.parts.column.Vectors;
+import java.util.Arrays;
 import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.BitVector;
@@ -14,6 +15,13 @@ import org.apache.arrow.vector.FieldVector;
 final class KeyColumns {
   /** Rows of a block: what is worked out for them stays in the first-level cache. */
   static final int BLOCK = 1024;
+
+  /** At 8 + n, a mask of the lowest n bytes of a word. */
+  private static final long[] MASKS = new long[25];
+
+  static {
+    Arrays.setAll(MASKS, i -> i <= 8 ? 0 : i >= 16 ? -1 : (1L << 8 * (i - 8)) - 1);
+  }
 
   private KeyColumns() {}
 
@@ -59,6 +67,7 @@ final class KeyColumns {
           to[i] = Memory.getInt(at + i * 4L) & 0xFFFFFFFFL;
         }
       }
+      case 8 -> Memory.copy(at, to, size);
       case 3, 5, 6, 7 -> {
         for (int i = 0; i < size; i++) {
           to[i] = bytes(at + (long) i * stride, stride);
@@ -70,6 +79,68 @@ final class KeyColumns {
         }
       }
     }
+  }
+
+  /** The first word of a string of up to 16 bytes, of which 16 may be read. */
+  static long lowWord(long at, int size) {
+    return Memory.getLong(at) & MASKS[8 + size];
+  }
+
+  /** The second word of such a string. */
+  static long highWord(long at, int size) {
+    return Memory.getLong(at + 8) & MASKS[size];
+  }
+
+  /** Whether 16 bytes may be read at the start of each string before row {@code end}. */
+  static boolean hasSlack(FieldVector vector, int end) {
+    return Memory.getInt(Vectors.offsets(vector) + end * 4L) + 16L
+        <= vector.getDataBuffer().capacity();
+  }
+
+  /** How many of rows [first, first + most), one at least, are known to equal the first. */
+  static int equalRows(FieldVector vector, int first, int most) {
+    long valid = validity(vector);
+    if (vector instanceof BaseFixedWidthVector fixed) {
+      int width = fixed.getTypeWidth();
+      int rows = width == 0 ? 1 : repeats(Vectors.data(vector) + (long) first * width, width, most);
+      return valid == 0 ? rows : equalBits(valid, first, rows);
+    }
+    long offsets = Vectors.offsets(vector) + first * 4L;
+    int begin = Memory.getInt(offsets);
+    int size = Memory.getInt(offsets + 4) - begin;
+    int bytes = Memory.getInt(offsets + most * 4L) - begin;
+    int repeats =
+        size == 0
+            ? most
+            : repeats(Vectors.data(vector) + begin, size, Math.min(most, bytes / size));
+    int rows = 1;
+    while (rows < repeats && Memory.getInt(offsets + rows * 4L + 4) - begin == (rows + 1) * size) {
+      rows++;
+    }
+    return valid == 0 ? rows : equalBits(valid, first, rows);
+  }
+
+  /** How many of {@code most} values of a width equal the first, in a row. */
+  private static int repeats(long at, int width, int most) {
+    int bytes = (int) Math.min(Integer.MAX_VALUE, (most - 1L) * width);
+    int words = 0;
+    while (words < bytes / 8
+        && Memory.getLong(at + words * 8L) == Memory.getLong(at + width + words * 8L)) {
+      words++;
+    }
+    int equal = words * 8;
+    while (equal < bytes && Memory.getByte(at + equal) == Memory.getByte(at + width + equal)) {
+      equal++;
+    }
+    return 1 + equal / width;
+  }
+
+  private static int equalBits(long bits, int first, int most) {
+    int rows = 1;
+    while (rows < most && bit(bits, first + rows) == bit(bits, first)) {
+      rows++;
+    }
+    return rows;
   }
 
   /** Up to eight bytes as a number; nothing is read from {@code limit} on. */
@@ -151,6 +222,7 @@ final class KeyColumns {
     long other = Vectors.data(kept);
     long otherOffsets = Vectors.offsets(kept);
     long otherLimit = limit(kept);
+    long lastShort = hasSlack(vector, to) ? otherLimit - other - 16 : -1;
     long differ = 0;
     for (int row = from; row < to; row++) {
       if (valid != 0 && bit(valid, row) == 0) {
@@ -163,7 +235,14 @@ final class KeyColumns {
       if (Memory.getInt(place + 4) - otherBegin != size) {
         return false;
       }
-      differ |= difference(data + begin, limit, other + otherBegin, otherLimit, size);
+      if (size <= 16 && otherBegin <= lastShort) {
+        differ |=
+            (Memory.getLong(data + begin) ^ Memory.getLong(other + otherBegin)) & MASKS[8 + size]
+                | (Memory.getLong(data + begin + 8) ^ Memory.getLong(other + otherBegin + 8))
+                    & MASKS[size];
+      } else {
+        differ |= difference(data + begin, limit, other + otherBegin, otherLimit, size);
+      }
     }
     return differ == 0;
   }

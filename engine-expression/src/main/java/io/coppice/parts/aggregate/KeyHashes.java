@@ -89,27 +89,39 @@ public final class KeyHashes {
     long limit = KeyColumns.limit(key);
     long offsets = Vectors.offsets(key) + first * 4L;
     long[] to = column;
+    int mostShort = KeyColumns.hasSlack(key, first + size) ? 16 : -1;
     int begin = Memory.getInt(offsets);
     for (int i = 0; i < size; i++) {
       int end = Memory.getInt(offsets + i * 4L + 4);
-      to[i] = of(data + begin, end - begin, limit);
+      int length = end - begin;
+      to[i] =
+          length <= mostShort
+              ? ofShort(
+                  KeyColumns.lowWord(data + begin, length),
+                  KeyColumns.highWord(data + begin, length),
+                  length)
+              : of(data + begin, length, limit);
       begin = end;
     }
   }
 
   /** The hash of bytes; those behind them may be read up to {@code limit}. */
   static long of(long at, int size, long limit) {
-    long h = size * C + B;
     if (size <= 16) {
       int low = Math.min(size, 8);
-      return fold(
-          KeyColumns.word(at, low, limit) ^ A, KeyColumns.word(at + low, size - low, limit) ^ h);
+      return ofShort(
+          KeyColumns.word(at, low, limit), KeyColumns.word(at + low, size - low, limit), size);
     }
+    long h = size * C + B;
     long last = at + size - 16;
     for (long next = at; next < last; next += 16) {
       h = fold(Memory.getLong(next) ^ A, Memory.getLong(next + 8) ^ h);
     }
     return fold(Memory.getLong(last) ^ A, Memory.getLong(last + 8) ^ h);
+  }
+
+  private static long ofShort(long low, long high, int size) {
+    return fold(low ^ A, high ^ size * C + B);
   }
 
   /** The two halves of a product of 128 bits, one over the other. */

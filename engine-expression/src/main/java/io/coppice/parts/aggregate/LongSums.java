@@ -16,18 +16,15 @@ import org.apache.arrow.vector.FieldVector;
  * {@code sum} and {@code avg} of integers of up to 64 bits, {@code avg} of dates and times; sums
  * wrap round as in ClickHouse.
  */
-final class LongSums extends Aggregator {
+final class LongSums extends BlockAggregator {
   /** So many words of bytes do not overflow lanes of 16 bits; a block of rows has as many. */
   private static final int LANE_WORDS = KeyColumns.BLOCK / 8;
 
   private final DataType argument;
   private final boolean average;
-  private long[] sums = new long[0];
-  private long[] counts = new long[0];
+  private long[] sums = new long[1];
+  private long[] counts = new long[1];
   private final long[] values = new long[KeyColumns.BLOCK];
-
-  /** Whether there are several groups; the rows of a single one are added up in a register. */
-  private boolean several;
 
   private LongSums(DataType argument, DataType result, boolean average) {
     super(result);
@@ -46,7 +43,6 @@ final class LongSums extends Aggregator {
 
   @Override
   void grow(int groups) {
-    several |= groups > 1;
     if (groups > sums.length) {
       int size = capacity(sums.length, groups);
       sums = Heap.copyOf(sums, size);
@@ -55,20 +51,51 @@ final class LongSums extends Aggregator {
   }
 
   @Override
+  boolean masksRows() {
+    return true;
+  }
+
+  @Override
   void take(List<FieldVector> arguments, int[] groups, int rows) {
     int done = groups == ALL_OF_ONE && rows > 0 ? addWords(arguments.get(0), rows) : 0;
-    for (int first = done; first < rows && sums.length > 0; first += KeyColumns.BLOCK) {
-      int size = Math.min(KeyColumns.BLOCK, rows - first);
-      Numbers.longs(arguments.get(0), argument, first, size, values);
-      int only = several ? onlyGroup(groups, first, size) : 0;
-      if (only < 0) {
-        add(values, size, groups, first, sums);
-      } else {
-        sums[only] += sum(values, size, groups, first);
+    counts[0] += done;
+    takeFrom(done, arguments, groups, rows);
+  }
+
+  @Override
+  void read(List<FieldVector> arguments, int first, int size) {
+    Numbers.longs(arguments.get(0), argument, first, size, values);
+  }
+
+  @Override
+  void addRun(int group, int from, int to) {
+    long sum = 0;
+    for (int i = from; i < to; i++) {
+      sum += values[i];
+    }
+    sums[group] += sum;
+    if (average) {
+      counts[group] += to - from;
+    }
+  }
+
+  @Override
+  void addEach(int[] groups, int first, int from, int to) {
+    long[] all = sums;
+    if (all.length == 1) { // each group is 0 or -1
+      long sum = 0;
+      for (int i = from; i < to; i++) {
+        sum += values[i] & ~groups[first + i];
+      }
+      all[0] += sum;
+    } else {
+      for (int i = from; i < to; i++) {
+        int taken = ~groups[first + i] >> 31;
+        all[groups[first + i] & taken] += values[i] & taken;
       }
     }
     if (average) {
-      Counts.count(groups, rows, several, counts);
+      Counts.countEach(groups, first + from, first + to, counts);
     }
   }
 
@@ -116,22 +143,6 @@ final class LongSums extends Aggregator {
     long sum = 0;
     for (int shift = 0; shift < 64; shift += 2 * bits) {
       sum += lanes >>> shift & -1L >>> 64 - 2 * bits;
-    }
-    return sum;
-  }
-
-  private static void add(long[] values, int size, int[] groups, int first, long[] sums) {
-    for (int i = 0; i < size; i++) {
-      int taken = ~groups[first + i] >> 31;
-      sums[groups[first + i] & taken] += values[i] & taken;
-    }
-  }
-
-  /** The sum of the values whose group is not -1. */
-  private static long sum(long[] values, int size, int[] groups, int first) {
-    long sum = 0;
-    for (int i = 0; i < size; i++) {
-      sum += values[i] & ~(groups[first + i] >> 31);
     }
     return sum;
   }

@@ -12,7 +12,7 @@ import org.apache.arrow.vector.FieldVector;
  * What is computed of sums of numbers and of their products: variances, deviations, covariances and
  * correlation. Sums are added in the order of the rows.
  */
-final class Moments extends Aggregator {
+final class Moments extends BlockAggregator {
   /** What is told of the sums. */
   enum Measure {
     VAR_POP("varPop", 1),
@@ -41,9 +41,9 @@ final class Moments extends Aggregator {
   /** For each group the sums of x, x², y, y², xy. */
   private double[] sums = new double[0];
 
-  private double[] x = new double[0];
-  private double[] y = new double[0];
-  private long[] longs = new long[0];
+  private final double[] x = new double[KeyColumns.BLOCK];
+  private final double[] y = new double[KeyColumns.BLOCK];
+  private final long[] longs = new long[KeyColumns.BLOCK];
 
   Moments(Measure measure, List<DataType> arguments) {
     super(PlainType.FLOAT64);
@@ -61,37 +61,59 @@ final class Moments extends Aggregator {
   }
 
   @Override
-  void take(List<FieldVector> vectors, int[] groups, int rows) {
-    if (x.length < rows) {
-      x = Heap.doubles(rows);
-      y = Heap.doubles(rows);
-      longs = Heap.longs(rows);
-    }
-    numbers(vectors.get(0), arguments.get(0), rows, x);
-    if (arguments.size() > 1) {
-      numbers(vectors.get(1), arguments.get(1), rows, y);
-    }
-    for (int row = 0; row < rows; row++) {
-      if (groups[row] >= 0) {
-        int at = groups[row] * SUMS;
-        counts[groups[row]]++;
-        sums[at] += x[row];
-        sums[at + 1] += x[row] * x[row];
-        sums[at + 2] += y[row];
-        sums[at + 3] += y[row] * y[row];
-        sums[at + 4] += x[row] * y[row];
-      }
+  void read(List<FieldVector> vectors, int first, int size) {
+    for (int i = 0; i < arguments.size(); i++) {
+      Numbers.asDoubles(vectors.get(i), arguments.get(i), first, size, longs, i == 0 ? x : y);
     }
   }
 
-  private void numbers(FieldVector vector, DataType type, int rows, double[] to) {
-    if (type.isFloat()) {
-      Numbers.doubles(vector, rows, to);
-      return;
+  @Override
+  void addRun(int group, int from, int to) {
+    int at = group * SUMS;
+    counts[group] += to - from;
+    double sum = sums[at];
+    double squares = sums[at + 1];
+    if (arguments.size() == 1) {
+      for (int i = from; i < to; i++) {
+        sum += x[i];
+        squares += x[i] * x[i];
+      }
+    } else {
+      double otherSum = sums[at + 2];
+      double otherSquares = sums[at + 3];
+      double products = sums[at + 4];
+      for (int i = from; i < to; i++) {
+        sum += x[i];
+        squares += x[i] * x[i];
+        otherSum += y[i];
+        otherSquares += y[i] * y[i];
+        products += x[i] * y[i];
+      }
+      sums[at + 2] = otherSum;
+      sums[at + 3] = otherSquares;
+      sums[at + 4] = products;
     }
-    Numbers.longs(vector, type, rows, longs);
-    for (int row = 0; row < rows; row++) {
-      to[row] = type == PlainType.UINT64 ? DoubleSums.unsigned(longs[row]) : longs[row];
+    sums[at] = sum;
+    sums[at + 1] = squares;
+  }
+
+  @Override
+  void addEach(int[] groups, int first, int from, int to) {
+    double[] all = sums;
+    boolean pairs = arguments.size() > 1;
+    for (int i = from; i < to; i++) {
+      int group = groups[first + i];
+      if (group >= 0) {
+        int at = group * SUMS;
+        counts[group]++;
+        all[at] += x[i];
+        all[at + 1] += x[i] * x[i];
+        if (pairs) {
+          all[at + 2] += y[i];
+          all[at + 3] += y[i] * y[i];
+          all[at + 4] += x[i] * y[i];
+        }
+      }
     }
   }
 
@@ -131,6 +153,11 @@ final class Moments extends Aggregator {
     counts[group] += (long) Double.longBitsToDouble(from.u64());
     sums[group * SUMS] += Double.longBitsToDouble(from.u64());
     sums[group * SUMS + 1] += Double.longBitsToDouble(from.u64());
+  }
+
+  @Override
+  public boolean commutative() {
+    return true;
   }
 
   @Override

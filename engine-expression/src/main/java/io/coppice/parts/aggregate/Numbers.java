@@ -5,6 +5,7 @@ import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
 import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.BitVector;
@@ -81,11 +82,21 @@ final class Numbers {
           to[i] = Float.intBitsToFloat(Memory.getInt(at + i * 4L));
         }
       }
-      default -> {
-        for (int i = 0; i < size; i++) {
-          to[i] = Double.longBitsToDouble(Memory.getLong(at + i * 8L));
-        }
-      }
+      default -> Memory.copy(at, to, size);
+    }
+  }
+
+  /** The same of floats or integers; the latter pass through {@code spare}. */
+  static void asDoubles(
+      FieldVector vector, DataType type, int first, int size, long[] spare, double[] to) {
+    if (type.isFloat()) {
+      doubles(vector, first, size, to);
+      return;
+    }
+    longs(vector, type, first, size, spare);
+    boolean unsigned = type == PlainType.UINT64;
+    for (int i = 0; i < size; i++) {
+      to[i] = unsigned ? DoubleSums.unsigned(spare[i]) : (double) spare[i];
     }
   }
 

@@ -52,10 +52,46 @@ final class OrderedValues {
       }
     } else {
       Numbers.longs(vector, type, first, rows, longs);
-      for (int row = 0; row < rows; row++) {
+      for (int row = 0; flip != 0 && row < rows; row++) {
         longs[row] ^= flip;
       }
     }
+  }
+
+  /**
+   * The same rows as keys of which the least is that of the least value, or of the greatest. NaN
+   * has the greatest key, and both zeros have one.
+   */
+  long[] ranks(FieldVector vector, int first, int rows, boolean greatest) {
+    read(vector, first, rows);
+    long[] keys = longs;
+    long order = greatest ? -1 : 0;
+    if (floating) {
+      for (int row = 0; row < rows; row++) {
+        keys[row] =
+            Double.isNaN(doubles[row]) ? Long.MAX_VALUE : (keys[row] == -1 ? 0 : keys[row]) ^ order;
+      }
+    } else if (greatest) {
+      for (int row = 0; row < rows; row++) {
+        keys[row] = ~keys[row];
+      }
+    }
+    return keys;
+  }
+
+  /** The values that were read, from the start of an array. Not to be changed. */
+  long[] all() {
+    return longs;
+  }
+
+  /** Whether one of the first rows is no number. */
+  boolean anyNaN(int rows) {
+    for (int row = 0; floating && row < rows; row++) {
+      if (Double.isNaN(doubles[row])) {
+        return true;
+      }
+    }
+    return false;
   }
 
   long get(int row) {

@@ -105,6 +105,7 @@ final class PackedKeys {
     long offsets = Vectors.offsets(vector) + first * 4L;
     long[] to = packed;
     int[] taken = used;
+    boolean slack = KeyColumns.hasSlack(vector, first + size);
     int begin = Memory.getInt(offsets);
     for (int i = 0; i < size; i++) {
       int end = Memory.getInt(offsets + i * 4L + 4);
@@ -114,7 +115,11 @@ final class PackedKeys {
       if (length > 7 || next > 64) {
         return false;
       }
-      to[i] |= (KeyColumns.word(data + begin, length, limit) << LENGTH_BITS | length) << shift;
+      long bytes =
+          slack
+              ? KeyColumns.lowWord(data + begin, length)
+              : KeyColumns.word(data + begin, length, limit);
+      to[i] |= (bytes << LENGTH_BITS | length) << shift;
       taken[i] = next;
       begin = end;
     }

@@ -13,7 +13,7 @@ import org.apache.arrow.vector.FieldVector;
  * some of them by chance, so that its result is near this one, not equal to it. States are those of
  * the exact functions: how many values, and the values as they came.
  */
-final class Quantiles extends Aggregator {
+final class Quantiles extends BlockAggregator {
   private static final int FIRST_VALUES = 2;
   private static final int MOST_VALUES = 1 << 14;
 
@@ -34,6 +34,7 @@ final class Quantiles extends Aggregator {
   private int[] sizes = new int[0];
   private Segment[] earlier = new Segment[0];
   private long valueBytes;
+  private boolean blockHasNaN;
   private Threads threads = Threads.NONE;
 
   Quantiles(QuantileLevels levels) {
@@ -55,14 +56,34 @@ final class Quantiles extends Aggregator {
   }
 
   @Override
-  void take(List<FieldVector> arguments, int[] groups, int rows) {
-    for (int first = 0; first < rows; first += KeyColumns.BLOCK) {
-      int size = Math.min(KeyColumns.BLOCK, rows - first);
-      incoming.read(arguments.get(0), first, size);
-      for (int i = 0; i < size; i++) {
-        if (groups[first + i] >= 0 && !incoming.isNaN(i)) {
-          add(groups[first + i], incoming.get(i));
+  void read(List<FieldVector> arguments, int first, int size) {
+    incoming.read(arguments.get(0), first, size);
+    blockHasNaN = incoming.anyNaN(size);
+  }
+
+  @Override
+  void addRun(int group, int from, int to) {
+    for (int i = from; i < to; ) {
+      if (blockHasNaN || sizes[group] == open[group].length) {
+        if (!incoming.isNaN(i)) {
+          add(group, incoming.get(i));
         }
+        i++;
+      } else {
+        int count = Math.min(to - i, open[group].length - sizes[group]);
+        System.arraycopy(incoming.all(), i, open[group], sizes[group], count);
+        sizes[group] += count;
+        i += count;
+      }
+    }
+  }
+
+  @Override
+  void addEach(int[] groups, int first, int from, int to) {
+    long[] values = incoming.all();
+    for (int i = from; i < to; i++) {
+      if (groups[first + i] >= 0 && !(blockHasNaN && incoming.isNaN(i))) {
+        add(groups[first + i], values[i]);
       }
     }
   }

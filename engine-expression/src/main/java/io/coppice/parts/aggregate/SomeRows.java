@@ -3,13 +3,20 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.PlainType;
+import io.coppice.parts.column.Gather;
+import io.coppice.parts.column.Vectors;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.apache.arrow.vector.BaseFixedWidthVector;
+import org.apache.arrow.vector.BitVector;
 import org.apache.arrow.vector.BitVectorHelper;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.NullVector;
+import org.apache.arrow.vector.types.pojo.Field;
+import org.apache.arrow.vector.types.pojo.FieldType;
 
 /**
  * Gives a function some rows only: those without NULL in an argument, or with the combinator If
@@ -27,7 +34,7 @@ final class SomeRows extends Wrapping {
   private int firstUnseen;
 
   private int[] chosen = new int[0];
-  private long[] holds = new long[0];
+  private int[] kept = new int[0];
 
   /** What the first byte of a state says. */
   enum Said {
@@ -71,52 +78,130 @@ final class SomeRows extends Wrapping {
 
   @Override
   void take(List<FieldVector> arguments, int[] groups, int rows) {
+    if (!condition && arguments.stream().noneMatch(SomeRows::hasNulls)) {
+      see(groups, rows);
+      of.take(arguments, groups, rows);
+      return;
+    }
     if (chosen.length < rows) {
       chosen = Heap.ints(rows);
     }
     System.arraycopy(groups, 0, chosen, 0, rows);
     if (condition) {
       int last = arguments.size() - 1;
-      FieldVector conditions = arguments.get(last);
-      if (!(conditions instanceof NullVector)) {
-        if (holds.length < rows) {
-          holds = Heap.longs(rows);
-        }
-        Numbers.longs(conditions, PlainType.UINT8, rows, holds);
-        for (int row = 0; row < rows; row++) {
-          chosen[row] |= (int) holds[row] - 1 >> 31;
-        }
-      }
-      leaveOutNulls(conditions, rows);
-      of.take(arguments.subList(0, last), chosen, rows);
+      leaveOutFalse(arguments.get(last), rows);
+      leaveOutNulls(arguments.get(last), rows);
+      give(arguments.subList(0, last), groups == ALL_OF_ONE, rows);
       return;
     }
     for (FieldVector argument : arguments) {
       leaveOutNulls(argument, rows);
     }
-    see(rows);
-    of.take(arguments, chosen, rows);
+    see(chosen, rows);
+    give(arguments, groups == ALL_OF_ONE, rows);
   }
 
-  private void see(int rows) {
+  @Override
+  boolean masksRows() {
+    return true;
+  }
+
+  /** A loop that tests each row mispredicts its branches. Copying the chosen numbers costs less. */
+  private void give(List<FieldVector> arguments, boolean oneGroup, int rows) {
+    if (of.masksRows()
+        || arguments.isEmpty()
+        || !arguments.stream().allMatch(BaseFixedWidthVector.class::isInstance)) {
+      of.take(arguments, chosen, rows);
+      return;
+    }
+    int count = keepChosen(rows);
+    if (count == 0) {
+      return;
+    }
+    List<FieldVector> copies = new ArrayList<>();
+    try {
+      for (FieldVector argument : arguments) {
+        Field field = argument.getField();
+        FieldType type =
+            new FieldType(
+                condition && field.isNullable(), field.getType(), null, field.getMetadata());
+        FieldVector copy =
+            type.createNewSingleVector(field.getName(), argument.getAllocator(), null);
+        copies.add(copy);
+        Gather.append(argument, kept, 0, count, copy, 0);
+        Vectors.finish(copy, count);
+      }
+      of.take(copies, oneGroup ? ALL_OF_ONE : chosen, count);
+    } finally {
+      Vectors.close(copies);
+    }
+  }
+
+  /** Lists the rows that are not left out in {@link #kept}, and moves their groups to the front. */
+  private int keepChosen(int rows) {
+    if (kept.length < rows) {
+      kept = Heap.ints(rows);
+    }
+    int[] groups = chosen;
+    int[] numbers = kept;
+    int count = 0;
+    for (int row = 0; row < rows; row++) {
+      int group = groups[row];
+      groups[count] = group;
+      numbers[count] = row;
+      count += ~group >>> 31;
+    }
+    return count;
+  }
+
+  private void leaveOutFalse(FieldVector conditions, int rows) {
+    if (conditions instanceof NullVector || rows == 0) {
+      return;
+    }
+    long data = Vectors.data(conditions);
+    if (conditions instanceof BitVector) {
+      leaveOutZeros(data, rows);
+      return;
+    }
+    int[] to = chosen;
+    for (int row = 0; row < rows; row++) {
+      to[row] |= (Memory.getByte(data + row) & 0xFF) - 1 >> 31;
+    }
+  }
+
+  private void leaveOutZeros(long bits, int rows) {
+    int[] to = chosen;
+    for (int first = 0; first < (rows & -8); first += 8) {
+      int zeros = ~Memory.getByte(bits + (first >>> 3));
+      for (int bit = 0; bit < 8; bit++) {
+        to[first + bit] |= zeros << 31 - bit >> 31;
+      }
+    }
+    for (int row = rows & -8; row < rows; row++) {
+      to[row] |= KeyColumns.bit(bits, row) - 1;
+    }
+  }
+
+  private static boolean hasNulls(FieldVector argument) {
+    return argument instanceof NullVector
+        || argument.getField().isNullable() && argument.getNullCount() > 0;
+  }
+
+  private void see(int[] groups, int rows) {
     while (firstUnseen < groupCount && seen[firstUnseen]) {
       firstUnseen++;
     }
     for (int row = 0; row < rows && firstUnseen < groupCount; row++) {
-      int taken = ~chosen[row] >> 31;
-      seen[chosen[row] & taken] |= taken != 0;
+      int taken = ~groups[row] >> 31;
+      seen[groups[row] & taken] |= taken != 0;
     }
   }
 
   private void leaveOutNulls(FieldVector argument, int rows) {
     if (argument instanceof NullVector) {
       Arrays.fill(chosen, 0, rows, -1);
-    } else if (argument.getField().isNullable() && argument.getNullCount() > 0) {
-      long valid = KeyColumns.validity(argument);
-      int[] to = chosen;
-      for (int row = 0; row < rows; row++) {
-        to[row] |= KeyColumns.bit(valid, row) - 1;
-      }
+    } else if (hasNulls(argument)) {
+      leaveOutZeros(KeyColumns.validity(argument), rows);
     }
   }
 

@@ -63,6 +63,11 @@ final class SumCounts extends Aggregator {
   }
 
   @Override
+  public boolean commutative() {
+    return true;
+  }
+
+  @Override
   public long heapBytes() {
     return sums.heapBytes() + counts.heapBytes();
   }

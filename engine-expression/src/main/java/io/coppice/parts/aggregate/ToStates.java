@@ -28,6 +28,11 @@ final class ToStates extends Wrapping {
   }
 
   @Override
+  public boolean commutative() {
+    return false;
+  }
+
+  @Override
   void write(FieldVector to, int groups) {
     Numbers.begin(to, groups);
     of.arrange(groups);

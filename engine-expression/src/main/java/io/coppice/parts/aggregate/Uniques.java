@@ -102,6 +102,11 @@ final class Uniques extends Aggregator {
   }
 
   @Override
+  public boolean commutative() {
+    return true;
+  }
+
+  @Override
   public long heapBytes() {
     return 8L * samples.length + slotBytes;
   }

@@ -6,31 +6,37 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.language.type.DataType;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.LongBinaryOperator;
 import org.apache.arrow.vector.FieldVector;
 
 /**
  * {@code groupBitAnd}, {@code groupBitOr}, {@code groupBitXor} and {@code sumWithOverflow} of whole
  * numbers of up to 64 bits: one number for each group, cut to the type of the values.
  */
-final class WholeFolds extends Aggregator {
-  private final LongBinaryOperator fold;
-  private final long first;
-  private long[] folded = new long[0];
-  private long[] values = new long[0];
+final class WholeFolds extends BlockAggregator {
+  private enum Fold {
+    AND,
+    OR,
+    XOR,
+    SUM
+  }
 
-  private WholeFolds(DataType type, long first, LongBinaryOperator fold) {
+  private final Fold fold;
+  private final long initial;
+  private long[] folded = new long[0];
+  private final long[] values = new long[KeyColumns.BLOCK];
+
+  private WholeFolds(DataType type, Fold fold) {
     super(type);
-    this.first = first;
+    this.initial = fold == Fold.AND ? -1 : 0;
     this.fold = fold;
   }
 
   static WholeFolds of(String function, DataType type) {
     return switch (function) {
-      case "groupBitAnd" -> new WholeFolds(type, -1, (a, b) -> a & b);
-      case "groupBitOr" -> new WholeFolds(type, 0, (a, b) -> a | b);
-      case "groupBitXor" -> new WholeFolds(type, 0, (a, b) -> a ^ b);
-      case "sumWithOverflow" -> new WholeFolds(type, 0, Long::sum);
+      case "groupBitAnd" -> new WholeFolds(type, Fold.AND);
+      case "groupBitOr" -> new WholeFolds(type, Fold.OR);
+      case "groupBitXor" -> new WholeFolds(type, Fold.XOR);
+      case "sumWithOverflow" -> new WholeFolds(type, Fold.SUM);
       default -> throw new IllegalArgumentException(function);
     };
   }
@@ -40,21 +46,56 @@ final class WholeFolds extends Aggregator {
     if (groups > folded.length) {
       int before = folded.length;
       folded = Heap.copyOf(folded, capacity(before, groups));
-      Arrays.fill(folded, before, folded.length, first);
+      Arrays.fill(folded, before, folded.length, initial);
     }
   }
 
   @Override
-  void take(List<FieldVector> arguments, int[] groups, int rows) {
-    if (values.length < rows) {
-      values = Heap.longs(rows);
-    }
-    Numbers.longs(arguments.get(0), type(), rows, values);
-    for (int row = 0; row < rows; row++) {
-      if (groups[row] >= 0) {
-        folded[groups[row]] = fold.applyAsLong(folded[groups[row]], values[row]);
+  void read(List<FieldVector> arguments, int first, int size) {
+    Numbers.longs(arguments.get(0), type(), first, size, values);
+  }
+
+  @Override
+  void addRun(int group, int from, int to) {
+    long all = folded[group];
+    switch (fold) {
+      case AND -> {
+        for (int i = from; i < to; i++) {
+          all &= values[i];
+        }
+      }
+      case OR -> {
+        for (int i = from; i < to; i++) {
+          all |= values[i];
+        }
+      }
+      case XOR -> {
+        for (int i = from; i < to; i++) {
+          all ^= values[i];
+        }
+      }
+      case SUM -> {
+        for (int i = from; i < to; i++) {
+          all += values[i];
+        }
       }
     }
+    folded[group] = all;
+  }
+
+  @Override
+  void addEach(int[] groups, int first, int from, int to) {
+    for (int i = from; i < to; i++) {
+      int group = groups[first + i];
+      if (group >= 0) {
+        folded[group] = fold(folded[group], values[i]);
+      }
+    }
+  }
+
+  /** The JIT moves these comparisons out of a loop, which it does not do with a switch. */
+  private long fold(long a, long b) {
+    return fold == Fold.SUM ? a + b : fold == Fold.OR ? a | b : fold == Fold.AND ? a & b : a ^ b;
   }
 
   @Override
@@ -62,7 +103,7 @@ final class WholeFolds extends Aggregator {
     WholeFolds theirs = (WholeFolds) other;
     for (int i = 0; i < groups.length; i++) {
       if (groups[i] >= 0) {
-        folded[groups[i]] = fold.applyAsLong(folded[groups[i]], theirs.folded[i]);
+        folded[groups[i]] = fold(folded[groups[i]], theirs.folded[i]);
       }
     }
   }
@@ -75,12 +116,12 @@ final class WholeFolds extends Aggregator {
   @Override
   void load(int group, ByteReader from) {
     long value = Numbers.read(from, type().widthBytes(), true);
-    folded[group] = fold.applyAsLong(folded[group], value);
+    folded[group] = fold(folded[group], value);
   }
 
   @Override
   public boolean clear() {
-    Arrays.fill(folded, first);
+    Arrays.fill(folded, initial);
     return true;
   }
 

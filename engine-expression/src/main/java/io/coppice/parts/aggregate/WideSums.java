@@ -19,15 +19,17 @@ import org.apache.arrow.vector.FieldVector;
  * {@code sum} and {@code avg} of decimals and of integers of 128 and 256 bits, {@code avg} of times
  * with fractions: words of 64 bits, the lowest first, as they lie in the vectors.
  */
-final class WideSums extends Aggregator {
+final class WideSums extends BlockAggregator {
   private final DataType argument;
   private final boolean average;
   private final int words;
   private long[] sums = new long[0];
   private long[] counts = new long[0];
 
-  /** Whether there are several groups; the rows of a single one are added up in a register. */
-  private boolean several;
+  /** The address of the present block, and the bytes of one of its values. */
+  private long block;
+
+  private int stride;
 
   private WideSums(DataType argument, DataType result, boolean average) {
     super(result);
@@ -51,7 +53,6 @@ final class WideSums extends Aggregator {
 
   @Override
   void grow(int groups) {
-    several |= groups > 1;
     if (groups > counts.length) {
       int size = capacity(counts.length, groups);
       sums = Heap.copyOf(sums, Math.multiplyExact(size, words));
@@ -60,58 +61,82 @@ final class WideSums extends Aggregator {
   }
 
   @Override
-  void take(List<FieldVector> arguments, int[] groups, int rows) {
-    if (rows == 0 || counts.length == 0) {
+  void read(List<FieldVector> arguments, int first, int size) {
+    stride = ((BaseFixedWidthVector) arguments.get(0)).getTypeWidth();
+    block = Vectors.data(arguments.get(0)) + (long) first * stride;
+  }
+
+  @Override
+  void addRun(int group, int from, int to) {
+    counts[group] += average ? to - from : 0;
+    if (stride != 16) {
+      for (int i = from; i < to; i++) {
+        addValue(group, i);
+      }
       return;
     }
-    FieldVector vector = arguments.get(0);
-    long data = Vectors.data(vector);
-    int stride = ((BaseFixedWidthVector) vector).getTypeWidth();
-    if (words > 2) {
-      for (int row = 0; row < rows; row++) {
-        long carry = 0;
-        for (int word = 0; word < words && groups[row] >= 0; word++) {
-          long value = Memory.getLong(data + (long) row * stride + word * 8L);
-          carry = add(groups[row] * words + word, value, carry);
+    // The halves of the low words are summed apart, which leaves them room for the carries.
+    long data = block;
+    long lowest = 0;
+    long middle = 0;
+    long high = 0;
+    for (int i = from; i < to; i++) {
+      long low = Memory.getLong(data + i * 16L);
+      lowest += low & 0xFFFFFFFFL;
+      middle += low >>> 32;
+      high += Memory.getLong(data + i * 16L + 8);
+    }
+    add(
+        group * 2 + 1,
+        high + (middle >>> 32),
+        add(group * 2, middle << 32, 0) + add(group * 2, lowest, 0));
+  }
+
+  @Override
+  void addEach(int[] groups, int first, int from, int to) {
+    if (stride == 16) {
+      addPairs(groups, first, from, to);
+    } else {
+      for (int i = from; i < to; i++) {
+        if (groups[first + i] >= 0) {
+          addValue(groups[first + i], i);
         }
       }
-    } else if (several) {
-      addToSeveral(data, stride, groups, rows);
-    } else {
-      addToOne(data, stride, groups, rows);
     }
-    if (average) {
-      Counts.count(groups, rows, several, counts);
+    if (average && counts.length > 0) {
+      Counts.countEach(groups, first + from, first + to, counts);
     }
   }
 
-  private void addToSeveral(long data, int stride, int[] groups, int rows) {
-    long[] to = sums;
-    for (int row = 0; row < rows; row++) {
-      if (groups[row] >= 0) {
-        long at = data + (long) row * stride;
-        int place = groups[row] * 2;
-        long low = Memory.getLong(at);
-        long high = stride == 8 ? low >> 63 : Memory.getLong(at + 8);
-        long before = to[place];
-        to[place] = before + low;
-        to[place + 1] += high + carry(before, low);
+  /** The high word of a sum seldom changes. */
+  private void addPairs(int[] groups, int first, int from, int to) {
+    long[] all = sums;
+    long data = block;
+    for (int i = from; i < to; i++) {
+      int place = groups[first + i] * 2;
+      if (place >= 0) {
+        long low = Memory.getLong(data + i * 16L);
+        long before = all[place];
+        all[place] = before + low;
+        long high = Memory.getLong(data + i * 16L + 8) + carry(before, low);
+        if (high != 0) {
+          all[place + 1] += high;
+        }
       }
     }
   }
 
-  private void addToOne(long data, int stride, int[] groups, int rows) {
-    long lowSum = sums[0];
-    long highSum = sums[1];
-    for (int row = 0; row < rows; row++) {
-      long at = data + (long) row * stride;
-      long low = Memory.getLong(at) & ~groups[row];
-      long high = stride == 8 ? low >> 63 : Memory.getLong(at + 8) & ~groups[row];
-      highSum += high + carry(lowSum, low);
-      lowSum += low;
+  /** Adds a value of the block. One of 64 bits has a sign. */
+  private void addValue(int group, int i) {
+    long at = block + (long) i * stride;
+    long carry = 0;
+    for (int word = 0; word < words; word++) {
+      carry =
+          add(
+              group * words + word,
+              word * 8 < stride ? Memory.getLong(at + word * 8L) : Memory.getLong(at) >> 63,
+              carry);
     }
-    sums[0] = lowSum;
-    sums[1] = highSum;
   }
 
   /** The 65th bit of a sum. */

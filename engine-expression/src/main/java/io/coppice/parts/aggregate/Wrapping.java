@@ -48,6 +48,11 @@ abstract class Wrapping extends Aggregator {
   }
 
   @Override
+  public boolean commutative() {
+    return of.commutative();
+  }
+
+  @Override
   public long heapBytes() {
     return of.heapBytes();
   }
