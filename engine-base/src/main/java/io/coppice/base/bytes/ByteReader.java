@@ -3,6 +3,7 @@ package io.coppice.base.bytes;
 import io.coppice.base.check.Check;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Objects;
@@ -174,6 +175,12 @@ public final class ByteReader {
     Check.argument(size >= 0, "size %d", size);
     int from = take(size);
     return Arrays.copyOfRange(bytes, from, from + size);
+  }
+
+  /** The next {@code size} bytes where they lie, read-only. */
+  public ByteBuffer view(int size) {
+    Check.argument(size >= 0, "size %d", size);
+    return ByteBuffer.wrap(bytes, take(size), size).slice().asReadOnlyBuffer();
   }
 
   /** Copies the next bytes into a part of an array. */

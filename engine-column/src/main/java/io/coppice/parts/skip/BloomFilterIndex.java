@@ -11,6 +11,7 @@ import io.coppice.language.type.PlainType;
 import io.coppice.language.type.TypeKind;
 import io.coppice.parts.format.ValueOrder;
 import io.coppice.parts.skip.IndexCondition.Constant;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
@@ -282,10 +283,10 @@ final class BloomFilterIndex extends SkipIndex {
     return (int) Long.remainderUnsigned(CityHash.hash128to64(hash, SEEDS[i]), 8L * sizeBytes);
   }
 
-  private boolean mayHold(byte[] filter, long hash) {
+  private boolean mayHold(ByteBuffer filter, long hash) {
     for (int i = 0; i < hashCount; i++) {
-      int bit = bit(hash, i, filter.length);
-      if ((filter[bit >>> 3] & 1 << (bit & 7)) == 0) {
+      int bit = bit(hash, i, filter.capacity());
+      if ((filter.get(bit >>> 3) & 1 << (bit & 7)) == 0) {
         return false;
       }
     }
@@ -305,24 +306,24 @@ final class BloomFilterIndex extends SkipIndex {
           in.remaining());
     }
     int sizeBytes = (int) ((count * bitsPerValue + 7) / 8);
-    byte[][] filters = new byte[types().size()][];
+    ByteBuffer[] filters = new ByteBuffer[types().size()];
     for (int k = 0; k < filters.length; k++) {
-      filters[k] = in.bytes(sizeBytes);
+      filters[k] = in.view(sizeBytes);
     }
     return new BloomBlock(filters);
   }
 
   private final class BloomBlock implements OpenBlock {
-    private final byte[][] filters;
+    private final ByteBuffer[] filters;
 
-    BloomBlock(byte[][] filters) {
+    BloomBlock(ByteBuffer[] filters) {
       this.filters = filters;
     }
 
     @Override
     public IndexAnswer ask(IndexCondition condition) {
       int k = condition.column();
-      if (k < 0 || k >= filters.length || filters[k].length == 0) {
+      if (k < 0 || k >= filters.length || filters[k].capacity() == 0) {
         return IndexAnswer.UNKNOWN;
       }
       boolean list = types().get(k).bare().isArray();

@@ -7,6 +7,7 @@ import io.coppice.base.hash.CityHash;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.format.ValueOrder;
 import io.coppice.parts.skip.IndexCondition.Constant;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -101,13 +102,13 @@ final class TokenIndex extends SkipIndex {
     return (int) Long.remainderUnsigned(first + i * second + (long) i * i, 8L * sizeBytes);
   }
 
-  private boolean mayHold(long[] filter, byte[] token) {
+  private boolean mayHold(ByteBuffer filter, byte[] token) {
     long first = CityHash.cityHash64WithSeed(token, 0, token.length, seed);
     long second =
         CityHash.cityHash64WithSeed(token, 0, token.length, 845897321L * seed + 217728422L);
     for (int i = 0; i < hashCount; i++) {
       int bit = bit(first, second, i);
-      if ((filter[bit >>> 6] & 1L << (bit & 63)) == 0) {
+      if ((filter.get(bit >>> 3) & 1 << (bit & 7)) == 0) {
         return false;
       }
     }
@@ -178,26 +179,20 @@ final class TokenIndex extends SkipIndex {
 
   @Override
   public OpenBlock read(ByteReader in, BufferAllocator allocator) {
-    List<long[]> filters = new ArrayList<>();
+    List<ByteBuffer> filters = new ArrayList<>();
     if (in.remaining() < (long) sizeBytes * types().size()) {
       in.skip((long) sizeBytes * types().size()); // says what is missing
     }
     for (int k = 0; k < types().size(); k++) {
-      byte[] bytes = new byte[8 * wordCount()];
-      in.read(bytes, 0, sizeBytes);
-      long[] filter = new long[wordCount()];
-      for (int i = 0; i < filter.length; i++) {
-        filter[i] = Memory.getLong(bytes, 8 * i);
-      }
-      filters.add(filter);
+      filters.add(in.view(sizeBytes));
     }
     return new TokenBlock(filters);
   }
 
   private final class TokenBlock implements OpenBlock {
-    private final List<long[]> filters;
+    private final List<ByteBuffer> filters;
 
-    TokenBlock(List<long[]> filters) {
+    TokenBlock(List<ByteBuffer> filters) {
       this.filters = filters;
     }
 
@@ -208,7 +203,7 @@ final class TokenIndex extends SkipIndex {
         return IndexAnswer.UNKNOWN;
       }
       boolean list = types().get(k).bare().isArray();
-      long[] filter = filters.get(k);
+      ByteBuffer filter = filters.get(k);
       if (condition instanceof IndexCondition.Has has && list) {
         return whole(filter, text(k, has.value()));
       } else if (list) {
@@ -244,7 +239,7 @@ final class TokenIndex extends SkipIndex {
       return Text.at(type, value.vector(), value.row()).orElseThrow();
     }
 
-    private IndexAnswer like(long[] filter, LikePattern pattern) {
+    private IndexAnswer like(ByteBuffer filter, LikePattern pattern) {
       IndexAnswer answer = IndexAnswer.UNKNOWN;
       List<byte[]> pieces = pattern.pieces();
       for (int i = 0; i < pieces.size(); i++) {
@@ -255,12 +250,12 @@ final class TokenIndex extends SkipIndex {
       return answer;
     }
 
-    private IndexAnswer whole(long[] filter, byte[] text) {
+    private IndexAnswer whole(ByteBuffer filter, byte[] text) {
       return piece(filter, text, true, true);
     }
 
     /** What the filter says of texts that hold {@code text}, at their start or end if so said. */
-    private IndexAnswer piece(long[] filter, byte[] text, boolean atStart, boolean atEnd) {
+    private IndexAnswer piece(ByteBuffer filter, byte[] text, boolean atStart, boolean atEnd) {
       boolean[] absent = new boolean[1];
       cut(
           text,

@@ -5,9 +5,11 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import io.coppice.parts.compress.Decompressor;
 import io.coppice.parts.format.MarkFile;
 import io.coppice.parts.format.PrimaryIndexFile;
+import io.coppice.parts.skip.SkipIndex;
 import java.io.IOException;
+import java.util.Optional;
 
-/** Marks and primary indexes that were read, up to a number of bytes. Thread-safe. */
+/** Marks, primary indexes and skip indexes that were read, up to a number of bytes. Thread-safe. */
 public final class MarkCache {
   /** A key, its file name and the cache's own node. */
   private static final int ENTRY_BYTES = 192;
@@ -16,10 +18,11 @@ public final class MarkCache {
 
   private final Cache<Key, MarkFile> marks;
   private final Cache<Key, byte[]> indexes;
+  private final Cache<Key, SkipIndexFile> skipIndexes;
 
   /**
-   * @param limitBytes most bytes of marks kept, and as many of primary indexes; those used longest
-   *     ago go first
+   * @param limitBytes most bytes of marks kept, and as many of each kind of index; those used
+   *     longest ago go first
    */
   public MarkCache(long limitBytes) {
     this.marks =
@@ -34,6 +37,12 @@ public final class MarkCache {
         Caffeine.newBuilder()
             .maximumWeight(limitBytes)
             .weigher((Key key, byte[] content) -> content.length + ENTRY_BYTES)
+            .executor(Runnable::run)
+            .build();
+    this.skipIndexes =
+        Caffeine.newBuilder()
+            .maximumWeight(limitBytes)
+            .weigher((Key key, SkipIndexFile file) -> file.bytes().length + ENTRY_BYTES)
             .executor(Runnable::run)
             .build();
   }
@@ -61,15 +70,40 @@ public final class MarkCache {
     return content;
   }
 
+  /**
+   * A byte for each granule of a part, 0 at first, in which readers note a fact about its rows. All
+   * who name the same subject share the array until it is evicted. Internal.
+   */
+  public byte[] notes(LoadedPart part, String subject) {
+    return indexes.get(
+        new Key(part.identity(), "/" + subject), key -> new byte[part.granuleCount()]);
+  }
+
+  /** As {@link SkipIndexFile#find}. */
+  Optional<SkipIndexFile> skipIndex(LoadedPart part, SkipIndex index, Decompressor decompressor)
+      throws IOException {
+    if (part.hidesIndex(index.name())) {
+      return Optional.empty();
+    }
+    Key key = new Key(part.identity(), index.name() + index.extension());
+    Optional<SkipIndexFile> file = Optional.ofNullable(skipIndexes.getIfPresent(key));
+    if (file.isEmpty()) {
+      file = SkipIndexFile.find(part, index, decompressor);
+      file.ifPresent(found -> skipIndexes.put(key, found));
+    }
+    return file;
+  }
+
   /** Forgets all marks and indexes; they are read again when needed. */
   public void clear() {
     marks.invalidateAll();
     indexes.invalidateAll();
+    skipIndexes.invalidateAll();
   }
 
   /** Bytes of marks and indexes held, about. */
   public long weightBytes() {
-    return weight(marks) + weight(indexes);
+    return weight(marks) + weight(indexes) + weight(skipIndexes);
   }
 
   private static long weight(Cache<?, ?> cache) {

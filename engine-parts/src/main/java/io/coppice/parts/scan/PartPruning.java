@@ -157,7 +157,7 @@ final class PartPruning implements Pruning {
   }
 
   /**
-   * @param cache of primary indexes
+   * @param cache of indexes
    * @param asking what is wanted besides
    * @param allocator for the values of keys, in passing
    */
@@ -466,7 +466,7 @@ final class PartPruning implements Pruning {
     Optional<ByteReader> index(SkipIndex index) throws IOException {
       Optional<SkipIndexFile> content = indexes.get(index.name());
       if (content == null) {
-        content = SkipIndexFile.find(part, index, decompressor);
+        content = cache.skipIndex(part, index, decompressor);
         if (!filter.alternatives.isEmpty()) {
           indexes.put(index.name(), content);
         }
