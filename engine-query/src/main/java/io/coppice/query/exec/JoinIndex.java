@@ -30,6 +30,7 @@ final class JoinIndex {
   private final JoinKeys keys;
   private final int[] next;
   private final long[] words;
+  private final boolean unique;
   private final Workers workers;
   private final Cancellation cancellation;
 
@@ -39,6 +40,9 @@ final class JoinIndex {
   private long least;
   private int[] ranks;
   private int[] heads;
+
+  /** For keys without many gaps, the first row of each key from {@link #least} on; else null. */
+  private int[] direct;
 
   /** A slot has the first row of a chain plus one, or 0. */
   private int[][] tables;
@@ -71,6 +75,13 @@ final class JoinIndex {
     if (!keys.exact() || !buildBitmap()) {
       buildTables();
     }
+    // A row that is in no chain keeps its 0, and chains ascend.
+    this.unique = Arrays.stream(next).allMatch(following -> following <= 0);
+  }
+
+  /** Whether each chain has one row. */
+  boolean unique() {
+    return unique;
   }
 
   private static int pieces(int rows) {
@@ -114,6 +125,11 @@ final class JoinIndex {
         next[row] = heads[chain];
         heads[chain] = row;
       }
+    }
+    if (range < 2L * words.length) {
+      direct = Heap.ints((int) range + 1);
+      Arrays.setAll(direct, bit -> (bits[bit >>> 6] >>> bit & 1) != 0 ? heads[rank(bit)] : NONE);
+      heads = null;
     }
     return true;
   }
@@ -202,7 +218,9 @@ final class JoinIndex {
     for (int row = from; row < to; row += JoinKeys.BLOCK) {
       int size = Math.min(JoinKeys.BLOCK, to - row);
       probe.words(row, size, hashes, block, 0);
-      if (ranks != null) {
+      if (direct != null) {
+        findDirectly(block, size, first, row);
+      } else if (ranks != null) {
         findInBitmap(block, size, first, row);
       } else {
         findInTables(probe, block, size, first, row);
@@ -212,6 +230,14 @@ final class JoinIndex {
       for (int row = from; row < to; row++) {
         first[row] = probe.absent(row) ? NONE : first[row];
       }
+    }
+  }
+
+  private void findDirectly(long[] block, int size, int[] first, int at) {
+    int[] table = direct;
+    for (int i = 0; i < size; i++) {
+      long place = block[i] - least;
+      first[at + i] = place >= 0 && place < table.length ? table[(int) place] : NONE;
     }
   }
 

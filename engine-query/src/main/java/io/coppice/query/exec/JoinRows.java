@@ -148,6 +148,9 @@ public final class JoinRows implements Rows {
 
   /** Lists the next pairs with equal keys; returns how many. */
   private int pairs() {
+    if (row == 0 && leftRows <= mostPairs && !leftOnce && !rightOnce && table.unique()) {
+      return singlePairs();
+    }
     boolean decided = spec.condition().isEmpty();
     boolean firstOnly = leftOnce && decided || spec.closest().isPresent();
     int[] heads = candidates;
@@ -177,6 +180,22 @@ public final class JoinRows implements Rows {
       }
     }
     row = at;
+    return count;
+  }
+
+  /** The pairs of a whole batch whose rows have one partner at most. */
+  private int singlePairs() {
+    grow(leftRows);
+    int[] heads = candidates;
+    int[] toLeft = lefts;
+    int[] toRight = rights;
+    int count = 0;
+    for (int at = 0; at < leftRows; at++) {
+      toLeft[count] = at;
+      toRight[count] = heads[at];
+      count += ~heads[at] >>> 31;
+    }
+    row = leftRows;
     return count;
   }
 

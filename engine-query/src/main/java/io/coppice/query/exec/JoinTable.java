@@ -28,6 +28,7 @@ public final class JoinTable implements AutoCloseable {
   private final BufferAllocator allocator;
   private final Reserved reserved;
   private Block block;
+  private long rowBytes;
   private JoinIndex index;
 
   /** For ASOF, the keys of the inequality, and for each chain's first row where the chain ends. */
@@ -77,6 +78,7 @@ public final class JoinTable implements AutoCloseable {
       }
       all.appendDefault();
       block = all.take();
+      rowBytes = block.rowBytes();
     }
     if (!spec.keys().isEmpty()) {
       List<FieldVector> keys = spec.keys().stream().map(key -> vector(key.right())).toList();
@@ -133,7 +135,7 @@ public final class JoinTable implements AutoCloseable {
   }
 
   long rowBytes() {
-    return block.rowBytes();
+    return rowBytes;
   }
 
   FieldVector vector(int column) {
@@ -147,6 +149,11 @@ public final class JoinTable implements AutoCloseable {
     } else {
       index.find(probe, rows, first, threads);
     }
+  }
+
+  /** Whether no two rows have the same keys. */
+  boolean unique() {
+    return index != null && index.unique();
   }
 
   /** The next row with the same keys, or {@link JoinIndex#NONE}. */
