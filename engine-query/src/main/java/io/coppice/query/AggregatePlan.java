@@ -22,6 +22,7 @@ import io.coppice.query.exec.GroupStates;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.exec.RunStates;
+import io.coppice.query.exec.Subtotals;
 import io.coppice.query.plan.ReadOrder;
 import io.coppice.query.plan.Source;
 import java.io.IOException;
@@ -33,6 +34,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.UInt8Vector;
 
@@ -218,6 +220,28 @@ final class AggregatePlan {
             : GroupRows.ofRows(source.open(columns(), where), compiledKeys, aggregates, resources);
     Rows rows = new GroupRows(all, keyColumns, aggregates);
     return counted > 0 ? new AddedCounts(rows, counted) : rows;
+  }
+
+  /**
+   * The groups of all grouping sets, from the finest; empty if they cannot be had so. The arguments
+   * are those of {@link Subtotals}.
+   */
+  Optional<Rows> openSubtotals(
+      Source source,
+      List<TypedExpression> finestKeys,
+      List<List<Integer>> sets,
+      UnaryOperator<Rows> repeating)
+      throws IOException {
+    Subtotals subtotals =
+        new Subtotals(finestKeys, compiledKeys, aggregates, sets, repeating, context.allocator());
+    if (!subtotals.merges()) {
+      return Optional.empty();
+    }
+    return RunStates.ofSets(
+            sinks -> source.openRuns(List.of(), Optional.empty(), false, sinks),
+            subtotals,
+            context.groupResources())
+        .map(states -> new GroupRows(states, keyColumns, aggregates));
   }
 
   /** The groups of a table's rows, which are read in the order of some of the keys. */

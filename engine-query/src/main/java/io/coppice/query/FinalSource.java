@@ -9,12 +9,20 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.type.DataType;
+import io.coppice.merge.run.DistinctKeys;
 import io.coppice.merge.run.FinalRanges;
+import io.coppice.merge.run.FinalRanges.Piece;
 import io.coppice.merge.run.FinalRead;
 import io.coppice.merge.run.KeyRanges;
 import io.coppice.merge.run.MergeOptions;
+import io.coppice.parts.aggregate.RewrittenStates;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.scan.BatchSink;
+import io.coppice.parts.scan.GranuleRange;
+import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.PartStreams;
+import io.coppice.parts.scan.RunPiece;
+import io.coppice.parts.scan.Runs;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.scan.ScanReport;
 import io.coppice.parts.table.ColumnDefinition;
@@ -23,32 +31,47 @@ import io.coppice.query.exec.FilterRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.ProjectRows;
 import io.coppice.query.exec.RangeRows;
+import io.coppice.query.exec.ReadProgress;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.exec.ScanRows;
 import io.coppice.query.explain.WrittenFilter;
+import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.Needed;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.Source;
 import java.io.IOException;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashSet;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 
 /**
  * A table whose rows are read as a merge of all parts would leave them. Of a condition, what all
- * rows of a key fulfil or none is looked at before rows are merged, the rest behind.
+ * rows of a key fulfil or none is looked at before rows are merged, the rest behind. Granules whose
+ * keys no other row has are read as in any table.
  */
 final class FinalSource implements Source {
 
   /** Two granules of each part are in memory, and parts may be many. */
   private static final int BATCH_ROWS = 8192;
+
+  /** Each thread of a scan has the parts of a range open. With more, memory has to be planned. */
+  private static final int MOST_PARTS_OF_RUN = 8;
+
+  /** A query that may end early checks so many keys at most before its first row. */
+  private static final long MOST_ROWS_CHECKED_AHEAD = 1 << 21;
 
   private final Context context;
   private final TableDefinition definition;
@@ -111,29 +134,132 @@ final class FinalSource implements Source {
 
   @Override
   public Rows open(List<String> wanted, Optional<Expression> filter) throws IOException {
-    List<Expression> late = conditions(filter, false);
-    Set<String> needed = new LinkedHashSet<>();
-    wanted.forEach(name -> need(name, needed));
-    Needed.columns(late, this).forEach(name -> need(name, needed));
-    Set<String> stored = new LinkedHashSet<>(needed);
-    stored.removeIf(name -> alias(name).isPresent());
-    Rows rows = merged(List.copyOf(stored), filter);
-    boolean done = false;
+    Merged merged = new Merged(wanted, filter);
+    Scan.Source.Held held = merged.scan.hold();
+    List<AutoCloseable> owned = new ArrayList<>(List.of(held.lease()));
     try {
-      rows = withAliases(rows, needed);
-      if (!late.isEmpty()) {
-        TypedExpression condition = Conditions.compile(context, all(late).orElseThrow(), types());
-        rows = new FilterRows(rows, condition, context.allocator());
-      }
-      if (!rows.columns().equals(columns(wanted))) {
-        rows = projected(rows, wanted);
-      }
-      done = true;
+      Rows rows =
+          new HoldingRows(
+              merged(merged.stored, filter, merged.scan.over(held.parts()), held.parts()),
+              held.lease());
+      owned.set(0, rows);
+      rows = merged.finish(rows);
+      owned.clear();
       return rows;
     } finally {
-      if (!done) {
-        rows.close();
+      Closing.all(owned);
+    }
+  }
+
+  /** The merged ranges go into the sinks between the granules that need no merge. */
+  @Override
+  public <S extends BatchSink> Optional<Runs<S>> openRuns(
+      List<String> wanted, Optional<Expression> filter, boolean counting, Supplier<S> sinks)
+      throws IOException {
+    if (context.read().mayBreak()
+        || Stream.concat(before.stream(), filter.stream())
+            .anyMatch(
+                condition ->
+                    !Expressions.deterministic(condition)
+                        || Needed.columns(List.of(condition), this).isEmpty())) {
+      return Optional.empty();
+    }
+    Merged merged = new Merged(wanted, filter);
+    Scan.Source.Held held = merged.scan.hold();
+    List<AutoCloseable> owned = new ArrayList<>(List.of(held.lease()));
+    try {
+      Scan scan = merged.scan.over(held.parts());
+      List<Piece> pieces;
+      try (PartStreams parts = openParts(scan, context.allocator())) {
+        pieces = pieces(parts, held.parts(), Long.MAX_VALUE);
       }
+      if (isOneMerge(pieces)
+          || pieces.stream()
+              .anyMatch(piece -> piece.range().granules().size() > MOST_PARTS_OF_RUN)) {
+        return Optional.empty();
+      }
+      Map<String, List<GranuleRange>> lone = new HashMap<>();
+      List<RunPiece> all = new ArrayList<>();
+      for (Piece piece : pieces) {
+        KeyRanges.Range range = piece.range();
+        if (piece.merged()) {
+          all.add(new RunPiece.Computed(range.rowCount(), to -> merged.read(scan, range, to)));
+          continue;
+        }
+        range
+            .granules()
+            .forEach(
+                (part, ranges) -> {
+                  lone.computeIfAbsent(part, any -> new ArrayList<>()).addAll(ranges);
+                  all.add(new RunPiece.Stored(part, ranges.get(ranges.size() - 1).to()));
+                });
+      }
+      Runs<S> runs =
+          lone(wanted, filter, held.parts())
+              .granules(lone)
+              .releasing(held.lease())
+              .openRunsOf(all, sinks, context.allocator());
+      owned.clear();
+      return Optional.of(runs);
+    } finally {
+      Closing.all(owned);
+    }
+  }
+
+  /** How merged rows are read, and what is done with them. Any thread may use it. */
+  private final class Merged {
+    final List<String> stored;
+    final Scan scan;
+    private final List<UnaryOperator<Rows>> steps = new ArrayList<>();
+
+    Merged(List<String> wanted, Optional<Expression> filter) throws IOException {
+      List<Expression> late = conditions(filter, false);
+      Set<String> needed = new LinkedHashSet<>();
+      wanted.forEach(name -> need(name, needed));
+      Needed.columns(late, FinalSource.this).forEach(name -> need(name, needed));
+      stored = needed.stream().filter(name -> alias(name).isEmpty()).toList();
+      Scan early = scan(stored, filter).batchRows(BATCH_ROWS).readingAhead(true);
+      plain.checkLimits(stored, early);
+      scan = filter.map(early::nearKey).orElse(early);
+      List<String> names = stored;
+      for (String name : needed) { // an ALIAS is computed of merged rows
+        if (alias(name).isPresent()) {
+          List<String> more = Stream.concat(names.stream(), Stream.of(name)).toList();
+          steps.add(projection(names, more));
+          names = more;
+        }
+      }
+      if (!late.isEmpty()) {
+        TypedExpression condition = Conditions.compile(context, all(late).orElseThrow(), types());
+        steps.add(rows -> new FilterRows(rows, condition, context.allocator()));
+      }
+      if (!names.equals(wanted)) {
+        steps.add(projection(names, wanted));
+      }
+    }
+
+    /** The wanted columns of the rows that pass, from the stored columns of all. */
+    Rows finish(Rows merged) {
+      Rows rows = merged;
+      for (UnaryOperator<Rows> step : steps) {
+        rows = step.apply(rows);
+      }
+      return rows;
+    }
+
+    RunPiece.Read read(Scan held, KeyRanges.Range range, RunPiece.Target to) throws IOException {
+      ReadProgress read = new ReadProgress(context.read().cancellation(), () -> {});
+      try (Rows rows =
+          finish(
+              new ScanRows(
+                  columns(stored), merge(held, range, stored, context.allocator()), read))) {
+        boolean wanted = true;
+        while (wanted && rows.next()) {
+          wanted = to.add(rows.batch());
+        }
+      }
+      // Granules that two ranges share count once.
+      return new RunPiece.Read(Math.min(read.rows(), range.rowCount()), read.bytes());
     }
   }
 
@@ -152,27 +278,11 @@ final class FinalSource implements Source {
         .flatMap(ColumnDefinition::expression);
   }
 
-  /** The rows with ALIAS columns as well, each computed of merged rows. */
-  private Rows withAliases(Rows stored, Set<String> needed) {
-    Rows rows = stored;
-    for (String name : needed) {
-      if (alias(name).isPresent()) {
-        List<String> names =
-            new ArrayList<>(rows.columns().stream().map(OutputColumn::name).toList());
-        names.add(name);
-        rows = projected(rows, names);
-      }
-    }
-    return rows;
-  }
-
   private List<OutputColumn> columns(Collection<String> names) {
     return names.stream().map(name -> new OutputColumn(name, types().get(name))).toList();
   }
 
-  private Rows projected(Rows from, List<String> names) {
-    Set<String> there = new HashSet<>();
-    from.columns().forEach(column -> there.add(column.name()));
+  private UnaryOperator<Rows> projection(List<String> there, List<String> names) {
     List<TypedExpression> expressions = new ArrayList<>();
     for (String name : names) {
       Expression expression =
@@ -184,7 +294,7 @@ final class FinalSource implements Source {
                   new Literal.StringLiteral(types().get(name).text()));
       expressions.add(context.compiler(types()).compile(expression));
     }
-    return new ProjectRows(from, columns(names), expressions, context.allocator());
+    return rows -> new ProjectRows(rows, columns(names), expressions, context.allocator());
   }
 
   /** The conditions that can be applied before the merge, or those that can't. */
@@ -207,46 +317,90 @@ final class FinalSource implements Source {
     return filter.map(scan::nearKey).orElse(scan).explain(context.allocator());
   }
 
-  private Rows merged(List<String> columns, Optional<Expression> filter) throws IOException {
-    Scan scan = scan(columns, filter).batchRows(BATCH_ROWS).readingAhead(true);
-    plain.checkLimits(columns, scan);
-    scan = filter.isPresent() ? scan.nearKey(filter.get()) : scan;
-    Scan.Source.Held held = scan.hold();
-    List<AutoCloseable> owned = new ArrayList<>(List.of(held.lease()));
-    try {
-      Rows rows = new HoldingRows(merged(scan.over(held.parts()), columns), held.lease());
-      owned.clear();
-      return rows;
-    } finally {
-      Closing.all(owned);
-    }
-  }
-
   /** Large reads are divided by key, unless they may have to end at an exact row. */
-  private Rows merged(Scan scan, List<String> columns) throws IOException {
+  private Rows merged(
+      List<String> columns, Optional<Expression> filter, Scan scan, List<LoadedPart> held)
+      throws IOException {
     BufferAllocator allocator = context.allocator();
     PartStreams parts = openParts(scan, allocator);
     List<AutoCloseable> unused = new ArrayList<>(List.of(parts));
     try {
-      KeyRanges keys = new KeyRanges(definition, scan.markCache(), allocator);
-      List<KeyRanges.Range> ranges =
-          context.read().mayBreak() ? List.of() : FinalRanges.of(parts, acrossPartitions(), keys);
-      if (ranges.size() < 2) {
+      // A merge writes such states anew, as every other read of them does.
+      boolean rewritten = columns.stream().map(types()::get).anyMatch(RewrittenStates::differ);
+      List<Piece> pieces =
+          context.read().mayBreak()
+              ? List.of()
+              : pieces(parts, rewritten ? List.of() : held, MOST_ROWS_CHECKED_AHEAD);
+      if (isOneMerge(pieces)) {
         unused.clear();
         return new ScanRows(columns(columns), merge(parts, columns, allocator), context.read());
       }
+      Set<KeyRanges.Range> unmerged = Collections.newSetFromMap(new IdentityHashMap<>());
+      pieces.stream().filter(piece -> !piece.merged()).map(Piece::range).forEach(unmerged::add);
+      Scan lone =
+          lone(columns, all(conditions(filter, true)), held)
+              .on(Runnable::run, 1)
+              .batchRows(2 * BATCH_ROWS);
       return new RangeRows(
           columns(columns),
-          ranges,
+          pieces.stream().map(Piece::range).toList(),
           (range, own) ->
-              merge(openParts(scan.granules(range.granules()), own), columns, own)
-                  .within(range.bounds()),
+              unmerged.contains(range)
+                  ? lone.granules(range.granules()).open(own)
+                  : merge(scan, range, columns, own),
           context.workers(),
           context.read(),
           allocator);
     } finally {
       Closing.all(unused);
     }
+  }
+
+  /**
+   * @param held the parts in which granules may need no merge
+   */
+  private List<Piece> pieces(PartStreams parts, List<LoadedPart> held, long mostRowsChecked)
+      throws IOException {
+    Scan scan = plain.scan(List.of()).over(held);
+    boolean splits =
+        !held.isEmpty()
+            && QueryKeys.SPLIT_PARTS_RANGES_INTO_INTERSECTING_AND_NON_INTERSECTING_FINAL.in(
+                context.settings())
+            && FinalRead.keepsLoneRow(definition).isPresent();
+    return FinalRanges.pieces(
+        parts,
+        acrossPartitions(),
+        new KeyRanges(definition, scan.markCache(), context.allocator()),
+        splits
+            ? Optional.of(
+                new DistinctKeys(
+                    scan.in(context.surroundings().in(ZoneOffset.UTC)),
+                    mostRowsChecked,
+                    context.workers(),
+                    context.read().cancellation(),
+                    context.allocator()))
+            : Optional.empty());
+  }
+
+  private static boolean isOneMerge(List<Piece> pieces) {
+    return pieces.size() < 2 && pieces.stream().allMatch(Piece::merged);
+  }
+
+  /** The scan of granules that need no merge. */
+  private Scan lone(List<String> columns, Optional<Expression> filter, List<LoadedPart> held) {
+    Scan scan = plain.scan(columns).over(held);
+    List<Expression> conditions =
+        new ArrayList<>(FinalRead.keepsLoneRow(definition).orElse(List.of()));
+    before.ifPresent(conditions::add);
+    filter.ifPresent(conditions::add);
+    return all(conditions).map(scan::where).orElse(scan);
+  }
+
+  private FinalRead merge(
+      Scan scan, KeyRanges.Range range, List<String> columns, BufferAllocator allocator)
+      throws IOException {
+    return merge(openParts(scan.granules(range.granules()), allocator), columns, allocator)
+        .within(range.bounds());
   }
 
   private static PartStreams openParts(Scan scan, BufferAllocator allocator) throws IOException {

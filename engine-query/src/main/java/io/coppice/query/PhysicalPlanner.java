@@ -7,6 +7,7 @@ import io.coppice.language.statement.Select;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.write.Workers;
 import io.coppice.query.exec.DistinctRows;
 import io.coppice.query.exec.FallbackRows;
 import io.coppice.query.exec.FilterRows;
@@ -23,6 +24,7 @@ import io.coppice.query.exec.SortRows;
 import io.coppice.query.exec.TiesRows;
 import io.coppice.query.exec.Totals;
 import io.coppice.query.exec.UnionRows;
+import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.Source;
 import java.io.IOException;
@@ -242,7 +244,37 @@ final class PhysicalPlanner {
           .openInOrder(read.source(), read.condition(), read.order().get());
     }
     AggregatePlan groups = compiled(node, node.input().types());
+    if (node.input() instanceof PlanNode.GroupingSets sets && byAllKeys(node, sets)) {
+      return subtotals(groups, sets);
+    }
     try (Pipeline input = pipelines.of(node.input())) {
+      return groups.open(input, Optional.empty());
+    }
+  }
+
+  /** Whether an aggregation groups by just what the sets make, and aggregates only their input. */
+  private static boolean byAllKeys(PlanNode.Aggregate node, PlanNode.GroupingSets sets) {
+    List<Expression> made =
+        sets.made().stream().<Expression>map(column -> Identifier.of(column.name())).toList();
+    return node.keys().equals(made)
+        && sets.expressions().stream().allMatch(Expressions::deterministic)
+        && node.calls().stream().noneMatch(call -> Expressions.any(call, made::contains));
+  }
+
+  private Rows subtotals(AggregatePlan groups, PlanNode.GroupingSets sets) throws IOException {
+    List<TypedExpression> keys = pipelines.keys(sets);
+    Pipeline.Operator repeating = pipelines.repeating(sets, keys);
+    try (Pipeline input = pipelines.of(sets.input())) {
+      Optional<Rows> merged =
+          groups.openSubtotals(
+              input,
+              keys,
+              sets.sets(),
+              rows -> repeating.over(rows, Workers.NONE, context.read()::refuseIfCancelled));
+      if (merged.isPresent()) {
+        return merged.get();
+      }
+      pipelines.groupingSets(sets, input);
       return groups.open(input, Optional.empty());
     }
   }

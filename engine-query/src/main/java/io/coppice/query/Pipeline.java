@@ -121,7 +121,7 @@ final class Pipeline implements Source {
             ? read.source().openRuns(read.names(), read.condition(), false, sinks)
             : Optional.empty();
     opened = runs.isPresent();
-    return runs.map(some -> some.through(new Stage()));
+    return operators.isEmpty() ? runs : runs.map(some -> some.through(new Stage()));
   }
 
   /** All its rows, for who wants them at once. */

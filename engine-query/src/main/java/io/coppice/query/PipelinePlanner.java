@@ -143,7 +143,13 @@ final class PipelinePlanner {
         deterministic(written));
   }
 
-  private void groupingSets(PlanNode.GroupingSets node, Pipeline to) {
+  /** Makes a pipeline give its rows once for each set. */
+  void groupingSets(PlanNode.GroupingSets node, Pipeline to) {
+    to.add(repeating(node, keys(node)), node.columns(), deterministic(node.expressions()));
+  }
+
+  /** The keys of all sets, over the node's input. */
+  List<TypedExpression> keys(PlanNode.GroupingSets node) {
     ExpressionCompiler compiler = context.compiler(node.input().types());
     List<TypedExpression> keys = new ArrayList<>();
     for (Expression key : node.expressions()) {
@@ -151,13 +157,15 @@ final class PipelinePlanner {
           node.made().get(keys.size()).type().nullable() && !compiler.typeOf(key).nullable();
       keys.add(compiler.compile(widened ? FunctionCall.of("toNullable", key) : key));
     }
+    return keys;
+  }
+
+  Pipeline.Operator repeating(PlanNode.GroupingSets node, List<TypedExpression> keys) {
     Map<Integer, List<Integer>> sets = new LinkedHashMap<>();
     node.sets().forEach(set -> sets.put(sets.size() + 1, set));
     List<OutputColumn> columns = node.columns();
-    to.add(
-        (rows, workers, check) -> new GroupingSetRows(rows, columns, keys, sets, check, allocator),
-        columns,
-        deterministic(node.expressions()));
+    return (rows, workers, check) ->
+        new GroupingSetRows(rows, columns, keys, sets, check, allocator);
   }
 
   private void join(PlanNode.Join node, Pipeline to) throws IOException {

@@ -26,7 +26,8 @@ import java.util.stream.IntStream;
 
 /**
  * Plans ROLLUP, CUBE and GROUPING SETS as one aggregation. It sees each row once for each set, and
- * groups by all keys and the number of the set.
+ * groups by all keys and the number of the set. Where it can, the aggregation merges the finest
+ * groups instead.
  */
 final class SubtotalsAnalyzer {
   /** Of a CUBE over 12 keys. */

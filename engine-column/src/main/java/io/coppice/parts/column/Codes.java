@@ -6,7 +6,7 @@ import org.apache.arrow.vector.FieldVector;
 public interface Codes {
   /**
    * The values that the places from now on are of; NULL where the type has it. Borrowed until the
-   * next call; the same vector means the same values while one run of rows is read.
+   * next call; the same vector always has the same values.
    */
   void dictionary(FieldVector keys);
 

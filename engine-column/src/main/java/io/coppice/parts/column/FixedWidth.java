@@ -109,25 +109,52 @@ final class FixedWidth extends Encoding {
   }
 
   private void readWidening(Source source, int rows, long to) throws IOException {
-    // The narrow values go to the far end of their own place, then are widened from the front.
-    long narrow = to + (long) rows * (stride - width);
-    source.read(narrow, (long) rows * width);
-    if (width == 2) {
-      int row = 0;
-      for (; row <= rows - 4; row += 4) {
-        long four = Memory.getLong(narrow + row * 2L);
-        Memory.putLong(to + row * 4L, (four & 0xFFFF) | ((four & 0xFFFF0000L) << 16));
-        Memory.putLong(to + row * 4L + 8, ((four >>> 32) & 0xFFFF) | ((four >>> 48) << 32));
+    for (int done = 0; done < rows; ) {
+      long target = to + (long) done * stride;
+      int n = (int) Math.min(rows - done, source.available() / width);
+      if (n == 0) { // the value lies across two windows, or is missing
+        source.read(target, width);
+        widen(target, 1, target);
+        done++;
+      } else {
+        widen(source.take((long) n * width), n, target);
+        done += n;
       }
-      for (; row < rows; row++) {
-        Memory.putInt(to + row * 4L, Memory.getShort(narrow + row * 2L) & 0xFFFF);
-      }
-      return;
     }
-    boolean half = width == 4;
+  }
+
+  private void widen(long from, int rows, long to) {
     long signs = widening == Widening.SIGN ? -1 : 0;
+    switch (width) {
+      case 2 -> widenShorts(from, rows, to);
+      case 4 -> widenInts(from, rows, to, signs);
+      default -> widenLongs(from, rows, to, signs);
+    }
+  }
+
+  private static void widenShorts(long from, int rows, long to) {
+    int fours = rows / 4;
+    for (int i = 0; i < fours; i++) {
+      long four = Memory.getLong(from + i * 8L);
+      Memory.putLong(to + i * 16L, (four & 0xFFFF) | ((four & 0xFFFF0000L) << 16));
+      Memory.putLong(to + i * 16L + 8, ((four >>> 32) & 0xFFFF) | ((four >>> 48) << 32));
+    }
+    for (int row = fours * 4; row < rows; row++) {
+      Memory.putInt(to + row * 4L, Memory.getShort(from + row * 2L) & 0xFFFF);
+    }
+  }
+
+  private static void widenInts(long from, int rows, long to, long signs) {
     for (int row = 0; row < rows; row++) {
-      long value = half ? Memory.getInt(narrow + row * 4L) : Memory.getLong(narrow + row * 8L);
+      long value = Memory.getInt(from + row * 4L);
+      Memory.putLong(to + row * 16L, value);
+      Memory.putLong(to + row * 16L + 8, (value >> 63) & signs);
+    }
+  }
+
+  private static void widenLongs(long from, int rows, long to, long signs) {
+    for (int row = 0; row < rows; row++) {
+      long value = Memory.getLong(from + row * 8L);
       Memory.putLong(to + row * 16L, value);
       Memory.putLong(to + row * 16L + 8, (value >> 63) & signs);
     }

@@ -42,7 +42,7 @@ final class LowCardinality extends Encoding {
   private static final int HAS_DICTIONARY = 0x100;
   private static final int HAS_OWN_KEYS = 0x200;
   private static final int NEXT_DICTIONARY = 0x400;
-  private static final int CHUNK = 4096;
+  private static final int CHUNK = 2048;
 
   private final Mode mode;
   private final Substream prefix;
@@ -341,19 +341,19 @@ final class LowCardinality extends Encoding {
     sharedIndexBytes = 0;
     boolean shared = true;
     int[] positions = new int[Math.min(rows, CHUNK)];
-    byte[] bytes = new byte[positions.length * 8];
+
     while (done < rows) {
       if (chunkRowsLeft == 0) {
         openChunk(source, sources);
         continue;
       }
       int n = Math.min(Math.min(rows - done, chunkRowsLeft), positions.length);
-      readPositions(source, n, positions, bytes);
       FieldVector from = chunkKeys.orElseThrow();
+      boolean sound = readPositions(source, n, positions, from.getValueCount());
       shared &= current.isPresent() && from == current.get();
       sharedIndexBytes = shared ? Math.max(sharedIndexBytes, chunkWidth) : 0;
       int keyCount = from.getValueCount();
-      for (int i = 0; i < n; i++) {
+      for (int i = 0; !sound && i < n; i++) {
         if (positions[i] < 0 || positions[i] >= keyCount) {
           throw EngineException.of(
               ErrorCode.CORRUPTED_DATA,
@@ -370,26 +370,55 @@ final class LowCardinality extends Encoding {
     }
   }
 
-  private void readPositions(Source source, int n, int[] positions, byte[] bytes)
+  /** Reads indexes, and tells whether all are below {@code keyCount}. */
+  private boolean readPositions(Source source, int n, int[] positions, int keyCount)
       throws IOException {
-    source.read(bytes, 0, n * chunkWidth);
-    if (chunkWidth == 1) {
-      for (int i = 0; i < n; i++) {
-        positions[i] = bytes[i] & 0xFF;
+    int signs = 0;
+    for (int done = 0; done < n; ) {
+      int count = (int) Math.min(n - done, source.available() / chunkWidth);
+      long from = Memory.address(scratch);
+      if (count == 0) { // the index lies across two windows, or is missing
+        source.read(from, chunkWidth);
+        count = 1;
+      } else {
+        from = source.take((long) count * chunkWidth);
       }
-      return;
+      signs |=
+          chunkWidth == 1
+              ? byteIndexes(from, count, positions, done, keyCount - 1)
+              : wideIndexes(from, count, positions, done, keyCount - 1);
+      done += count;
     }
-    for (int i = 0; i < n; i++) {
-      positions[i] =
+    return signs >= 0;
+  }
+
+  /** The result is negative if an index is above {@code last}. */
+  private static int byteIndexes(long from, int count, int[] to, int at, int last) {
+    int signs = 0;
+    for (int i = 0; i < count; i++) {
+      int index = Memory.getByte(from + i) & 0xFF;
+      to[at + i] = index;
+      signs |= last - index;
+    }
+    return signs;
+  }
+
+  private int wideIndexes(long from, int count, int[] to, int at, int last) {
+    int signs = 0;
+    for (int i = 0; i < count; i++) {
+      int index =
           switch (chunkWidth) {
-            case 2 -> bytes[2 * i] & 0xFF | (bytes[2 * i + 1] & 0xFF) << 8;
-            case 4 -> Memory.getInt(bytes, 4 * i);
+            case 2 -> Memory.getShort(from + i * 2L) & 0xFFFF;
+            case 4 -> Memory.getInt(from + i * 4L);
             default -> {
-              long wide = Memory.getLong(bytes, 8 * i);
+              long wide = Memory.getLong(from + i * 8L);
               yield wide < 0 || wide > Integer.MAX_VALUE ? -1 : (int) wide;
             }
           };
+      to[at + i] = index;
+      signs |= index | last - index;
     }
+    return signs;
   }
 
   @Override

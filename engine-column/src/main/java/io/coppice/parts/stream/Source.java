@@ -4,6 +4,7 @@ import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.io.IOException;
+import java.util.Objects;
 import org.apache.arrow.memory.ArrowBuf;
 
 /**
@@ -76,6 +77,21 @@ public abstract class Source implements AutoCloseable {
         throw short_(sizeBytes, left);
       }
     }
+  }
+
+  /** How many bytes {@link #take} can give now; 0 only at the end. */
+  public final long available() throws IOException {
+    return atEnd() ? 0 : limit - position;
+  }
+
+  /**
+   * Passes over {@linkplain #available available} bytes. Their address is valid until the next
+   * read.
+   */
+  public final long take(long sizeBytes) {
+    Objects.checkFromIndexSize(0, sizeBytes, limit - position);
+    position += sizeBytes;
+    return position - sizeBytes;
   }
 
   /** Whether no byte is left. */

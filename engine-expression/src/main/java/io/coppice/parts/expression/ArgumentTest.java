@@ -4,6 +4,7 @@ import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
+import java.util.Optional;
 import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.BitVector;
@@ -21,6 +22,11 @@ sealed interface ArgumentTest {
   /** False if the test only rules rows out, and the function must decide on the others. */
   default boolean exact() {
     return true;
+  }
+
+  /** One test for this and another of the same column, if there is one. */
+  default Optional<ArgumentTest> and(ArgumentTest other) {
+    return Optional.empty();
   }
 
   /** Whether a vector of the argument's values is one that can be tested as it lies. */
@@ -48,66 +54,119 @@ sealed interface ArgumentTest {
 
     @Override
     public int select(FieldVector vector, int[] rows, int count) {
-      if (count == 0) {
-        return 0;
+      long span = to - from;
+      if (count == 0 || span == -1) {
+        return others ? 0 : count;
+      }
+      if (span < 0) { // more than half of all numbers: the loops take the rest
+        return new Longs(argument, to + 1, from - 1, !others, unsigned).select(vector, rows, count);
       }
       long data = Vectors.data(vector);
+      int stride = ((BaseFixedWidthVector) vector).getTypeWidth();
+      return switch (stride) {
+        case 1 -> selectBytes(data, rows, count);
+        case 2 -> selectShorts(data, rows, count);
+        case 4 -> selectInts(data, rows, count);
+        default -> selectLongs(data, stride, rows, count);
+      };
+    }
+
+    private int selectBytes(long data, int[] rows, int count) {
+      long mask = unsigned ? 0xFFL : -1;
       long low = from;
       long span = to - from;
       int flip = others ? 0 : 1;
       int kept = 0;
-      long stride = ((BaseFixedWidthVector) vector).getTypeWidth();
-      switch ((int) stride) {
-        case 1 -> {
-          for (int i = 0; i < count; i++) {
-            int row = rows[i];
-            byte raw = Memory.getByte(data + row);
-            long value = unsigned ? raw & 0xFFL : raw;
-            rows[kept] = row;
-            kept += above(value - low, span) ^ flip;
-          }
-        }
-        case 2 -> {
-          for (int i = 0; i < count; i++) {
-            int row = rows[i];
-            short raw = Memory.getShort(data + row * 2L);
-            long value = unsigned ? raw & 0xFFFFL : raw;
-            rows[kept] = row;
-            kept += above(value - low, span) ^ flip;
-          }
-        }
-        case 4 -> {
-          for (int i = 0; i < count; i++) {
-            int row = rows[i];
-            int raw = Memory.getInt(data + row * 4L);
-            long value = unsigned ? raw & 0xFFFFFFFFL : raw;
-            rows[kept] = row;
-            kept += above(value - low, span) ^ flip;
-          }
-        }
-        default -> { // a decimal of up to 18 digits is its low word
-          for (int i = 0; i < count; i++) {
-            int row = rows[i];
-            long value = Memory.getLong(data + row * stride);
-            rows[kept] = row;
-            kept += above(value - low, span) ^ flip;
-          }
-        }
+      for (int i = 0; i < count; i++) {
+        int row = rows[i];
+        rows[kept] = row;
+        kept += outside((Memory.getByte(data + row) & mask) - low, span) ^ flip;
       }
       return kept;
     }
-  }
 
-  /**
-   * 1 if {@code x} is above {@code span} without sign, else 0: the borrow of their difference. It
-   * needs no branch. A value lies in [from, to] exactly when value - from is not above to - from.
-   */
-  private static int above(long x, long span) {
-    return (int) (((~span & x) | ((~span | x) & (span - x))) >>> 63);
+    private int selectShorts(long data, int[] rows, int count) {
+      long mask = unsigned ? 0xFFFFL : -1;
+      long low = from;
+      long span = to - from;
+      int flip = others ? 0 : 1;
+      int kept = 0;
+      for (int i = 0; i < count; i++) {
+        int row = rows[i];
+        rows[kept] = row;
+        kept += outside((Memory.getShort(data + row * 2L) & mask) - low, span) ^ flip;
+      }
+      return kept;
+    }
+
+    private int selectInts(long data, int[] rows, int count) {
+      long mask = unsigned ? 0xFFFFFFFFL : -1;
+      long low = from;
+      long span = to - from;
+      int flip = others ? 0 : 1;
+      int kept = 0;
+      for (int i = 0; i < count; i++) {
+        int row = rows[i];
+        rows[kept] = row;
+        kept += outside((Memory.getInt(data + row * 4L) & mask) - low, span) ^ flip;
+      }
+      return kept;
+    }
+
+    private int selectLongs(long data, long stride, int[] rows, int count) {
+      // A decimal of up to 18 digits is its low word.
+      long low = from;
+      long span = to - from;
+      int flip = others ? 0 : 1;
+      int kept = 0;
+      for (int i = 0; i < count; i++) {
+        int row = rows[i];
+        rows[kept] = row;
+        kept += outside(Memory.getLong(data + row * stride) - low, span) ^ flip;
+      }
+      return kept;
+    }
+
+    /** 1 unless {@code x} is in [0, span], without a branch. */
+    private static int outside(long x, long span) {
+      return (int) ((x | span - x) >>> 63);
+    }
+
+    @Override
+    public Optional<ArgumentTest> and(ArgumentTest other) {
+      if (!(other instanceof Longs second) || to - from == -1 || second.to - second.from == -1) {
+        return Optional.empty();
+      }
+      for (long order : new long[] {0, Long.MIN_VALUE}) { // with sign, then without
+        long low = Math.max(first() ^ order, second.first() ^ order);
+        long high = Math.min(last() ^ order, second.last() ^ order);
+        if (low <= high) { // neither range wraps round in this order
+          return Optional.of(new Longs(argument, low ^ order, high ^ order, false, unsigned));
+        }
+      }
+      return Optional.empty();
+    }
+
+    /** The numbers that pass are those from this one up to {@link #last}, wrapping round. */
+    private long first() {
+      return others ? to + 1 : from;
+    }
+
+    private long last() {
+      return others ? from - 1 : to;
+    }
   }
 
   /** Floats between two, both included, or all others: then NaN as well. */
   record Doubles(int argument, double from, double to, boolean others) implements ArgumentTest {
+    @Override
+    public Optional<ArgumentTest> and(ArgumentTest other) {
+      return other instanceof Doubles second && !others && !second.others
+          ? Optional.of(
+              new Doubles(argument, Math.max(from, second.from), Math.min(to, second.to), false))
+          : Optional.empty();
+    }
+
     @Override
     public boolean takes(FieldVector vector) {
       return vector instanceof org.apache.arrow.vector.Float8Vector

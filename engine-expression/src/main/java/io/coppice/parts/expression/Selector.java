@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
@@ -31,7 +32,20 @@ public final class Selector {
   /** The condition as a test of the sizes of a column's strings or arrays, or null. */
   private final ArgumentTest sizeTest;
 
+  /** The two conditions that {@link #test} stands for, or none. */
+  private final List<Selector> joined;
+
+  private Selector(Selector first, Selector second, ArgumentTest both) {
+    this.condition = first.condition;
+    this.columns = first.columns;
+    this.test = both;
+    this.sizeTest = null;
+    this.repeatable = first.repeatable && second.repeatable;
+    this.joined = List.of(first, second);
+  }
+
   private Selector(TypedExpression condition) {
+    this.joined = List.of();
     this.condition = condition;
     this.columns = condition.columns();
     this.test = test(condition);
@@ -52,6 +66,29 @@ public final class Selector {
         .map(Selector::new)
         .sorted(Comparator.comparingInt(Selector::cost))
         .toList();
+  }
+
+  /** The same conditions, with the bounds of one column joined, so that one pass tests them. */
+  public static List<Selector> withRanges(List<Selector> selectors) {
+    List<Selector> all = new ArrayList<>();
+    for (Selector next : selectors) {
+      boolean joined = false;
+      for (int i = 0; i < all.size() && !joined; i++) {
+        Optional<Selector> both = all.get(i).and(next);
+        joined = both.isPresent();
+        all.set(i, both.orElse(all.get(i)));
+      }
+      if (!joined) {
+        all.add(next);
+      }
+    }
+    return List.copyOf(all);
+  }
+
+  private Optional<Selector> and(Selector other) {
+    return test == null || other.test == null || !columns.equals(other.columns)
+        ? Optional.empty()
+        : test.and(other.test).map(both -> new Selector(this, other, both));
   }
 
   private static void split(TypedExpression condition, List<TypedExpression> to) {
@@ -126,7 +163,9 @@ public final class Selector {
 
   /** The condition as text. */
   public String text() {
-    return condition.text();
+    return joined.isEmpty()
+        ? condition.text()
+        : joined.get(0).text() + " AND " + joined.get(1).text();
   }
 
   /** Whether equal values have the same answer, whenever it is asked. */
@@ -157,7 +196,11 @@ public final class Selector {
     }
     FieldVector vector = test == null ? null : batch.getVector(columns.iterator().next());
     if (vector == null || !test.takes(vector)) {
-      return evaluate(batch, rows, count, allocator);
+      return joined.isEmpty()
+          ? evaluate(batch, rows, count, allocator)
+          : joined
+              .get(1)
+              .select(batch, rows, joined.get(0).select(batch, rows, count, allocator), allocator);
     }
     int kept = test.select(vector, rows, withoutNulls(vector, rows, count));
     return test.exact() || kept == 0 ? kept : evaluate(batch, rows, kept, allocator);
@@ -198,6 +241,14 @@ public final class Selector {
   private static int keep(BitSet holds, int all, int[] rows, int count) {
     long[] words = Arrays.copyOf(holds.toLongArray(), (all + 63) / 64);
     int kept = 0;
+    if (count == all) {
+      for (int word = 0; word < words.length; word++) {
+        for (long bits = words[word]; bits != 0; bits &= bits - 1) {
+          rows[kept++] = word * 64 + Long.numberOfTrailingZeros(bits);
+        }
+      }
+      return kept;
+    }
     for (int i = 0; i < count; i++) {
       int row = rows[i];
       rows[kept] = row;

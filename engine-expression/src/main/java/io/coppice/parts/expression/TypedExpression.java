@@ -61,6 +61,19 @@ public abstract sealed class TypedExpression {
 
   abstract void collectColumns(Set<String> columns);
 
+  /**
+   * The LowCardinality column of which this is a function, so that it can be computed once for each
+   * value of a dictionary.
+   */
+  public final Optional<String> dictionaryColumn() {
+    Set<String> columns = columns();
+    return columns.size() == 1
+            && repeatable()
+            && columnTypes().stream().allMatch(one -> one.storage().isLowCardinality())
+        ? columns.stream().findFirst()
+        : Optional.empty();
+  }
+
   /** The types of the columns read. */
   final List<DataType> columnTypes() {
     List<DataType> types = new java.util.ArrayList<>();
@@ -217,6 +230,11 @@ public abstract sealed class TypedExpression {
     /** The buffers whose numbers are read where they lie. */
     private final Map<ValueVector, ArrowBuf> borrowed = new java.util.IdentityHashMap<>(4);
 
+    private final Map<String, Coded> coded = new java.util.HashMap<>();
+
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    private record Coded(Batch dictionary, int[] codes) {}
+
     /** A batch, which is borrowed. */
     public Batch(VectorSchemaRoot root) {
       this(root, root.getRowCount());
@@ -254,6 +272,31 @@ public abstract sealed class TypedExpression {
       }
     }
 
+    /**
+     * Adds a LowCardinality column. Its functions are computed on the dictionary.
+     *
+     * @param dictionary has the values under the column's name; it keeps results for later batches
+     * @param codes the row of the dictionary for each row here
+     */
+    public void addCodes(String name, Batch dictionary, int[] codes) {
+      coded.put(name, new Coded(dictionary, codes));
+    }
+
+    /** A function's values by way of a dictionary; null where that fails or gains nothing. */
+    private Values byDictionary(TypedExpression function) {
+      Coded column =
+          coded.isEmpty() ? null : function.dictionaryColumn().map(coded::get).orElse(null);
+      if (column == null || column.dictionary.rows > rows) {
+        return null;
+      }
+      try {
+        Values results = function.values(column.dictionary);
+        return results.constant() ? results : results.pick(column.codes, rows);
+      } catch (EngineException e) {
+        return null; // perhaps no row has the value at fault
+      }
+    }
+
     boolean isRetry() {
       return retry;
     }
@@ -276,6 +319,10 @@ public abstract sealed class TypedExpression {
     }
 
     private Values convert(String name, DataType type) {
+      Coded column = coded.get(name);
+      if (column != null) {
+        return column.dictionary.column(name, type).pick(column.codes, rows);
+      }
       FieldVector vector = root == null ? null : root.getVector(name);
       if (vector == null) {
         throw EngineException.of(
@@ -457,6 +504,9 @@ public abstract sealed class TypedExpression {
     Values values(Batch batch) {
       Values known = batch.computed.get(text());
       if (known == null) {
+        known = batch.byDictionary(this);
+      }
+      if (known == null) {
         Values[] values = new Values[arguments.size()];
         boolean guarded = ShortCircuit.guardsArguments(function);
         Optional<ColumnReference> measured = measured();
@@ -470,8 +520,8 @@ public abstract sealed class TypedExpression {
         }
         Heap.taking(ValueSizes.ofResult(type(), values, batch.rows()));
         known = resolved.kernel().run(values, batch.rows());
-        batch.computed.put(text(), known);
       }
+      batch.computed.put(text(), known);
       return known;
     }
   }

@@ -60,6 +60,12 @@ public final class QueryKeys {
           "optimize_aggregation_in_order",
           false,
           "A GROUP BY of the sorting key's first columns reads in key order and holds few groups.");
+  public static final SettingKey<Boolean>
+      SPLIT_PARTS_RANGES_INTO_INTERSECTING_AND_NON_INTERSECTING_FINAL =
+          KEYS.flag(
+              "split_parts_ranges_into_intersecting_and_non_intersecting_final",
+              true,
+              "FINAL does not merge the granules whose keys no other row has.");
   public static final SettingKey<Boolean> USE_QUERY_CONDITION_CACHE =
       KEYS.flag(
           "use_query_condition_cache",

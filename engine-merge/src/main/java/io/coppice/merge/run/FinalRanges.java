@@ -2,13 +2,16 @@ package io.coppice.merge.run;
 
 import io.coppice.merge.run.KeyRanges.Input;
 import io.coppice.merge.run.KeyRanges.Range;
+import io.coppice.merge.run.LoneGranules.Stretch;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.GranuleRange;
 import io.coppice.parts.scan.PartStreams;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Divides a {@link FinalRead} into reads that can run at the same time. One after another they give
@@ -25,6 +28,9 @@ public final class FinalRanges {
 
   private FinalRanges() {}
 
+  /** A range, and whether its rows need a merge. If not, it is of one part and has no bounds. */
+  public record Piece(Range range, boolean merged) {}
+
   /**
    * The ranges of what would be read of some parts. A small read has none.
    *
@@ -32,7 +38,22 @@ public final class FinalRanges {
    */
   public static List<Range> of(PartStreams parts, boolean acrossPartitions, KeyRanges keys)
       throws IOException {
-    if (parts.report(0).rowsChosen() <= LEAST_ROWS) {
+    return parts.report(0).rowsChosen() <= LEAST_ROWS
+        ? List.of()
+        : pieces(parts, acrossPartitions, keys, Optional.empty()).stream()
+            .map(Piece::range)
+            .toList();
+  }
+
+  /**
+   * The same with the ranges apart that need no merge.
+   *
+   * @param distinct empty if all ranges are to be merged
+   */
+  public static List<Piece> pieces(
+      PartStreams parts, boolean acrossPartitions, KeyRanges keys, Optional<DistinctKeys> distinct)
+      throws IOException {
+    if (parts.report(0).rowsChosen() < LoneGranules.LEAST_ROWS) {
       return List.of();
     }
     boolean together = FinalRead.together(keys.table(), acrossPartitions);
@@ -42,27 +63,54 @@ public final class FinalRanges {
       String partition = together ? "" : PartName.parse(input.part().name()).partition();
       groups.computeIfAbsent(partition, any -> new ArrayList<>()).add(input);
     }
-    List<Range> ranges = new ArrayList<>();
+    List<Stretch> stretches = new ArrayList<>();
+    for (List<Input> group : groups.values()) {
+      stretches.addAll(
+          distinct.isPresent()
+              ? LoneGranules.of(group, keys, distinct.get())
+              : List.of(new Stretch(group, false)));
+    }
+    return pieces(stretches, keys);
+  }
+
+  /** Large stretches are divided, and small ones of several partitions are put together. */
+  private static List<Piece> pieces(List<Stretch> stretches, KeyRanges keys) throws IOException {
+    List<Piece> pieces = new ArrayList<>();
     List<Input> small = new ArrayList<>();
     long smallRows = 0;
-    for (List<Input> group : groups.values()) {
+    for (Stretch stretch : stretches) {
+      List<Input> group = stretch.inputs();
       long rows = KeyRanges.whole(group).rowCount();
-      if (!small.isEmpty() && smallRows + rows > LEAST_ROWS) {
-        ranges.add(KeyRanges.whole(small));
+      if (!small.isEmpty() && (stretch.lone() || smallRows + rows > LEAST_ROWS)) {
+        pieces.add(new Piece(KeyRanges.whole(small), true));
         small.clear();
         smallRows = 0;
       }
-      if (rows > LEAST_ROWS) {
-        ranges.addAll(keys.divide(group, rangeRows(group)));
+      if (stretch.lone()) {
+        addLone(group.get(0), pieces);
+      } else if (rows > LEAST_ROWS) {
+        keys.divide(group, rangeRows(group)).forEach(range -> pieces.add(new Piece(range, true)));
       } else {
         small.addAll(group);
         smallRows += rows;
       }
     }
     if (!small.isEmpty()) {
-      ranges.add(KeyRanges.whole(small));
+      pieces.add(new Piece(KeyRanges.whole(small), true));
     }
-    return ranges;
+    return pieces;
+  }
+
+  private static void addLone(Input input, List<Piece> to) {
+    int[] granules = input.granules();
+    for (int next = 0; next < granules.length; ) {
+      List<GranuleRange> ranges = new ArrayList<>();
+      for (long rows = 0; next < granules.length && rows < LEAST_ROWS; next++) {
+        KeyRanges.append(ranges, granules[next]);
+        rows += input.part().rowsIn(granules[next]);
+      }
+      to.add(new Piece(KeyRanges.whole(List.of(new Input(input.part(), ranges, 1))), false));
+    }
   }
 
   private static long rangeRows(List<Input> group) {

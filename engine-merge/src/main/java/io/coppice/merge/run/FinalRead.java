@@ -2,6 +2,8 @@ package io.coppice.merge.run;
 
 import io.coppice.base.error.Closing;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.SharedDictionaries;
 import io.coppice.parts.column.Vectors;
@@ -203,6 +205,44 @@ public final class FinalRead implements BatchStream {
   /** Whether rows of a table with equal keys become others when they are merged. */
   public static boolean serves(TableDefinition table) {
     return table.kind() != MergingKind.PLAIN;
+  }
+
+  /**
+   * The conditions on which a row that shares its key with no other comes through a merge as it is.
+   * Empty if a merge may change such a row.
+   */
+  public static Optional<List<Expression>> keepsLoneRow(TableDefinition table) {
+    List<Expression> arguments = table.engineArguments();
+    return switch (table.kind()) {
+      case PLAIN, VERSIONED_COLLAPSING -> Optional.of(List.of());
+      case REPLACING ->
+          Optional.of(
+              arguments.size() < 2 ? List.of() : List.of(compared("equals", arguments.get(1), 0)));
+      case COLLAPSING -> Optional.of(List.of(compared("equals", arguments.get(0), 1)));
+      case SUMMING ->
+          SummedColumns.numbers(table)
+              .map(
+                  names ->
+                      names.stream()
+                          .map(name -> compared("notEquals", Expression.Identifier.of(name), 0))
+                          .reduce((a, b) -> FunctionCall.of("or", a, b))
+                          .stream()
+                          .toList());
+      // A simple function of arrays or maps may sort a value, or drop its repeats.
+      case AGGREGATING, COALESCING ->
+          table.storedColumns().stream()
+                  .anyMatch(
+                      column ->
+                          column.type() instanceof DataType.SimpleAggregateType
+                              && column.type().storage().isContainer())
+              ? Optional.empty()
+              : Optional.of(List.of());
+      case GRAPHITE -> Optional.empty();
+    };
+  }
+
+  private static Expression compared(String function, Expression column, int value) {
+    return FunctionCall.of(function, column, Literal.IntegerLiteral.of(value));
   }
 
   /** The columns of parts that are needed to give some of them. */

@@ -28,7 +28,7 @@ public record KeyRanges(TableDefinition table, MarkCache marks, BufferAllocator 
    * @param rowWeight what one row counts for the size of a range
    */
   public record Input(LoadedPart part, List<GranuleRange> ranges, double rowWeight) {
-    private int[] granules() {
+    int[] granules() {
       return ranges.stream().flatMapToInt(r -> IntStream.range(r.from(), r.to())).toArray();
     }
   }
@@ -60,18 +60,21 @@ public record KeyRanges(TableDefinition table, MarkCache marks, BufferAllocator 
     }
 
     void share(Input of, int granule) {
-      List<GranuleRange> ranges =
-          granules.computeIfAbsent(of.part().name(), name -> new ArrayList<>());
-      int last = ranges.size() - 1;
-      if (last >= 0 && ranges.get(last).to() == granule) {
-        ranges.set(last, new GranuleRange(ranges.get(last).from(), granule + 1));
-      } else {
-        ranges.add(new GranuleRange(granule, granule + 1));
-      }
+      append(granules.computeIfAbsent(of.part().name(), name -> new ArrayList<>()), granule);
     }
 
     Range build(KeyBounds bounds) {
       return new Range(granules, bounds, rowCount, (long) weight);
+    }
+  }
+
+  /** Adds a granule behind ascending ranges. */
+  static void append(List<GranuleRange> ranges, int granule) {
+    int last = ranges.size() - 1;
+    if (last >= 0 && ranges.get(last).to() == granule) {
+      ranges.set(last, new GranuleRange(ranges.get(last).from(), granule + 1));
+    } else {
+      ranges.add(new GranuleRange(granule, granule + 1));
     }
   }
 
@@ -112,7 +115,7 @@ public record KeyRanges(TableDefinition table, MarkCache marks, BufferAllocator 
    * How many leading elements of the key can bound a range. Graphite's rollup changes the key's
    * values, and equal floats may have different bits.
    */
-  private int keyLength() {
+  int keyLength() {
     return table.kind() == MergingKind.GRAPHITE
         ? 0
         : (int)

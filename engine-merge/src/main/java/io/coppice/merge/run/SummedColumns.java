@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import org.apache.arrow.memory.BufferAllocator;
@@ -43,6 +44,31 @@ final class SummedColumns {
     return new SummedColumns(table, columns, allocator).all();
   }
 
+  /** The columns that are summed; empty if some are not plain numbers, or others are folded too. */
+  static Optional<List<String>> numbers(TableDefinition table) {
+    SummedColumns all = new SummedColumns(table, table.storedColumns(), null);
+    List<String> numbers = new ArrayList<>();
+    for (ColumnDefinition column : table.storedColumns()) {
+      DataType type = column.type();
+      if (type instanceof SimpleAggregateType
+          || type instanceof AggregateType
+          || (type.isArray() && column.name().contains("Map."))) {
+        return Optional.empty();
+      }
+      if (all.isFree(column) && Sums.takes(type)) {
+        if (!type.isNumber()) {
+          return Optional.empty();
+        }
+        numbers.add(column.name());
+      }
+    }
+    return Optional.of(numbers);
+  }
+
+  private boolean isFree(ColumnDefinition column) {
+    return !keys.contains(column.name()) && (named.isEmpty() || named.contains(column.name()));
+  }
+
   private List<FoldedColumn> all() {
     for (int i = 0; i < columns.size(); i++) {
       add(i);
@@ -60,8 +86,7 @@ final class SummedColumns {
     ColumnDefinition column = columns.get(i);
     DataType type = column.type();
     int dot = column.name().indexOf('.');
-    boolean free =
-        !keys.contains(column.name()) && (named.isEmpty() || named.contains(column.name()));
+    boolean free = isFree(column);
     if (type.isArray()) {
       String table = dot < 0 ? "" : column.name().substring(0, dot);
       if (table.endsWith("Map")) {

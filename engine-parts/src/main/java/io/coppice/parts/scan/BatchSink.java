@@ -17,6 +17,11 @@ public interface BatchSink extends AutoCloseable {
     return Map.of();
   }
 
+  /** How many rows the next batches should have at most. A batch has whole granules. */
+  default int batchRows() {
+    return Integer.MAX_VALUE;
+  }
+
   /** Whether it wants no more of the run's batches. */
   default boolean full() {
     return false;

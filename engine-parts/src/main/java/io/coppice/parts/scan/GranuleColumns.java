@@ -30,6 +30,7 @@ final class GranuleColumns {
     private final Map<String, FieldVector> vectors = new HashMap<>();
     private final Set<FieldVector> inUse = Collections.newSetFromMap(new IdentityHashMap<>());
     private final Map<String, SparseRows> sparse = new HashMap<>();
+    private final Map<String, DictionaryRows> coded = new HashMap<>();
 
     /** What patches say of columns of the part that is being read. */
     private final Map<String, PatchedColumn> patched = new HashMap<>();
@@ -47,6 +48,7 @@ final class GranuleColumns {
       vectors.values().forEach(FieldVector::close);
       vectors.clear();
       sparse.values().forEach(SparseRows::close);
+      coded.values().forEach(DictionaryRows::close);
       if (sizes != null) {
         sizes.close();
       }
@@ -62,6 +64,7 @@ final class GranuleColumns {
   final int rows;
   private final Map<String, FieldVector> read = new LinkedHashMap<>();
   private final Set<String> sparseRead = new HashSet<>();
+  private final Set<String> codesRead = new HashSet<>();
   private final List<FieldVector> owned = new ArrayList<>();
 
   /** Those of the reader. */
@@ -93,7 +96,7 @@ final class GranuleColumns {
   }
 
   boolean has(String column) {
-    return read.containsKey(column) || sparseRead.contains(column);
+    return read.containsKey(column) || sparseRead.contains(column) || codesRead.contains(column);
   }
 
   /** Whether the column's values are those of the part's files. */
@@ -112,6 +115,18 @@ final class GranuleColumns {
       for (GranuleRange range : ranges) {
         part.readSparse(plan.name(), plan.type(), range.from(), range.to(), values);
       }
+    }
+    return values;
+  }
+
+  /** The rows of a column that has codes. Of a task's two batches, only one asks for a column. */
+  DictionaryRows codes(ColumnPlan plan) throws IOException {
+    DictionaryRows values =
+        kept.coded.computeIfAbsent(
+            plan.name(), name -> new DictionaryRows(name, plan.type(), allocator));
+    if (codesRead.add(plan.name())) {
+      values.begin(rows);
+      readCodes(plan, values);
     }
     return values;
   }
@@ -146,17 +161,18 @@ final class GranuleColumns {
   }
 
   /** Fills a vector with some rows of a column, which are not decoded where that is needless. */
-  void gather(ColumnPlan plan, int[] chosen, int count, FieldVector to) throws IOException {
+  void gather(ColumnPlan plan, ChosenRows chosen, FieldVector to) throws IOException {
     if (!read.containsKey(plan.name()) && isAsStored(plan)) {
       if (part.isSparse(plan.name(), plan.type())) {
-        sparse(plan).gather(chosen, count, to);
+        sparse(plan).gather(chosen.rows(), chosen.count(), to);
         return;
       }
-      if (readCodes(plan, new ChosenCodes(chosen, count, to))) {
+      if (part.hasCodes(plan.name(), plan.type())) {
+        codes(plan).gather(chosen.rows(), chosen.count(), to);
         return;
       }
     }
-    Gather.append(vector(plan), chosen, 0, count, to, 0);
+    chosen.copy(vector(plan), to);
   }
 
   /** The column's values, owned by the batch or the reader. */
@@ -209,6 +225,8 @@ final class GranuleColumns {
   private void read(ColumnPlan plan, FieldVector vector) throws IOException {
     if (plan.sizesOf().isPresent()) {
       readSizes(plan.sizesOf().get(), vector);
+    } else if (codesRead.contains(plan.name())) {
+      codes(plan).decode(vector);
     } else if (sparseRead.contains(plan.name())) {
       sparse(plan).expand(vector, 0);
       Vectors.finish(vector, rows);
@@ -233,23 +251,19 @@ final class GranuleColumns {
     Vectors.finish(vector, rows);
   }
 
-  /** Tells the places of a column's values in dictionaries; false if it has none. */
-  boolean readCodes(ColumnPlan plan, Codes codes) throws IOException {
-    if (part.part().patched(plan.name()) || !part.hasCodes(plan.name(), plan.type())) {
-      return false;
-    }
+  private void readCodes(ColumnPlan plan, Codes codes) throws IOException {
     for (GranuleRange range : ranges) {
       part.readCodes(plan.name(), plan.type(), range.from(), range.to(), codes);
     }
-    return true;
   }
 
   void readCoded(ColumnPlan plan, CodedColumn to) throws IOException {
     to.begin(rows);
-    if (has(plan.name())
-        || isComputed(plan)
-        || plan.virtual().isPresent()
-        || !readCodes(plan, to)) {
+    if (codesRead.contains(plan.name())) {
+      codes(plan).copyTo(to);
+    } else if (isAsStored(plan) && part.hasCodes(plan.name(), plan.type())) {
+      readCodes(plan, to);
+    } else {
       to.values(vector(plan), rows);
     }
   }

@@ -1,5 +1,6 @@
 package io.coppice.parts.scan;
 
+import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.SharedDictionaries;
@@ -10,6 +11,7 @@ import io.coppice.parts.expression.Selector;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -41,6 +43,31 @@ final class GranuleReader implements AutoCloseable {
       }
       return Math.toIntExact(rows);
     }
+
+    /** The same granules in tasks of at most so many rows, or of one granule. */
+    List<Task> slices(int mostRows) {
+      List<Task> slices = new ArrayList<>();
+      List<GranuleRange> open = new ArrayList<>();
+      long rows = 0;
+      for (GranuleRange range : ranges) {
+        int from = range.from();
+        for (int granule = from; granule < range.to(); granule++) {
+          if (rows > 0 && rows + part().rowsIn(granule) > mostRows) {
+            if (from < granule) {
+              open.add(new GranuleRange(from, granule));
+            }
+            slices.add(new Task(place, List.copyOf(open)));
+            open.clear();
+            from = granule;
+            rows = 0;
+          }
+          rows += part().rowsIn(granule);
+        }
+        open.add(new GranuleRange(from, range.to()));
+      }
+      slices.add(new Task(place, open));
+      return slices;
+    }
   }
 
   private final Map<String, ColumnPlan> plans;
@@ -53,6 +80,10 @@ final class GranuleReader implements AutoCloseable {
   private final FrameSource.Counters counters = new FrameSource.Counters();
   private Optional<PartCursor> cursor = Optional.empty();
   private final GranuleColumns.Kept kept = new GranuleColumns.Kept();
+  private final Map<Selector, CodeTest> codeTests = new HashMap<>();
+
+  /** What the cache of conditions knows of the cursor's part. */
+  private Optional<ConditionCache.Granules> known = Optional.empty();
 
   private int[] identity = new int[0];
   private int[] selected = new int[0];
@@ -111,6 +142,7 @@ final class GranuleReader implements AutoCloseable {
       cursor.get().close();
     }
     kept.forgetPatches();
+    known = filter.flatMap(condition -> condition.known(part));
     cursor = Optional.of(new PartCursor(part, marks, frames, allocator, decompressor, counters));
     return cursor.get();
   }
@@ -138,9 +170,7 @@ final class GranuleReader implements AutoCloseable {
       int count = select(batch, masked, to);
       List<GranuleRange> surviving = new ArrayList<>();
       int[] restSelected = narrow(task, count, surviving);
-      filter
-          .flatMap(condition -> condition.known(task.part()))
-          .ifPresent(known -> known.note(task.ranges(), surviving));
+      known.ifPresent(granules -> granules.note(task.ranges(), surviving));
       if (count == 0) {
         for (FieldVector vector : to.getFieldVectors()) {
           Vectors.finish(vector, 0);
@@ -154,11 +184,14 @@ final class GranuleReader implements AutoCloseable {
       passed = selected;
       Task left = new Task(task.place(), surviving);
       GranuleColumns rest = new GranuleColumns(part, left, plans, kept, allocator);
+      ChosenRows chosen = new ChosenRows(selected, count);
+      ChosenRows chosenOfRest =
+          restSelected == selected ? chosen : new ChosenRows(restSelected, count);
       try {
         for (FieldVector vector : to.getFieldVectors()) {
           ColumnPlan plan = plans.get(vector.getName());
           boolean have = batch.has(plan.name());
-          (have ? batch : rest).gather(plan, have ? selected : restSelected, count, vector);
+          (have ? batch : rest).gather(plan, have ? chosen : chosenOfRest, vector);
           Vectors.finish(vector, count);
         }
         for (Map.Entry<String, CodedColumn> column : coded.entrySet()) {
@@ -203,10 +236,10 @@ final class GranuleReader implements AutoCloseable {
       UInt1Vector exists =
           (UInt1Vector) batch.vector(ColumnPlan.stored(ROW_EXISTS, PlainType.UINT8));
       int left = 0;
-      for (int i = 0; i < count; i++) {
-        if (exists.get(selected[i]) != 0) {
-          selected[left++] = selected[i];
-        }
+      long flags = Vectors.data(exists);
+      for (int row = 0; row < count; row++) {
+        selected[left] = row;
+        left += -(Memory.getByte(flags + row) & 0xFF) >>> 31;
       }
       count = left;
     }
@@ -268,11 +301,10 @@ final class GranuleReader implements AutoCloseable {
         return -1; // the error is to name the row
       }
     }
-    if (selector.byValue()) {
-      CodeTest test = new CodeTest(rows, selector, plan, batch.rows, allocator);
-      if (batch.readCodes(plan, test) && !test.failed()) {
-        return test.keep(selected, count);
-      }
+    if (selector.byValue() && batch.part.hasCodes(plan.name(), plan.type())) {
+      return codeTests
+          .computeIfAbsent(selector, any -> new CodeTest(rows, selector, allocator))
+          .keep(batch.codes(plan), selected, count);
     }
     return -1;
   }

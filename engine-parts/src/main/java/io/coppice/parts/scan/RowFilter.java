@@ -24,7 +24,7 @@ final class RowFilter {
   RowFilter(
       Expression condition, TypedExpression compiled, Optional<ConditionCache.Entries> cached) {
     this.text = condition.text();
-    this.selectors = Selector.of(compiled);
+    this.selectors = Selector.withRanges(Selector.of(compiled));
     this.cached = cached.filter(entries -> selectors.stream().allMatch(Selector::repeatable));
   }
 

@@ -6,12 +6,14 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
@@ -42,14 +44,16 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
   private final Schema schema;
   private final Supplier<GranuleReader> readers;
   private final Supplier<S> sinks;
-  private final List<GranuleReader.Task> tasks;
-  private final List<List<GranuleReader.Task>> runs;
+  private final List<Step> tasks;
+  private final List<List<Step>> runs;
   private final Optional<Executor> executor;
   private final int ahead;
   private final ScanReport chosen;
   private final Deque<CompletableFuture<S>> running = new ArrayDeque<>();
   private final ConcurrentLinkedDeque<GranuleReader> free = new ConcurrentLinkedDeque<>();
   private final ConcurrentLinkedDeque<GranuleReader> all = new ConcurrentLinkedDeque<>();
+  private final LongAdder computedRows = new LongAdder();
+  private final LongAdder computedBytes = new LongAdder();
   private Stage stage = (batch, to, stop) -> to.add(batch);
 
   /** Whether the stage was given to these runs, which then close it. */
@@ -70,7 +74,7 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
       Schema schema,
       Supplier<GranuleReader> readers,
       Supplier<S> sinks,
-      List<GranuleReader.Task> tasks,
+      List<Step> tasks,
       Optional<Executor> executor,
       int ahead,
       ScanReport chosen) {
@@ -93,8 +97,8 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
       Schema schema,
       Supplier<GranuleReader> readers,
       Supplier<S> sinks,
-      List<GranuleReader.Task> tasks,
-      List<List<GranuleReader.Task>> runs,
+      List<Step> tasks,
+      List<List<Step>> runs,
       Optional<Executor> executor,
       int ahead,
       ScanReport chosen) {
@@ -111,6 +115,52 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
     this.chosen = chosen;
   }
 
+  /** A batch of the scan, or else a computed piece. */
+  record Step(GranuleReader.Task task, RunPiece.Computed computed) {
+    static Step of(GranuleReader.Task task) {
+      return new Step(task, null);
+    }
+
+    /** The steps of pieces. A task that reaches across the end of one is divided. */
+    static List<Step> inOrder(List<RunPiece> pieces, List<GranuleReader.Task> tasks) {
+      Map<String, Deque<GranuleReader.Task>> ofParts = new HashMap<>();
+      tasks.forEach(
+          task -> ofParts.computeIfAbsent(task.part().name(), any -> new ArrayDeque<>()).add(task));
+      List<Step> steps = new ArrayList<>();
+      for (RunPiece piece : pieces) {
+        if (!(piece instanceof RunPiece.Stored stored)) {
+          steps.add(new Step(null, (RunPiece.Computed) piece));
+          continue;
+        }
+        Deque<GranuleReader.Task> left = ofParts.getOrDefault(stored.part(), new ArrayDeque<>());
+        while (!left.isEmpty() && left.peek().ranges().get(0).from() < stored.endGranule()) {
+          GranuleReader.Task task = left.remove();
+          List<GranuleRange> behind =
+              GranuleRange.without(
+                  task.ranges(), List.of(new GranuleRange(0, stored.endGranule())));
+          steps.add(
+              of(
+                  new GranuleReader.Task(
+                      task.place(), GranuleRange.without(task.ranges(), behind))));
+          if (!behind.isEmpty()) {
+            left.addFirst(new GranuleReader.Task(task.place(), behind));
+          }
+        }
+      }
+      return steps;
+    }
+
+    long rowCount() {
+      return task != null ? task.rows() : computed.rowCount();
+    }
+
+    int batches() {
+      return task != null
+          ? 1
+          : (int) Math.min(MOST_BATCHES, 1 + (rowCount() - 1) / Scan.DEFAULT_BATCH_ROWS);
+    }
+  }
+
   /** Runs get shorter, so that threads end together. A large scan has runs for many threads. */
   private static int tapering(int batchesLeft) {
     return Math.max(FEWEST_BATCHES, Math.min(MOST_BATCHES, (batchesLeft + SHARE - 1) / SHARE));
@@ -119,11 +169,14 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
   /**
    * @param size of the next run, from the number of batches that are left
    */
-  private static List<List<GranuleReader.Task>> cut(
-      List<GranuleReader.Task> tasks, IntUnaryOperator size) {
-    List<List<GranuleReader.Task>> runs = new ArrayList<>();
+  private static List<List<Step>> cut(List<Step> tasks, IntUnaryOperator size) {
+    List<List<Step>> runs = new ArrayList<>();
+    int left = tasks.stream().mapToInt(Step::batches).sum();
     for (int from = 0; from < tasks.size(); ) {
-      int to = Math.min(tasks.size(), from + size.applyAsInt(tasks.size() - from));
+      int to = from;
+      for (int leaving = left - size.applyAsInt(left); to < tasks.size() && left > leaving; to++) {
+        left -= tasks.get(to).batches();
+      }
       runs.add(tasks.subList(from, to));
       from = to;
     }
@@ -152,6 +205,11 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
     staged = true;
     ownsStage = true;
     return this;
+  }
+
+  /** How many stored rows the runs are of. */
+  public long rowCount() {
+    return tasks.stream().mapToLong(Step::rowCount).sum();
   }
 
   /** How many runs there are. */
@@ -211,7 +269,7 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
   }
 
   private S work(int number) {
-    List<GranuleReader.Task> run = runs.get(number);
+    List<Step> run = runs.get(number);
     S sink = sinks.get();
     Map<String, CodedColumn> coded = staged ? Map.of() : sink.coded();
     List<Field> fields =
@@ -226,12 +284,15 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
         all.add(reader);
       }
       try {
-        for (GranuleReader.Task task : run) {
-          if (stopped || sink.full()) {
-            break;
+        for (Step step : run) {
+          if (step.task() == null) {
+            compute(step.computed(), sink);
+            continue;
           }
-          if (reader.fill(task, root, coded) > 0) {
-            stage.add(root, sink, () -> stopped);
+          for (GranuleReader.Task slice : step.task().slices(sink.batchRows())) {
+            if (!stopped && !sink.full() && reader.fill(slice, root, coded) > 0) {
+              stage.add(root, sink, () -> stopped);
+            }
           }
         }
       } finally {
@@ -242,7 +303,11 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
     } catch (IOException e) {
       throw new java.io.UncheckedIOException(e);
     } catch (OutOfMemoryException | OversizedAllocationException e) {
-      throw DirectMemory.lacking(e, "reading part " + run.get(0).part().name());
+      throw DirectMemory.lacking(
+          e,
+          run.get(0).task() == null
+              ? "merging parts"
+              : "reading part " + run.get(0).task().part().name());
     } finally {
       if (!done) {
         sink.close();
@@ -250,11 +315,27 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
     }
   }
 
+  private void compute(RunPiece.Computed piece, S sink) throws IOException {
+    if (stopped || sink.full()) {
+      return;
+    }
+    RunPiece.Read read =
+        piece
+            .reader()
+            .read(
+                batch -> {
+                  stage.add(batch, sink, () -> stopped);
+                  return !stopped && !sink.full();
+                });
+    computedRows.add(read.rowCount());
+    computedBytes.add(read.sizeBytes());
+  }
+
   /** What was read and left out so far. */
   public ScanReport report() {
-    long rows = 0;
+    long rows = computedRows.sum();
     long compressed = 0;
-    long uncompressed = 0;
+    long uncompressed = computedBytes.sum();
     for (GranuleReader reader : all) {
       rows += reader.rowsRead();
       compressed += reader.compressedBytes();

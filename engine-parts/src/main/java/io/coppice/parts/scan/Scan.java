@@ -83,15 +83,16 @@ public final class Scan {
     private Optional<Executor> executor = Optional.empty();
     private int parallelism = 1;
     private Surroundings surroundings = Surroundings.system();
-    private MarkCache marks = new MarkCache(DEFAULT_MARK_CACHE_BYTES);
+    private MarkCache marks;
     private FrameCache frames = FrameCache.NONE;
     private Optional<ConditionCache> conditions = Optional.empty();
     private boolean usingConditions;
     private AutoCloseable lease = () -> {};
     private Optional<Source> source = Optional.empty();
 
-    Wishes(List<LoadedPart> parts) {
+    Wishes(List<LoadedPart> parts, MarkCache marks) {
       this.parts = parts;
+      this.marks = marks;
     }
 
     Wishes over(Source.Held held) {
@@ -104,7 +105,7 @@ public final class Scan {
     }
 
     Wishes copy() {
-      Wishes copy = new Wishes(parts);
+      Wishes copy = new Wishes(parts, marks);
       copy.table = table;
       copy.columns = columns;
       copy.filter = filter;
@@ -125,7 +126,7 @@ public final class Scan {
       copy.executor = executor;
       copy.parallelism = parallelism;
       copy.surroundings = surroundings;
-      copy.marks = marks;
+
       copy.frames = frames;
       copy.conditions = conditions;
       copy.usingConditions = usingConditions;
@@ -147,7 +148,7 @@ public final class Scan {
 
   /** All columns of all rows of parts, which are borrowed until the stream is closed. */
   public static Scan of(List<LoadedPart> parts) {
-    return new Scan(new Wishes(List.copyOf(parts)));
+    return new Scan(new Wishes(List.copyOf(parts), new MarkCache(DEFAULT_MARK_CACHE_BYTES)));
   }
 
   /** Where the parts come from, asked each time the scan is opened. */
@@ -446,6 +447,22 @@ public final class Scan {
    */
   public <S extends BatchSink> Runs<S> openRuns(Supplier<S> sinks, BufferAllocator allocator)
       throws IOException {
+    return openRuns(tasks -> tasks.stream().map(Runs.Step::of).toList(), sinks, allocator);
+  }
+
+  /**
+   * The same with the granules in the order of some pieces, and other rows between them. Internal.
+   */
+  public <S extends BatchSink> Runs<S> openRunsOf(
+      List<RunPiece> pieces, Supplier<S> sinks, BufferAllocator allocator) throws IOException {
+    return openRuns(tasks -> Runs.Step.inOrder(pieces, tasks), sinks, allocator);
+  }
+
+  private <S extends BatchSink> Runs<S> openRuns(
+      Function<List<GranuleReader.Task>, List<Runs.Step>> steps,
+      Supplier<S> sinks,
+      BufferAllocator allocator)
+      throws IOException {
     return opened(
         allocator,
         opening ->
@@ -455,7 +472,7 @@ public final class Scan {
                 opening.schema(),
                 opening.readers(),
                 sinks,
-                opening.chosen().tasks(),
+                steps.apply(opening.chosen().tasks()),
                 opening.executor(),
                 wishes.parallelism + 1,
                 opening.chosen().report()));

@@ -1,89 +1,87 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
+import io.coppice.base.error.EngineException;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.Groups;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
-import io.coppice.parts.scan.CodedColumn;
+import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.table.ArrowMapping;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 
 /**
- * A LowCardinality key of GROUP BY as numbers of its values. The dictionaries of parts are looked
- * up once a batch, and rows are grouped by these numbers. Confined to one thread at a time.
+ * A key of GROUP BY that is a function of a LowCardinality column. It is computed and looked up
+ * once for each dictionary, and rows are grouped by the numbers of its values. Confined to one
+ * thread at a time.
  */
-final class DictionaryKey implements CodedColumn, AutoCloseable {
+final class DictionaryKey implements AutoCloseable {
   /** The type of the numbers. */
   static final DataType TYPE = PlainType.UINT32;
 
+  private final TypedExpression key;
+  private final CodedInput column;
   private final BufferAllocator allocator;
   private final Groups values;
   private final FieldVector numbers;
-  private int filled;
-  private FieldVector dictionary;
+  private TypedExpression.Batch dictionary;
 
-  /** The number of each value of that dictionary. */
+  /** The number for each value of that dictionary; null if the key fails on one. */
   private int[] translation;
 
   private FieldVector decoded;
 
-  DictionaryKey(DataType type, BufferAllocator allocator) {
+  DictionaryKey(TypedExpression key, CodedInput column, BufferAllocator allocator) {
+    this.key = key;
+    this.column = column;
     this.allocator = allocator;
-    this.values = new Groups(List.of(type), allocator);
+    this.values = new Groups(List.of(key.type()), allocator);
     this.numbers = ArrowMapping.field("key", TYPE).createVector(allocator);
   }
 
-  @Override
-  public void begin(int rows) {
-    Vectors.reserve(numbers, rows);
-    filled = 0;
-    dictionary = null;
-  }
-
-  @Override
-  public void dictionary(FieldVector keys) {
-    if (dictionary != keys) {
-      translation = values.of(List.of(keys), keys.getValueCount());
-      dictionary = keys;
+  /** Whether {@link #ofCodes} serves the column's present rows. */
+  boolean translates() {
+    if (!column.dictionary().equals(dictionary)) {
+      dictionary = column.dictionary();
+      translation = null;
+      FieldVector results;
+      try {
+        results =
+            key instanceof TypedExpression.ColumnReference
+                ? null
+                : key.evaluate(dictionary, allocator);
+      } catch (EngineException e) {
+        return false; // perhaps no row has the value at fault
+      }
+      try (results) {
+        FieldVector all = results == null ? column.rows().values() : results;
+        translation =
+            Heap.copyOf(values.of(List.of(all), all.getValueCount()), all.getValueCount());
+      }
     }
+    return translation != null;
   }
 
-  @Override
-  public void add(int[] positions, int count) {
+  /** The numbers of the column's present rows; owned here. */
+  FieldVector ofCodes(int rows) {
+    Vectors.finish(numbers, rows);
     int[] numberOf = translation;
-    long to = Vectors.data(numbers) + filled * 4L;
-    for (int i = 0; i < count; i++) {
-      Memory.putInt(to + i * 4L, numberOf[positions[i]]);
-    }
-    filled += count;
-  }
-
-  @Override
-  public void values(FieldVector vector, int rows) {
-    int[] found = values.of(List.of(vector), rows);
+    int[] codes = column.rows().codes();
     long to = Vectors.data(numbers);
     for (int row = 0; row < rows; row++) {
-      Memory.putInt(to + row * 4L, found[row]);
+      Memory.putInt(to + row * 4L, numberOf[codes[row]]);
     }
-    filled = rows;
+    return numbers;
   }
 
-  @Override
-  public void keep(int[] selected, int count) {
-    long data = Vectors.data(numbers);
-    for (int i = 0; i < count; i++) {
-      Memory.putInt(data + i * 4L, Memory.getInt(data + selected[i] * 4L));
-    }
-    filled = count;
-  }
-
-  /** The numbers of the rows since {@link #begin}; owned here. */
-  FieldVector numbers() {
-    Vectors.finish(numbers, filled);
+  /** The numbers of values of the key; owned here. */
+  FieldVector ofValues(FieldVector vector, int rows) {
+    Vectors.finish(numbers, rows);
+    Memory.copy(values.of(List.of(vector), rows), Vectors.data(numbers), rows);
     return numbers;
   }
 
@@ -112,6 +110,7 @@ final class DictionaryKey implements CodedColumn, AutoCloseable {
   /** Forgets all values. */
   void clear() {
     values.clear();
+    dictionary = null;
   }
 
   @Override

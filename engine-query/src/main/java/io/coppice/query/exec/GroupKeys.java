@@ -2,12 +2,10 @@ package io.coppice.query.exec;
 
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.Groups;
-import io.coppice.parts.scan.CodedColumn;
+import io.coppice.parts.expression.TypedExpression;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
@@ -23,7 +21,6 @@ final class GroupKeys implements AutoCloseable {
   /** Null for a key that is grouped by its values. */
   private final DictionaryKey[] dictionaries;
 
-  private Map<String, CodedColumn> coded;
   private Groups groups;
 
   GroupKeys(Grouping grouping, BufferAllocator allocator) {
@@ -33,38 +30,37 @@ final class GroupKeys implements AutoCloseable {
     this.groups = new Groups(grouping.keyTypes(), allocator);
   }
 
-  /** What takes the LowCardinality keys from a scan, by column. First asked without groups. */
-  Map<String, CodedColumn> useDictionaries() {
-    if (coded != null) {
-      return coded;
-    }
-    coded = new HashMap<>();
+  /** Groups the functions of these columns by numbers of their values. Called without groups. */
+  void useDictionaries(Map<String, CodedInput> columns) {
     List<DataType> types = new ArrayList<>(grouping.keyTypes());
     for (int key = 0; key < dictionaries.length; key++) {
-      Optional<String> column = grouping.dictionaryColumn(key);
-      if (column.isPresent()) {
-        dictionaries[key] = new DictionaryKey(types.set(key, DictionaryKey.TYPE), allocator);
-        coded.put(column.get(), dictionaries[key]);
+      TypedExpression expression = grouping.keys().get(key);
+      CodedInput column = expression.dictionaryColumn().map(columns::get).orElse(null);
+      if (column != null) {
+        dictionaries[key] = new DictionaryKey(expression, column, allocator);
+        types.set(key, DictionaryKey.TYPE);
       }
     }
-    if (!coded.isEmpty()) {
-      groups.close();
-      groups = new Groups(types, allocator);
-    }
-    return coded;
+    groups.close();
+    groups = new Groups(types, allocator);
   }
 
-  /** As {@link Groups#of}; a key is null if the scan has given it to its dictionary. */
+  /** Whether a key of the present batch can be had from the codes of its column. */
+  boolean translates(int key) {
+    return dictionaries[key] != null && dictionaries[key].translates();
+  }
+
+  /** As {@link Groups#of}; a key may be null if it {@link #translates}. */
   int[] of(List<FieldVector> keys, int rows, int most) {
     List<FieldVector> vectors = new ArrayList<>(keys);
     for (int key = 0; key < dictionaries.length; key++) {
       DictionaryKey dictionary = dictionaries[key];
       if (dictionary != null) {
-        if (keys.get(key) != null) {
-          dictionary.begin(rows);
-          dictionary.values(keys.get(key), rows);
-        }
-        vectors.set(key, dictionary.numbers());
+        vectors.set(
+            key,
+            keys.get(key) == null
+                ? dictionary.ofCodes(rows)
+                : dictionary.ofValues(keys.get(key), rows));
       }
     }
     return groups.of(vectors, rows, most);

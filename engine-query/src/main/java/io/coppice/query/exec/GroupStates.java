@@ -9,6 +9,7 @@ import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.CodedColumn;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.arrow.memory.BufferAllocator;
@@ -32,12 +33,20 @@ public final class GroupStates implements BatchSink {
   /** Or more than this by the last of those batches, if most rows have a group of their own. */
   private static final int FEWEST_UNREPEATED = 6_000;
 
+  /** The vectors of a batch of this size stay in a core's cache from the scan to the states. */
+  private static final int CACHED_ROWS = 1 << 14;
+
+  /** More groups push a batch out of the cache anyway. */
+  private static final int CACHED_GROUPS = 1 << 14;
+
   private final Grouping grouping;
   private final BufferAllocator allocator;
   private final GroupKeys groups;
   private final Reserved reserved;
   private final List<Aggregator> states = new ArrayList<>();
   private final List<FieldVector> results = new ArrayList<>();
+  private final Map<String, CodedInput> codedInputs = new HashMap<>();
+  private Map<String, CodedColumn> coded;
   private List<FieldVector> finished;
   private Threads threads = Threads.NONE;
   private long looseBytes = MOST_LOOSE_BYTES;
@@ -91,10 +100,28 @@ public final class GroupStates implements BatchSink {
     trialBatch = onTrial && run < TRIAL_RUNS ? 0 : TRIAL_GROUPS.length;
   }
 
-  /** To be asked before the first rows, if at all; all batches then lack these columns. */
+  /** To be asked before the first rows, if at all. A batch may then lack these columns. */
   @Override
   public Map<String, CodedColumn> coded() {
-    return groups == null ? Map.of() : groups.useDictionaries();
+    if (coded == null) {
+      coded = new HashMap<>();
+      grouping
+          .dictionaryColumns()
+          .forEach((name, type) -> codedInputs.put(name, new CodedInput(name, type, allocator)));
+      codedInputs.forEach((name, column) -> coded.put(name, column.rows()));
+      if (groups != null && !coded.isEmpty()) {
+        groups.useDictionaries(codedInputs);
+      }
+    }
+    return coded;
+  }
+
+  /** The trial counts the groups of whole batches. */
+  @Override
+  public int batchRows() {
+    return trialBatch < TRIAL_GROUPS.length || count() > CACHED_GROUPS
+        ? Integer.MAX_VALUE
+        : CACHED_ROWS;
   }
 
   /** Whether it has given up; its states are then of no use. */
@@ -106,8 +133,13 @@ public final class GroupStates implements BatchSink {
   @Override
   public void add(VectorSchemaRoot rows) {
     try (Evaluation evaluation = new Evaluation(rows, allocator)) {
-      // A column that the batch lacks is null here.
-      add(evaluation.of(grouping.inputs()), rows.getRowCount());
+      boolean apart = codedInputs.keySet().stream().anyMatch(name -> rows.getVector(name) == null);
+      if (apart) {
+        codedInputs.forEach(evaluation::add);
+      }
+      add(
+          grouping.evaluate(evaluation, key -> !apart || !groups.translates(key)),
+          rows.getRowCount());
     }
     full |= sizeBytes() > mostBytes;
   }
@@ -141,13 +173,16 @@ public final class GroupStates implements BatchSink {
 
   /** Adds the groups of rows that come behind; {@code later} stays as it is. */
   public void add(GroupStates later) {
+    add(later.keys(), later);
+    rowCount += later.rowCount;
+  }
+
+  /** Adds the groups of other states under these keys, a row for each. */
+  void add(List<FieldVector> keys, GroupStates later) {
     int[] of =
-        groups == null
-            ? Aggregator.oneGroup(1)
-            : groups.of(later.keys(), later.count(), Integer.MAX_VALUE);
+        groups == null ? Aggregator.oneGroup(1) : groups.of(keys, later.count(), Integer.MAX_VALUE);
     // What is merged needs an entry for each group, and no more.
     merge(later, Arrays.copyOf(of, later.count()));
-    rowCount += later.rowCount;
   }
 
   /**
@@ -200,6 +235,11 @@ public final class GroupStates implements BatchSink {
   /** Whether the results depend on the order in which rows are added or states merged. */
   public boolean ordered() {
     return groups != null || states.stream().anyMatch(Aggregator::ordered);
+  }
+
+  /** Whether the order of rows and of merges changes the results by rounding at most. */
+  boolean commutative() {
+    return states.stream().allMatch(Aggregator::commutative);
   }
 
   private void reserve() {
@@ -276,6 +316,7 @@ public final class GroupStates implements BatchSink {
     if (groups != null) {
       groups.close();
     }
+    codedInputs.values().forEach(CodedInput::close);
     reserved.close();
     allocator.close();
   }

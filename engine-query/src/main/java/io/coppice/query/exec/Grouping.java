@@ -3,9 +3,11 @@ package io.coppice.query.exec;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.TypedExpression;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.Map;
+import java.util.function.IntPredicate;
 import org.apache.arrow.vector.FieldVector;
 
 /** What a GROUP BY computes: its keys and aggregates, and the expressions they take, each once. */
@@ -46,17 +48,40 @@ final class Grouping {
     return keys.stream().map(TypedExpression::type).toList();
   }
 
-  /** The name of a key that is a LowCardinality column, if nothing else needs its values. */
-  Optional<String> dictionaryColumn(int key) {
-    if (!(keys.get(key) instanceof TypedExpression.ColumnReference column)
-        || !column.declaredType().storage().isLowCardinality()) {
-      return Optional.empty();
+  /** The LowCardinality columns that the inputs read. */
+  Map<String, DataType> dictionaryColumns() {
+    Map<String, DataType> columns = new HashMap<>();
+    inputs.forEach(input -> addDictionaryColumns(input, columns));
+    return columns;
+  }
+
+  private static void addDictionaryColumns(TypedExpression expression, Map<String, DataType> to) {
+    if (expression instanceof TypedExpression.FunctionResult call) {
+      call.arguments().forEach(argument -> addDictionaryColumns(argument, to));
+    } else if (expression instanceof TypedExpression.ColumnReference column
+        && column.declaredType().storage().isLowCardinality()) {
+      to.put(column.name(), column.declaredType());
     }
-    long users =
-        Stream.concat(keys.stream(), aggregates.stream().flatMap(a -> a.arguments().stream()))
-            .filter(expression -> expression.columns().contains(column.name()))
-            .count();
-    return users == 1 ? Optional.of(column.name()) : Optional.empty();
+  }
+
+  List<TypedExpression> keys() {
+    return keys;
+  }
+
+  /** The vectors of the inputs. A key that is not wanted is null, unless it is an argument too. */
+  List<FieldVector> evaluate(Evaluation evaluation, IntPredicate wantedKey) {
+    FieldVector[] vectors = new FieldVector[inputs.size()];
+    for (int key = 0; key < keyPlaces.length; key++) {
+      if (wantedKey.test(key)) {
+        vectors[keyPlaces[key]] = evaluation.of(keys.get(key));
+      }
+    }
+    for (int[] places : argumentPlaces) {
+      for (int place : places) {
+        vectors[place] = evaluation.of(inputs.get(place));
+      }
+    }
+    return Arrays.asList(vectors);
   }
 
   List<GroupRows.Aggregate> aggregates() {

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -54,8 +55,12 @@ public final class RunStates implements GroupRows.States {
   private final Deque<Chunk.Maker> makers = new ConcurrentLinkedDeque<>();
   private long limitBytes = Long.MAX_VALUE;
   private Runs<GroupStates> runs;
-  private Runs<Scattered> again;
+  private Runs<?> again;
   private PartitionedStates many;
+
+  /** Null unless the groups of the runs are the finest of several grouping sets. */
+  private Subtotals subtotals;
+
   private long rowsCounted;
   private long bytesCounted;
 
@@ -70,6 +75,14 @@ public final class RunStates implements GroupRows.States {
   public static Optional<RunStates> of(
       Source source, Supplier<GroupStates> make, GroupResources resources) throws IOException {
     return new RunStates(make, resources, resources.read()).open(source);
+  }
+
+  /** The same for grouping sets. */
+  public static Optional<RunStates> ofSets(
+      Source source, Subtotals subtotals, GroupResources resources) throws IOException {
+    RunStates states = new RunStates(subtotals::finestStates, resources, resources.read());
+    states.subtotals = subtotals;
+    return states.open(source);
   }
 
   /** The same in memory, and without partitions. */
@@ -129,15 +142,23 @@ public final class RunStates implements GroupRows.States {
       return make.get();
     }
     GroupStates states = first.get();
-    boolean few = false;
+    boolean given = false;
     try {
-      few = !states.full() && mergeRuns(states);
+      if (!states.full() && mergeRuns(states)) {
+        given = subtotals == null;
+        if (given) {
+          return states;
+        }
+        if (subtotals.fit(states, limitBytes / 4)) {
+          return subtotals.of(states, resources, limitBytes / 8);
+        }
+      }
     } finally {
-      if (!few) {
+      if (!given) {
         states.close();
       }
     }
-    return few ? states : partitioned(states.grouping());
+    return subtotals == null ? partitioned(states.grouping()) : partitionedBySets();
   }
 
   /** Adds all further runs to the first; false if the groups are many or large. */
@@ -197,12 +218,14 @@ public final class RunStates implements GroupRows.States {
 
   /** Reads all rows into partitions, and gives the states of the first. */
   private GroupStates partitioned(Grouping grouping) throws IOException {
-    int bits = PartitionedStates.bitsFor(runs.report().rowsChosen());
+    int bits = PartitionedStates.bitsFor(runs.rowCount());
     boolean brief = limitBytes < AMPLE_BYTES || runs.count() < 2 * PARTITIONED_BATCHES;
-    again = runs.again(() -> new Scattered(grouping, bits), brief ? 1 : PARTITIONED_BATCHES);
+    Runs<Scattered> anew =
+        runs.again(() -> new Scattered(grouping, bits), brief ? 1 : PARTITIONED_BATCHES);
+    again = anew;
     dropIdle();
     many = new PartitionedStates(grouping, bits, limitBytes, resources);
-    for (Optional<Scattered> run = next(again); run.isPresent(); run = next(again)) {
+    for (Optional<Scattered> run = next(anew); run.isPresent(); run = next(anew)) {
       try (Scattered scattered = run.get()) {
         while (!scattered.chunks.isEmpty()) {
           many.add(scattered.chunks.remove());
@@ -210,6 +233,53 @@ public final class RunStates implements GroupRows.States {
       }
     }
     return many.next().orElseThrow();
+  }
+
+  /**
+   * The same of the rows once for each set. A batch is repeated here, where memory can be freed.
+   */
+  private GroupStates partitionedBySets() throws IOException {
+    Grouping grouping = subtotals.all();
+    int bits = PartitionedStates.bitsFor(runs.rowCount() * 2);
+    Runs<Copied> copies = runs.again(Copied::new, 1);
+    again = copies;
+    dropIdle();
+    many = new PartitionedStates(grouping, bits, limitBytes, resources);
+    for (Optional<Copied> run = next(copies); run.isPresent(); run = next(copies)) {
+      try (Copied copied = run.get();
+          Scattered scattered = new Scattered(grouping, bits)) {
+        for (VectorSchemaRoot batch : copied.batches) {
+          try (Rows repeated = subtotals.repeated(batch)) {
+            while (repeated.next()) {
+              scattered.add(repeated.batch());
+              many.add(scattered.chunks.remove());
+            }
+          }
+        }
+      }
+    }
+    return many.next().orElseThrow();
+  }
+
+  /** The batches of a run. */
+  private final class Copied implements BatchSink {
+    private final List<VectorSchemaRoot> batches = new ArrayList<>();
+
+    @Override
+    public void add(VectorSchemaRoot batch) {
+      int[] all = IntStream.range(0, batch.getRowCount()).toArray();
+      batches.add(
+          Batches.of(
+              batch.getSchema(),
+              Batches.take(batch.getFieldVectors(), all, all.length, resources.allocator()),
+              all.length));
+    }
+
+    @Override
+    public void close() {
+      batches.forEach(VectorSchemaRoot::close);
+      batches.clear();
+    }
   }
 
   /** The batches of a run, each ordered by partitions. */
