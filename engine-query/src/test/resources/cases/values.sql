@@ -454,3 +454,12 @@ SELECT count() FROM system.detached_parts WHERE database = currentDatabase();
 -- 0
 -- error 455
 -- 0
+
+-- case whole_decimal_to_integer: a Decimal without a fraction that does not fit once wrapped round
+SELECT toInt8(toDecimal64(-128, 0)), toUInt8(toDecimal32(255, 0));
+SELECT toUInt8(materialize(toDecimal64(-1, 0)));
+SELECT toInt8(toDecimal64(999, 0));
+-- expect:
+-- -128	255
+-- error 407
+-- error 407

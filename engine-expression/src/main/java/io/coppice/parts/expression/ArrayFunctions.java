@@ -12,10 +12,7 @@ import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.Resolved;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
-import java.util.stream.IntStream;
 
 /** Functions that give arrays of an array's elements, or tell of them. Stateless. */
 final class ArrayFunctions {
@@ -30,7 +27,7 @@ final class ArrayFunctions {
         "arrayReverse(Array(Int32))",
         "The elements in reverse order.",
         "arrayReverse([1, 2]) => [2,1]",
-        call -> picked(call, ArrayFunctions::reversed));
+        ArrayFunctions::reverse);
     family.add(
         "arrayDistinct(Array(Int32)) | (Array(String))",
         "The first of each set of equal elements, without NULL.",
@@ -80,12 +77,16 @@ final class ArrayFunctions {
         new ArrayType(element),
         (args, rows) -> {
           int count = Families.rows(args, rows);
+          Values.Longs starts =
+              args.length == 1 ? Values.Longs.constant(0) : (Values.Longs) args[0];
+          Values.Longs ends = (Values.Longs) args[args.length == 1 ? 0 : 1];
+          Values.Longs steps = args.length == 3 ? (Values.Longs) args[2] : Values.Longs.constant(1);
           int[] offsets = new int[count + 1];
           long total = 0;
           for (int i = 0; i < count; i++) {
-            long from = args.length == 1 ? 0 : number(args[0], i);
-            long to = number(args[args.length == 1 ? 0 : 1], i);
-            long step = args.length == 3 ? number(args[2], i) : 1;
+            long from = number(starts, i);
+            long to = number(ends, i);
+            long step = number(steps, i);
             if (step == 0 || (args.length == 1 && to < 0 && !unsigned)) {
               throw EngineException.of(
                   ErrorCode.ARGUMENT_OUT_OF_BOUND,
@@ -103,22 +104,22 @@ final class ArrayFunctions {
             }
             offsets[i + 1] = (int) total;
           }
-          long[] elements = Heap.longs((int) total);
-          for (int i = 0; i < count; i++) {
-            long value = args.length == 1 ? 0 : number(args[0], i);
-            long step = args.length == 3 ? number(args[2], i) : 1;
-            for (int j = offsets[i]; j < offsets[i + 1]; j++) {
-              elements[j] = value;
-              value += step;
-            }
-          }
-          return new Values.Lists(
-              offsets, new Values.Longs(elements), Families.allConstant(args), null);
+          Heap.taking(total * element.widthBytes());
+          int[] owners = Offsets.owners(offsets);
+          Values elements =
+              Loops.rows(
+                  (int) total,
+                  false,
+                  Types.integerOf(!unsigned, element.widthBytes()),
+                  j ->
+                      number(starts, owners[j])
+                          + (j - offsets[owners[j]]) * number(steps, owners[j]));
+          return new Values.Lists(offsets, elements, Families.allConstant(args), null);
         });
   }
 
-  private static long number(Values values, int row) {
-    return ((Values.Longs) values).values()[values.at(row)];
+  private static long number(Values.Longs values, int row) {
+    return values.values()[values.at(row)];
   }
 
   private static long size(long from, long to, long step, boolean unsigned) {
@@ -127,7 +128,8 @@ final class ArrayFunctions {
     if (up ? order >= 0 : order <= 0) {
       return 0;
     }
-    long further = Long.divideUnsigned((up ? to - from : from - to) - 1, up ? step : -step);
+    long span = (up ? to - from : from - to) - 1;
+    long further = step == 1 ? span : Long.divideUnsigned(span, up ? step : -step);
     return Long.compareUnsigned(further, MAX_RANGE) > 0 ? MAX_RANGE + 1 : further + 1;
   }
 
@@ -143,11 +145,8 @@ final class ArrayFunctions {
         type,
         (args, rows) -> {
           int count = Families.rows(args, rows);
-          Values.Lists keys = (Values.Lists) args[0].full(count);
-          Values.Lists values = (Values.Lists) args[1].full(count);
-          int[] all = IntStream.range(0, count).toArray();
-          keys = keys.pick(all, count);
-          values = values.pick(all, count);
+          Values.Lists keys = ((Values.Lists) args[0]).packed(count);
+          Values.Lists values = ((Values.Lists) args[1]).packed(count);
           if (!Arrays.equals(keys.offsets, values.offsets)) {
             throw EngineException.of(
                 ErrorCode.SIZES_OF_ARRAYS_DONT_MATCH,
@@ -168,115 +167,54 @@ final class ArrayFunctions {
     return array;
   }
 
-  /** Chooses elements of one array: their numbers among all elements, in the order wanted. */
-  private interface Picking {
-    int[] pick(Values elements, int from, int to);
-  }
-
-  private static Resolved picked(Call call, Picking picking) {
-    Families.count(call, 1, 1);
-    return picked(array(call, 0), picking);
-  }
-
-  private static Resolved picked(ArrayType type, Picking picking) {
+  /** A function of one array, which gets the arrays packed. */
+  static Resolved ofArray(
+      DataType result, java.util.function.Function<Values.Lists, Values> function) {
     return new Resolved(
-        type,
-        (args, rows) -> {
-          Values.Lists lists = (Values.Lists) args[0];
-          int count = lists.size();
-          int[] offsets = new int[count + 1];
-          int[] chosen = new int[lists.elements.size()];
-          for (int i = 0; i < count; i++) {
-            int[] of = picking.pick(lists.elements, lists.offsets[i], lists.offsets[i + 1]);
-            System.arraycopy(of, 0, chosen, offsets[i], of.length);
-            offsets[i + 1] = offsets[i] + of.length;
-          }
-          Values elements = lists.elements.pick(chosen, offsets[count]);
-          return new Values.Lists(offsets, elements, lists.constant(), null);
-        });
+        result,
+        (args, rows) ->
+            Conversions.constantLike(
+                function.apply(((Values.Lists) args[0]).packed(args[0].size())), args[0]));
   }
 
-  private static int[] reversed(Values elements, int from, int to) {
-    return IntStream.range(from, to).map(i -> from + to - 1 - i).toArray();
-  }
-
-  /** Numbers in their order, or backwards; NaN and then NULL come last either way. */
-  static Resolved sorted(Call call, boolean descending) {
+  /** The type of the only argument, which must be an array. */
+  static ArrayType onlyArray(Call call) {
     Families.count(call, 1, 1);
-    ArrayType type = array(call, 0);
-    DataType element = type.element();
-    return picked(
-        type,
-        (elements, from, to) ->
-            ValueSizes.boxed(from, to)
-                .sorted((a, b) -> order(elements, a, b, element, descending))
-                .mapToInt(Integer::intValue)
-                .toArray());
+    return array(call, 0);
   }
 
-  /** The order of two elements to sort by: NaN behind numbers, NULL behind all, either way. */
-  static int order(Values elements, int a, int b, DataType type, boolean descending) {
-    int special = Integer.compare(special(elements, a), special(elements, b));
-    if (special != 0 || special(elements, a) > 0) {
-      return special;
-    }
-    int order = Comparisons.compare(elements, a, elements, b, type, descending ? -1 : 1);
-    return descending ? -order : order;
-  }
-
-  private static int special(Values elements, int row) {
-    boolean isNull = elements instanceof Values.Nothings || elements.isNull(row);
-    return isNull ? 2 : Comparisons.nan(elements, row) ? 1 : 0;
+  private static Resolved reverse(Call call) {
+    return ofArray(
+        onlyArray(call),
+        lists -> {
+          int[] offsets = lists.offsets;
+          int[] places = Offsets.owners(offsets);
+          for (int j = 0; j < places.length - 1; j++) {
+            places[j] = offsets[places[j]] + offsets[places[j] + 1] - 1 - j;
+          }
+          return new Values.Lists(
+              offsets, lists.elements.pick(places, places.length - 1), false, null);
+        });
   }
 
   /** The first of equal elements; NULL is none. */
   private static Resolved distinct(Call call) {
-    Families.count(call, 1, 1);
-    DataType element = array(call, 0).element();
-    DataType plain = element.bare();
-    Resolved some =
-        picked(
-            new ArrayType(plain),
-            (elements, from, to) -> {
-              Set<Object> seen = new HashSet<>();
-              return IntStream.range(from, to)
-                  .filter(i -> special(elements, i) < 2 && seen.add(key(elements, i, plain)))
-                  .toArray();
-            });
-    return new Resolved(
-        some.type(),
-        (args, rows) -> {
-          Values.Lists lists = (Values.Lists) some.kernel().run(args, rows);
-          return new Values.Lists(
-              lists.offsets, lists.elements.withNulls(null), lists.constant(), null);
+    DataType plain = onlyArray(call).element().bare();
+    return ofArray(
+        new ArrayType(plain),
+        lists -> {
+          boolean[] first =
+              NullFlags.without(DistinctElements.first(lists, plain), lists.elements.nulls());
+          Values.Lists kept = new Matches(lists, first).kept();
+          return new Values.Lists(kept.offsets, kept.elements.withNulls(null), false, null);
         });
-  }
-
-  /** Floats are told apart by their bits. */
-  private static Object key(Values elements, int row, DataType type) {
-    return elements instanceof Values.Doubles doubles
-        ? (Object) Double.doubleToRawLongBits(doubles.values()[doubles.at(row)])
-        : ComparisonFunctions.key(elements, row, type);
   }
 
   private static Resolved uniq(Call call) {
-    Families.count(call, 1, 1);
-    DataType plain = array(call, 0).element().bare();
-    return new Resolved(
+    DataType plain = onlyArray(call).element().bare();
+    return ofArray(
         PlainType.UINT32,
-        (args, rows) -> {
-          Values.Lists lists = (Values.Lists) args[0];
-          long[] out = new long[lists.size()];
-          for (int i = 0; i < out.length; i++) {
-            Set<Object> seen = new HashSet<>();
-            for (int j = lists.offsets[i]; j < lists.offsets[i + 1]; j++) {
-              boolean isNull = special(lists.elements, j) == 2;
-              seen.add(isNull ? List.of() : List.of(key(lists.elements, j, plain)));
-            }
-            out[i] = seen.size();
-          }
-          return new Values.Longs(out, lists.constant(), null);
-        });
+        lists -> new Matches(lists, DistinctElements.first(lists, plain)).counts(PlainType.UINT32));
   }
 
   private static Resolved concat(Call call) {
@@ -290,46 +228,31 @@ final class ArrayFunctions {
         new ArrayType(common),
         (args, rows) -> {
           int count = Families.rows(args, rows);
-          int[] offsets = new int[count + 1];
-          long sum = 0;
-          for (int i = 0; i < count; i++) {
-            for (Values arg : args) {
-              sum += size((Values.Lists) arg, i);
-            }
-            offsets[i + 1] = ValueSizes.elementCount(sum);
-          }
-          Heap.taking(4 * sum * (args.length + 1));
-          int total = offsets[count];
-          // Each array's elements at the places they get, then for each place whose it is.
-          int[] whose = new int[total];
-          int[][] places = new int[args.length][total];
-          for (int i = 0; i < count; i++) {
-            int at = offsets[i];
-            for (int k = 0; k < args.length; k++) {
-              Values.Lists lists = (Values.Lists) args[k];
-              for (int j = 0; j < size(lists, i); j++) {
-                whose[at] = k;
-                places[k][at++] = lists.offsets[lists.at(i)] + j;
-              }
-            }
-          }
           Values[] columns = new Values[args.length];
           for (int k = 0; k < args.length; k++) {
             Values raw = ((Values.Lists) args[k]).elements;
-            Values elements =
+            raw = raw.full(((Values.Lists) args[k]).offsets[args[k].size()]);
+            columns[k] =
                 raw.size() == 0
-                    ? Defaults.of(common.withoutNullable())
+                    ? Defaults.empty(common)
                     : Conversions.convert(raw, types.get(k), common, call, raw.size());
-            columns[k] = elements.pick(places[k], total);
+          }
+          // Each row has one piece of each argument.
+          int[] bases = Concatenation.starts(columns);
+          int[] starts = Heap.ints(ValueSizes.elementCount((long) count * args.length));
+          int[] pieces = Heap.ints(starts.length + 1);
+          int[] offsets = new int[count + 1];
+          for (int i = 0, piece = 0; i < count; i++) {
+            for (int k = 0; k < args.length; k++, piece++) {
+              Values.Lists lists = (Values.Lists) args[k];
+              starts[piece] = bases[k] + lists.from(i);
+              pieces[piece + 1] = ValueSizes.elementCount((long) pieces[piece] + lists.length(i));
+            }
+            offsets[i + 1] = pieces[piece];
           }
           Values elements =
-              columns.length == 1 ? columns[0] : Choices.choose(columns, whose, total);
+              Concatenation.of(columns).pick(Offsets.ranges(starts, pieces), offsets[count]);
           return new Values.Lists(offsets, elements, Families.allConstant(args), null);
         });
-  }
-
-  private static int size(Values.Lists lists, int row) {
-    int at = lists.at(row);
-    return lists.offsets[at + 1] - lists.offsets[at];
   }
 }

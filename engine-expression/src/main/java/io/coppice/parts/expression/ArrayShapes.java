@@ -2,7 +2,6 @@ package io.coppice.parts.expression;
 
 import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
 
-import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
@@ -10,6 +9,7 @@ import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.Element;
 import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.TupleType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Argument;
 import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.Resolved;
@@ -20,6 +20,9 @@ import java.util.Optional;
 
 /** Arrays sliced, flattened and zipped, and maps joined. Stateless. */
 final class ArrayShapes {
+  /** A length that reaches the end of an array from any position. */
+  private static final long REST = 1L << 62;
+
   private ArrayShapes() {}
 
   static void register(Family family) {
@@ -55,14 +58,11 @@ final class ArrayShapes {
 
   /** Arrays of the elements from {@code starts[i]} on; the offsets give their sizes. */
   private static Values.Lists ranges(Values elements, int[] starts, int[] offsets, Values[] args) {
-    int[] picked = Heap.ints(offsets[starts.length]);
-    for (int i = 0; i < starts.length; i++) {
-      for (int j = offsets[i]; j < offsets[i + 1]; j++) {
-        picked[j] = starts[i] + j - offsets[i];
-      }
-    }
     return new Values.Lists(
-        offsets, elements.pick(picked, picked.length), Families.allConstant(args), null);
+        offsets,
+        elements.pick(Offsets.ranges(starts, offsets), offsets[starts.length]),
+        Families.allConstant(args),
+        null);
   }
 
   private static Resolved slice(Call call) {
@@ -82,27 +82,33 @@ final class ArrayShapes {
           Values.Lists lists = (Values.Lists) args[0];
           int[] starts = new int[Families.rows(args, rows)];
           int[] offsets = new int[starts.length + 1];
+          Values.Longs positions = given(args[1], 1);
+          Values.Longs lengths =
+              given(args.length == 3 ? args[2] : Values.Nothings.of(1, true), REST);
           for (int i = 0; i < starts.length; i++) {
-            int first = lists.offsets[lists.at(i)];
-            long size = (long) lists.offsets[lists.at(i) + 1] - first;
-            long offset = args[1].isNull(i) ? 1 : bounded(RowWise.number(args[1], i));
-            long from = offset > 0 ? offset - 1 : size + offset;
-            long length =
-                args.length == 3 && !args[2].isNull(i)
-                    ? bounded(RowWise.number(args[2], i))
-                    : size - from;
-            long to = Math.min(size, length < 0 ? size + length : from + length);
-            from = Math.min(size, Math.max(0, from));
-            starts[i] = first + (int) from;
-            offsets[i + 1] = ValueSizes.elementCount(offsets[i] + Math.max(0, to - from));
+            long size = lists.length(i);
+            long offset = positions.values()[positions.at(i)];
+            long from = Bits.select(-offset >>> 63, offset - 1, size + offset);
+            long length = lengths.values()[lengths.at(i)];
+            long to = Bits.min(size, Bits.select(length >>> 63, size, from) + length);
+            from = Bits.min(size, Bits.max(0, from));
+            starts[i] = lists.from(i) + (int) from;
+            offsets[i + 1] = ValueSizes.elementCount(offsets[i] + Bits.max(0, to - from));
           }
           return ranges(lists.elements, starts, offsets, args);
         });
   }
 
-  /** A position or a length, within a range in which sums do not overflow. */
-  private static long bounded(long value) {
-    return Math.max(-(1L << 61), Math.min(1L << 61, value));
+  /** Positions or lengths within a range in which sums do not overflow, with a default for NULL. */
+  private static Values.Longs given(Values values, long ifNull) {
+    Values.Longs filler = Values.Longs.constant(ifNull);
+    if (values instanceof Values.Nothings) {
+      return filler;
+    }
+    Values bounded =
+        Loops.longs(values, PlainType.INT64, x -> Bits.max(-REST / 2, Bits.min(REST / 2, x)));
+    return (Values.Longs)
+        Choices.replaceNulls(bounded.withNulls(values.nulls()), filler, PlainType.INT64);
   }
 
   private static Resolved flatten(Call call) {
@@ -121,7 +127,9 @@ final class ArrayShapes {
           Values elements = lists.elements;
           for (int level = 0; level < levels; level++) {
             Values.Lists inner = (Values.Lists) elements.full(offsets[offsets.length - 1]);
-            Arrays.setAll(offsets, i -> inner.offsets[offsets[i]]);
+            for (int i = 0; i < offsets.length; i++) {
+              offsets[i] = inner.offsets[offsets[i]];
+            }
             elements = inner.elements;
           }
           return new Values.Lists(offsets, elements, lists.constant(), null);
@@ -138,12 +146,11 @@ final class ArrayShapes {
         new ArrayType(new TupleType(types)),
         (args, rows) -> {
           int count = Families.rows(args, rows);
-          int[] all = new int[count];
-          Arrays.setAll(all, i -> i);
+
           int[] offsets = null;
           List<Values> columns = new ArrayList<>();
           for (Values argument : args) {
-            Values.Lists packed = (Values.Lists) argument.pick(all, count);
+            Values.Lists packed = ((Values.Lists) argument).packed(count);
             if (offsets != null && !Arrays.equals(offsets, packed.offsets)) {
               throw EngineException.of(
                   ErrorCode.SIZES_OF_ARRAYS_DONT_MATCH,

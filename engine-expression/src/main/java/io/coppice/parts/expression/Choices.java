@@ -1,10 +1,7 @@
 package io.coppice.parts.expression;
 
-import io.coppice.base.bytes.Heap;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import java.math.BigInteger;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
@@ -72,6 +69,43 @@ final class Choices {
     return choose(columns, ((Values.Longs) which).buffer().ints, rows);
   }
 
+  /** Row {@code at[i]} of some values, or a constant where that is negative. */
+  static Values pickOr(Values values, int[] at, Values filler) {
+    int count = at.length;
+    if (values.size() == 0) {
+      return filler.full(count);
+    }
+    if (values instanceof Values.Strings strings
+        && filler instanceof Values.Strings empty
+        && empty.length(0) == 0) {
+      Values.StringsBuilder out = new Values.StringsBuilder(count);
+      for (int i = 0; i < count; i++) {
+        int row = at[i] & ~(at[i] >> 31);
+        int from = strings.from(row);
+        out.add(strings.bytes, from, from + (strings.length(row) & ~(at[i] >> 31)));
+      }
+      if (values.nulls() == null && filler.nulls() == null) {
+        return out.build(null);
+      }
+      boolean[] nulls = new boolean[count];
+      for (int i = 0; i < count; i++) {
+        nulls[i] = at[i] < 0 ? filler.isNull(0) : values.isNull(at[i]);
+      }
+      return out.build(nulls);
+    }
+    int[] rows = new int[count];
+    for (int i = 0; i < count; i++) {
+      rows[i] = at[i] & ~(at[i] >> 31);
+    }
+    boolean[] missing =
+        Loops.fill(
+                NumberBuffer.allocate(NumberBuffer.FLAGS, count),
+                NumberBuffer.of(at),
+                x -> x >>> 63)
+            .flags;
+    return choose(missing, filler, values.pick(rows, count), count);
+  }
+
   /** The same values without NULLs, and with a constant where those were. */
   static Values replaceNulls(Values values, Values filler, DataType type) {
     if (values.nulls() == null) {
@@ -92,55 +126,21 @@ final class Choices {
     return values.nulls() == null ? values : replaceNulls(values, Defaults.of(type), type);
   }
 
-  /** Row i from column {@code which[i]}. A column that is only NULL gives 0 or an empty string. */
+  /** Row i from column {@code which[i]}. */
   static Values choose(Values[] columns, int[] which, int rows) {
-    boolean[] nulls = null;
-    Values sample = null;
-    for (Values column : columns) {
-      nulls = nulls == null && column.nulls() != null ? new boolean[rows] : nulls;
-      sample = column instanceof Values.Nothings ? sample : column;
-    }
-    for (int i = 0; nulls != null && i < rows; i++) {
-      nulls[i] = columns[which[i]].isNull(i);
-    }
-    if (sample == null) {
-      return Values.Nothings.of(rows, false);
-    }
-    if (sample instanceof Values.Tuples || sample instanceof Values.Lists) {
-      return containers(sample, columns, which, rows, nulls);
-    }
     int[] masks = new int[columns.length];
-    Arrays.setAll(masks, c -> columns[c] instanceof Values.Nothings ? 0 : columns[c].mask());
-    return scalars(sample, columns, masks, which, rows).withNulls(nulls);
-  }
-
-  private static Values scalars(
-      Values sample, Values[] columns, int[] masks, int[] which, int rows) {
-    if (sample instanceof Values.Longs) {
-      long[][] all = new long[columns.length][];
-      Arrays.setAll(
-          all, c -> columns[c] instanceof Values.Longs longs ? longs.values() : new long[1]);
-      return Loops.rows(rows, false, PlainType.INT64, i -> all[which[i]][i & masks[which[i]]]);
+    Arrays.setAll(masks, c -> columns[c].mask());
+    if (Arrays.stream(columns)
+        .allMatch(one -> one instanceof Values.Strings && one.nulls() == null)) {
+      return strings(
+          Arrays.copyOf(columns, columns.length, Values.Strings[].class), masks, which, rows);
     }
-    if (sample instanceof Values.Doubles) {
-      double[][] all = new double[columns.length][];
-      Arrays.setAll(
-          all,
-          c -> columns[c] instanceof Values.Doubles doubles ? doubles.values() : new double[1]);
-      return Loops.doubleRows(
-          rows, false, PlainType.FLOAT64, i -> all[which[i]][i & masks[which[i]]]);
+    int[] starts = Concatenation.starts(columns);
+    int[] picked = new int[rows];
+    for (int i = 0; i < rows; i++) {
+      picked[i] = starts[which[i]] + (i & masks[which[i]]);
     }
-    if (sample instanceof Values.Bigs) {
-      return bigs(columns, masks, which, rows);
-    }
-    Values.Strings[] all = new Values.Strings[columns.length];
-    Arrays.setAll(
-        all,
-        c ->
-            columns[c] instanceof Values.Strings strings
-                ? strings
-                : Values.Strings.constant(new byte[0]));
-    return strings(all, masks, which, rows);
+    return Concatenation.of(columns).pick(picked, rows);
   }
 
   private static Values strings(Values.Strings[] columns, int[] masks, int[] which, int rows) {
@@ -163,77 +163,5 @@ final class Choices {
       out.add(bytes[which[i]], offsets[at], offsets[at + 1]);
     }
     return out.build(null);
-  }
-
-  private static Values bigs(Values[] columns, int[] masks, int[] which, int rows) {
-    long[][] words = new long[columns.length][];
-    Arrays.setAll(words, c -> columns[c] instanceof Values.Bigs bigs ? bigs.words() : new long[2]);
-    if (Arrays.asList(words).contains(null)) {
-      BigInteger[] out = ValueSizes.bigs(rows);
-      Arrays.setAll(
-          out,
-          i ->
-              columns[which[i]] instanceof Values.Bigs bigs
-                  ? bigs.values()[bigs.at(i)]
-                  : BigInteger.ZERO);
-      return new Values.Bigs(out, false, null);
-    }
-    long[] out = WideIntegers.allocate(rows);
-    for (int i = 0; i < rows; i++) {
-      int at = 2 * i & masks[which[i]];
-      out[2 * i] = words[which[i]][at];
-      out[2 * i + 1] = words[which[i]][at + 1];
-    }
-    return Values.Bigs.ofWords(out, false);
-  }
-
-  private static Values containers(
-      Values sample, Values[] columns, int[] which, int rows, boolean[] nulls) {
-    if (sample instanceof Values.Tuples tuples) {
-      List<Values> elements = new ArrayList<>();
-      for (int k = 0; k < tuples.elements.size(); k++) {
-        Values[] inner = new Values[columns.length];
-        for (int c = 0; c < columns.length; c++) {
-          inner[c] = ((Values.Tuples) columns[c].full(rows)).elements.get(k);
-        }
-        elements.add(choose(inner, which, rows));
-      }
-      return new Values.Tuples(rows, elements, false, nulls);
-    }
-    int[] offsets = new int[rows + 1];
-    Values[] elements = new Values[columns.length];
-
-    for (int c = 0; c < columns.length; c++) {
-      elements[c] = ((Values.Lists) columns[c]).elements;
-    }
-    for (int i = 0; i < rows; i++) {
-      Values.Lists list = (Values.Lists) columns[which[i]];
-      offsets[i + 1] = offsets[i] + list.offsets[list.at(i) + 1] - list.offsets[list.at(i)];
-    }
-    int total = offsets[rows];
-    int[] from = Heap.ints(total);
-    int[] row = Heap.ints(total);
-    int n = 0;
-    for (int i = 0; i < rows; i++) {
-      Values.Lists list = (Values.Lists) columns[which[i]];
-      for (int j = list.offsets[list.at(i)]; j < list.offsets[list.at(i) + 1]; j++) {
-        from[n] = which[i];
-        row[n++] = j;
-      }
-    }
-    Values[] picked = new Values[columns.length];
-    for (int c = 0; c < columns.length; c++) {
-      int[] rowsOf = Heap.ints(total);
-      for (int i = 0; i < total; i++) {
-        rowsOf[i] = from[i] == c ? row[i] : 0;
-      }
-      picked[c] = elements[c].size() == 0 && total > 0 ? null : elements[c].pick(rowsOf, total);
-    }
-    for (int c = 0; c < columns.length; c++) {
-      if (picked[c] == null) {
-        picked[c] = picked[from[0]]; // no element is taken from a column that has none
-      }
-    }
-    return new Values.Lists(offsets, choose(picked, from, total), false, nulls);
   }
 }

@@ -554,12 +554,11 @@ final class ComparisonFunctions {
                   : (Values.Longs)
                       equal.run(
                           new Values[] {args[0].withNulls(null), args[1].withNulls(null)}, rows);
-          boolean[] a = NullFlags.of(args[0], count);
-          boolean[] b = NullFlags.of(args[1], count);
           boolean[] is =
-              NullFlags.either(
-                  NullFlags.without(Choices.truths(equals, count), NullFlags.either(a, b)),
-                  a == null || b == null ? null : NullFlags.both(a, b));
+              NullFlags.notDistinct(
+                  Choices.truths(equals, count),
+                  NullFlags.of(args[0], count),
+                  NullFlags.of(args[1], count));
           return NullFlags.column(same ? is : NullFlags.not(is), Families.allConstant(args));
         });
   }

@@ -65,7 +65,7 @@ final class ComparisonLoops {
     };
   }
 
-  private static Values floats(Sign sign, Values x, Values y) {
+  static Values floats(Sign sign, Values x, Values y) {
     return switch (sign) {
       case EQUALS -> Loops.ofDoubles(x, y, PlainType.BOOL, (u, v) -> u == v ? 1 : 0);
       case NOT_EQUALS -> Loops.ofDoubles(x, y, PlainType.BOOL, (u, v) -> u == v ? 0 : 1);
@@ -144,6 +144,14 @@ final class ComparisonLoops {
     Outcomes outcomes = Outcomes.of(sign);
     byte[] left = padded(x);
     byte[] right = padded(y);
+    if (sign == Sign.EQUALS || sign == Sign.NOT_EQUALS) {
+      long differs = outcomes.ifLess;
+      return Loops.rows(
+          rows,
+          x.constant() && y.constant(),
+          PlainType.BOOL,
+          i -> equal(left, x.from(i), x.length(i), right, y.from(i), y.length(i)) ^ differs);
+    }
     return Loops.rows(
         rows,
         x.constant() && y.constant(),
@@ -158,6 +166,19 @@ final class ComparisonLoops {
     return strings.constant() ? Arrays.copyOf(strings.bytes, strings.to(0) + 8) : strings.bytes;
   }
 
+  /** 1 if two strings are equal. Only long ones of one length and beginning take a branch. */
+  static long equal(byte[] x, int xFrom, int xLength, byte[] y, int yFrom, int yLength) {
+    if (xFrom >= 0 && yFrom >= 0 && xFrom <= x.length - 8 && yFrom <= y.length - 8) {
+      int same =
+          Long.numberOfTrailingZeros(Memory.getLong(x, xFrom) ^ Memory.getLong(y, yFrom)) >>> 3;
+      int missed = (xLength ^ yLength) | (same - xLength) >>> 31;
+      if (((xLength ^ yLength) | (same ^ 8) | (xLength - 9) >>> 31) != 0) {
+        return Bits.nonZero(missed) ^ 1;
+      }
+    }
+    return Arrays.equals(x, xFrom, xFrom + xLength, y, yFrom, yFrom + yLength) ? 1 : 0;
+  }
+
   /** The order of two strings, with any size. Most differ in their first eight bytes. */
   static int compare(byte[] x, int xFrom, int xTo, byte[] y, int yFrom, int yTo) {
     if (xFrom >= 0 && yFrom >= 0 && xFrom <= x.length - 8 && yFrom <= y.length - 8) {
@@ -165,7 +186,7 @@ final class ComparisonLoops {
       long u = Memory.getLong(x, xFrom);
       long v = Memory.getLong(y, yFrom);
       int first = Long.numberOfTrailingZeros(u ^ v) & ~7;
-      if (first < 64 | shorter <= 8) {
+      if (first < 64 || shorter <= 8) {
         long bytes = (u >>> first & 0xff) - (v >>> first & 0xff);
         return (int)
             Bits.select((first >>> 3) - shorter >>> 31, bytes, (xTo - xFrom) - (yTo - yFrom));

@@ -24,12 +24,12 @@ final class Formulas {
         "hasAny(Array(Int32), [1, 7])",
         "Whether two arrays share an element.",
         "hasAny([1, 2], [2, 3]) => 1",
-        of(2, "arrayExists(x -> has(a, x), b)"));
+        call -> ArraySearch.hasSome(call, false));
     family.add(
         "hasAll(Array(Int32), [1, 7])",
         "Whether the first array has all elements of the second.",
         "hasAll([1, 2], [2, 3]) => 0",
-        of(2, "arrayAll(x -> has(a, x), b)"));
+        call -> ArraySearch.hasSome(call, true));
     family.add(
         "arrayEnumerate(Array(Int32))",
         "The positions of the elements.",

@@ -1,6 +1,5 @@
 package io.coppice.parts.expression;
 
-import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
@@ -11,11 +10,9 @@ import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.Resolved;
 import java.math.BigInteger;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.IntStream;
 
 /**
  * Functions of a lambda and arrays. The lambda is run once over the elements of all rows; the
@@ -67,22 +64,24 @@ final class LambdaFunctions {
         "arrayFilter" + test,
         "The elements that pass a test.",
         "arrayFilter" + example + "[6,7]",
-        needingLambda(LambdaFunctions::filter));
+        needingLambda((c, e, r) -> tested(c, r, new ArrayType(e), Matches::kept)));
     family.add(
         "arrayExists" + test,
         "Whether any element passes a test.",
         "arrayExists" + example + "1",
-        optionalLambda((c, e, r) -> condition(c, r, PlainType.UINT8, n -> n > 0 ? 1 : 0)));
+        optionalLambda((c, e, r) -> tested(c, r, PlainType.UINT8, Matches::any)));
     family.add(
         "arrayAll" + test,
         "Whether all elements pass a test.",
         "arrayAll" + example + "0",
-        optionalLambda(LambdaFunctions::all));
+        optionalLambda((c, e, r) -> tested(c, r, PlainType.UINT8, Matches::all)));
     family.add(
         "arrayCount" + test,
         "Counts the elements that pass a test.",
         "arrayCount" + example + "2",
-        optionalLambda((c, e, r) -> condition(c, r, PlainType.UINT32, n -> n)));
+        optionalLambda(
+            (c, e, r) ->
+                tested(c, r, PlainType.UINT32, matches -> matches.counts(PlainType.UINT32))));
     family.add(
         "arrayFirst" + test,
         "The first element that passes a test, or the type's default.",
@@ -112,13 +111,12 @@ final class LambdaFunctions {
         "arraySort(Array(Int32)) | (Array(String)) | (x -> -x, Array(Int32))",
         "Sorts by the elements or by a lambda's results. NaN and NULL come last.",
         "arraySort([2, 1]) => [1,2]",
-        new HigherOrder(
-            (c, e, r) -> sort(e, r, false), call -> ArrayFunctions.sorted(call, false)));
+        sorting(false));
     family.add(
         "arrayReverseSort(Array(Int32)) | (x -> -x, Array(Int32))",
         "As `arraySort`, in descending order.",
         "arrayReverseSort([1, 2]) => [2,1]",
-        new HigherOrder((c, e, r) -> sort(e, r, true), call -> ArrayFunctions.sorted(call, true)));
+        sorting(true));
   }
 
   private static Function needingLambda(Shape shape) {
@@ -134,13 +132,7 @@ final class LambdaFunctions {
     Families.count(call, 1, 1);
     DataType element = element(call, 0);
     Ended ended = shape.of(call, element, element);
-    return new Resolved(
-        ended.type(),
-        (args, rows) -> {
-          Values.Lists lists = packed((Values.Lists) args[0], args[0].size());
-          Values out = ended.ending().of(lists, lists.elements);
-          return lists.constant() ? out.asConstant() : out;
-        });
+    return ArrayFunctions.ofArray(ended.type(), lists -> ended.ending().of(lists, lists.elements));
   }
 
   /** The type of the elements of argument {@code index}, which must be an array. */
@@ -176,8 +168,7 @@ final class LambdaFunctions {
           Map<String, Values> given = new HashMap<>();
           Values.Lists first = null;
           for (int k = 0; k < arrays; k++) {
-            Values.Lists lists =
-                packed((Values.Lists) (constant ? args[k] : args[k].full(rows)), count);
+            Values.Lists lists = ((Values.Lists) args[k]).packed(count);
             if (first == null) {
               first = lists;
             } else {
@@ -186,7 +177,7 @@ final class LambdaFunctions {
             given.put(parameters.get(k), lists.elements);
           }
           int total = first.offsets[count];
-          int[] owners = owners(first, count, total);
+          int[] owners = captured.isEmpty() ? null : Offsets.owners(first.offsets);
           for (int k = 0; k < captured.size(); k++) {
             Values column = args[arrays + k];
             given.put(captured.get(k), column.constant() ? column : column.pick(owners, total));
@@ -198,29 +189,6 @@ final class LambdaFunctions {
           Values out = ended.ending().of(first, results);
           return constant ? out.asConstant() : out;
         });
-  }
-
-  /**
-   * The first arrays, their elements behind each other from 0. A column has more rows than its
-   * batch while the row that fails is searched for.
-   */
-  private static Values.Lists packed(Values.Lists lists, int size) {
-    if (lists.size() == size
-        && lists.offsets[0] == 0
-        && lists.elements.size() == lists.offsets[size]
-        && !lists.elements.constant()) {
-      return lists;
-    }
-    Values.Lists picked = lists.pick(IntStream.range(0, size).toArray(), size);
-    return lists.constant() ? picked.asConstant() : picked;
-  }
-
-  private static int[] owners(Values.Lists lists, int count, int total) {
-    int[] owners = Heap.ints(total);
-    for (int i = 0; i < count; i++) {
-      Arrays.fill(owners, lists.offsets[i], lists.offsets[i + 1], i);
-    }
-    return owners;
   }
 
   private static void equalSizes(Call call, Values.Lists a, Values.Lists b, int index) {
@@ -239,10 +207,6 @@ final class LambdaFunctions {
         (array, results) -> new Values.Lists(array.offsets, results, false, null));
   }
 
-  private interface OfCount {
-    long of(int count);
-  }
-
   /** Refuses a lambda that gives anything but UInt8. */
   private static void truth(Call call, DataType result) {
     DataType plain = result.withoutNullable();
@@ -255,93 +219,18 @@ final class LambdaFunctions {
     }
   }
 
-  private static boolean holds(Values results, int row) {
-    return results instanceof Values.Longs longs
-        && longs.values()[longs.at(row)] != 0
-        && !longs.isNull(row);
-  }
-
-  private static int holding(Values.Lists array, Values results, int row) {
-    int count = 0;
-    for (int j = array.offsets[row]; j < array.offsets[row + 1]; j++) {
-      count += holds(results, j) ? 1 : 0;
-    }
-    return count;
-  }
-
-  private static Ended condition(Call call, DataType result, PlainType type, OfCount of) {
+  private static Ended tested(
+      Call call,
+      DataType result,
+      DataType type,
+      java.util.function.Function<Matches, Values> answer) {
     truth(call, result);
-    return new Ended(
-        type,
-        (array, results) -> {
-          long[] out = new long[array.size()];
-          for (int i = 0; i < out.length; i++) {
-            out[i] = of.of(holding(array, results, i));
-          }
-          return new Values.Longs(out);
-        });
-  }
-
-  private static Ended all(Call call, DataType element, DataType result) {
-    truth(call, result);
-    return new Ended(
-        PlainType.UINT8,
-        (array, results) -> {
-          long[] out = new long[array.size()];
-          for (int i = 0; i < out.length; i++) {
-            int size = array.offsets[i + 1] - array.offsets[i];
-            out[i] = holding(array, results, i) == size ? 1 : 0;
-          }
-          return new Values.Longs(out);
-        });
-  }
-
-  private static Ended filter(Call call, DataType element, DataType result) {
-    truth(call, result);
-    return new Ended(
-        new ArrayType(element),
-        (array, results) -> {
-          int[] offsets = new int[array.size() + 1];
-          int[] kept = new int[array.elements.size()];
-          for (int i = 0; i < array.size(); i++) {
-            int n = offsets[i];
-            for (int j = array.offsets[i]; j < array.offsets[i + 1]; j++) {
-              if (holds(results, j)) {
-                kept[n++] = j;
-              }
-            }
-            offsets[i + 1] = n;
-          }
-          Values elements = array.elements.pick(kept, offsets[array.size()]);
-          return new Values.Lists(offsets, elements, false, null);
-        });
-  }
-
-  /** Where the first or last element is for which the condition holds, or -1. */
-  private static int find(Values.Lists array, Values results, int row, boolean first) {
-    int from = array.offsets[row];
-    int to = array.offsets[row + 1];
-    for (int n = 0; n < to - from; n++) {
-      int j = first ? from + n : to - 1 - n;
-      if (holds(results, j)) {
-        return j;
-      }
-    }
-    return -1;
+    return new Ended(type, (array, results) -> answer.apply(Matches.of(array, results)));
   }
 
   private static Ended place(Call call, DataType result, boolean first) {
-    truth(call, result);
-    return new Ended(
-        PlainType.UINT32,
-        (array, results) -> {
-          long[] out = new long[array.size()];
-          for (int i = 0; i < out.length; i++) {
-            int at = find(array, results, i, first);
-            out[i] = at < 0 ? 0 : at - array.offsets[i] + 1;
-          }
-          return new Values.Longs(out);
-        });
+    return tested(
+        call, result, PlainType.UINT32, matches -> matches.positions(first, PlainType.UINT32));
   }
 
   private static Ended found(Call call, DataType element, DataType result, boolean first) {
@@ -349,39 +238,21 @@ final class LambdaFunctions {
     Values filler = Defaults.of(element);
     return new Ended(
         element,
-        (array, results) -> {
-          int[] at = new int[array.size()];
-          for (int i = 0; i < at.length; i++) {
-            at[i] = find(array, results, i, first);
-          }
-          return CollectionFunctions.orDefault(array.elements, at, filler, at.length);
-        });
+        (array, results) ->
+            Choices.pickOr(array.elements, Matches.of(array, results).found(first), filler));
   }
 
-  private static Ended sort(DataType element, DataType result, boolean descending) {
-    Comparators order = new Comparators(result.withoutNullable(), descending);
-    return new Ended(
-        new ArrayType(element),
-        (array, results) -> {
-          int[] sorted = new int[array.elements.size()];
-          for (int i = 0; i < array.size(); i++) {
-            int from = array.offsets[i];
-            int[] of =
-                ValueSizes.boxed(from, array.offsets[i + 1])
-                    .sorted(order.of(results))
-                    .mapToInt(Integer::intValue)
-                    .toArray();
-            System.arraycopy(of, 0, sorted, from, of.length);
-          }
-          return new Values.Lists(
-              array.offsets, array.elements.pick(sorted, sorted.length), false, null);
+  private static Function sorting(boolean descending) {
+    return new HigherOrder(
+        (call, element, result) ->
+            new Ended(
+                new ArrayType(element),
+                (array, results) -> ArrayOrder.sorted(array, results, result, descending)),
+        call -> {
+          ArrayType type = ArrayFunctions.onlyArray(call);
+          return ArrayFunctions.ofArray(
+              type, lists -> ArrayOrder.sorted(lists, lists.elements, type.element(), descending));
         });
-  }
-
-  private record Comparators(DataType type, boolean descending) {
-    Comparator<Integer> of(Values keys) {
-      return (a, b) -> ArrayFunctions.order(keys, a, b, type, descending);
-    }
   }
 
   private static Ended sum(Call call, DataType element, DataType result) {
@@ -396,11 +267,11 @@ final class LambdaFunctions {
       return new Ended(
           PlainType.FLOAT64,
           (array, results) -> {
+            double[] values = ((Values.Doubles) results).values();
+            int[] owners = Offsets.owners(array.offsets);
             double[] out = new double[array.size()];
-            for (int i = 0; i < out.length; i++) {
-              for (int j = array.offsets[i]; j < array.offsets[i + 1]; j++) {
-                out[i] += ((Values.Doubles) results).values()[j];
-              }
+            for (int j = 0; j < owners.length - 1; j++) {
+              out[owners[j]] += values[j];
             }
             return new Values.Doubles(out, false, null);
           });
@@ -412,15 +283,58 @@ final class LambdaFunctions {
     return new Ended(
         type,
         (array, results) -> {
-          BigInteger[] out = ValueSizes.bigs(array.size());
-          for (int i = 0; i < out.length; i++) {
-            out[i] = BigInteger.ZERO;
-            for (int j = array.offsets[i]; j < array.offsets[i + 1]; j++) {
-              out[i] = out[i].add(Types.bigAt(results, result, j));
-            }
-            out[i] = Types.wrap(out[i], type);
+          try {
+            return Types.big(type)
+                ? wideSums(array.offsets, results, result)
+                : sums(array.offsets, results);
+          } catch (ArithmeticException e) {
+            return exactSums(array.offsets, results, result, type);
           }
-          return Numbers.ofBigs(out, type, false);
         });
+  }
+
+  /** The difference of two running sums is right even if they have wrapped round. */
+  private static Values sums(int[] offsets, Values numbers) {
+    long[] running =
+        Loops.copy(
+                ((Values.Longs) numbers).buffer(),
+                NumberBuffer.allocate(NumberBuffer.INT64, numbers.size()))
+            .longs;
+    long total = 0;
+    for (int j = 0; j < running.length; j++) {
+      total += running[j];
+      running[j] = total;
+    }
+    long[] sums = new long[offsets.length - 1];
+    long before = 0;
+    for (int i = 0; i < sums.length; i++) {
+      long until = offsets[i + 1] == 0 ? 0 : running[offsets[i + 1] - 1];
+      sums[i] = until - before;
+      before = until;
+    }
+    return new Values.Longs(sums);
+  }
+
+  private static Values wideSums(int[] offsets, Values numbers, DataType type) {
+    long[] words = WideIntegers.of(numbers, type).words();
+    int[] owners = Offsets.owners(offsets);
+    long[] sums = WideIntegers.allocate(offsets.length - 1);
+    for (int j = 0; j < owners.length - 1; j++) {
+      int at = 2 * owners[j];
+      WideIntegers.add(sums[at], sums[at + 1], words[2 * j], words[2 * j + 1], sums, at);
+    }
+    return Values.Bigs.ofWords(sums, false);
+  }
+
+  private static Values exactSums(int[] offsets, Values numbers, DataType from, DataType type) {
+    BigInteger[] out = ValueSizes.bigs(offsets.length - 1);
+    for (int i = 0; i < out.length; i++) {
+      out[i] = BigInteger.ZERO;
+      for (int j = offsets[i]; j < offsets[i + 1]; j++) {
+        out[i] = out[i].add(Types.bigAt(numbers, from, j));
+      }
+      out[i] = Types.wrap(out[i], type);
+    }
+    return Numbers.ofBigs(out, type, false);
   }
 }

@@ -40,17 +40,17 @@ final class LambdaRewrites {
         "arrayMin(Array(Int32)) | (x -> -x, Array(Int32))",
         "The smallest element, or result of a lambda.",
         "arrayMin([2, 1]) => 1",
-        ofResults("arraySort(a)[1]"));
+        ofResults(call -> ArrayOrder.extreme(call, false)));
     family.add(
         "arrayMax(Array(Int32)) | (x -> -x, Array(Int32))",
         "The largest element, or result of a lambda.",
         "arrayMax([2, 1]) => 2",
-        ofResults("arrayReverseSort(a)[1]"));
+        ofResults(call -> ArrayOrder.extreme(call, true)));
     family.add(
         "arrayAvg(Array(Int32)) | (x -> -x, Array(Int32))",
         "The mean of the elements, or of a lambda's results.",
         "arrayAvg([2, 1]) => 1.5",
-        ofResults("if(empty(a), 0, arraySum(x -> toFloat64(x), a) / length(a))"));
+        ofResults(Formulas.of(1, "if(empty(a), 0, arraySum(x -> toFloat64(x), a) / length(a))")));
     family.add(
         "mapFilter((k, v) -> v > 50, Map(String, Int32))",
         "The entries that pass a test.",
@@ -73,13 +73,13 @@ final class LambdaRewrites {
         ofMap((lambda, keys, values) -> FunctionCall.of("arrayAll", lambda, keys, values)));
   }
 
-  /** A formula of the array {@code a}, which with a lambda is the array of its results. */
-  private static Function ofResults(String formula) {
+  /** A function of an array, which with a lambda is the array of its results. */
+  private static Function ofResults(Function function) {
     return new Rewritten(
         (lambda, call) ->
             FunctionCall.of(
                 call.name(), new FunctionCall("arrayMap", List.of(), call.arguments(), false)),
-        Formulas.of(1, formula));
+        function);
   }
 
   private static Function ofMap(MapRewrite rewrite) {

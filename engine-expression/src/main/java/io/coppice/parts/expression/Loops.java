@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import java.util.Objects;
@@ -68,6 +69,8 @@ final class Loops {
 
     void words(
         long[] x, int xMask, long[] y, int yMask, long[] out, WideIntegers.Operator operator);
+
+    void pick(int[] rows, NumberBuffer from, NumberBuffer out);
 
     void each(int count, IntConsumer action);
   }
@@ -173,6 +176,17 @@ final class Loops {
   static void words(
       long[] x, int xMask, long[] y, int yMask, long[] out, WideIntegers.Operator operator) {
     COPIES.of(operator, out.length / 2).words(x, xMask, y, yMask, out, operator);
+  }
+
+  /** The numbers of some rows, at the width that they have. */
+  static NumberBuffer pick(NumberBuffer from, int[] rows, int count) {
+    Heap.taking(8L * count);
+    NumberBuffer out = NumberBuffer.allocate(from.heapLayout(), count);
+    if (from.constant()) {
+      return copy(from, out);
+    }
+    loops(Loops.class, out, from).pick(rows, from, out);
+    return out;
   }
 
   /** Runs an action for each row number, in order. */

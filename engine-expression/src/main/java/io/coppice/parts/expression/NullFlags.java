@@ -96,6 +96,13 @@ final class NullFlags {
     return left;
   }
 
+  /** Where values are equal and not NULL, or both NULL. */
+  static boolean[] notDistinct(boolean[] equal, boolean[] nulls, boolean[] otherNulls) {
+    return either(
+        without(equal, either(nulls, otherNulls)),
+        nulls == null || otherNulls == null ? null : both(nulls, otherNulls));
+  }
+
   static boolean[] not(boolean[] flags) {
     boolean[] opposite = new boolean[flags.length];
     Arrays.fill(opposite, true);

@@ -138,6 +138,15 @@ final class NumberBuffer {
     return layout == LONG_CONSTANT || layout == DOUBLE_CONSTANT;
   }
 
+  /** The layout of an array that holds such numbers. */
+  int heapLayout() {
+    return switch (layout & ~NATIVE) {
+      case INT128, LONG_CONSTANT -> INT64;
+      case DOUBLE_CONSTANT -> FLOAT64;
+      default -> layout & ~NATIVE;
+    };
+  }
+
   /** The bytes of one number; 0 for a constant. */
   int widthBytes() {
     return switch (layout & ~NATIVE) {

@@ -18,6 +18,7 @@ import static io.coppice.parts.expression.NumberBuffer.UINT8;
 
 import io.coppice.base.bytes.Memory;
 import java.lang.invoke.MethodHandles;
+import java.util.Objects;
 import java.util.function.DoubleBinaryOperator;
 import java.util.function.DoubleToLongFunction;
 import java.util.function.DoubleUnaryOperator;
@@ -152,6 +153,18 @@ final class NumberLoops implements Loops.Bodies {
       long[] x, int xMask, long[] y, int yMask, long[] out, WideIntegers.Operator operator) {
     for (int i = 0; i < out.length; i += 2) {
       operator.apply(x[i & xMask], x[(i & xMask) + 1], y[i & yMask], y[(i & yMask) + 1], out, i);
+    }
+  }
+
+  @Override
+  public void pick(int[] rows, NumberBuffer from, NumberBuffer out) {
+    for (int i = 0, count = out.size; i < count; i++) {
+      int row = Objects.checkIndex(rows[i], from.size);
+      if (NumberBuffer.floats(layout(out, 0))) {
+        putDouble(out, layout(out, 0), i, getDouble(from, layout(from, 1), row));
+      } else {
+        putLong(out, layout(out, 0), i, getLong(from, layout(from, 1), row));
+      }
     }
   }
 

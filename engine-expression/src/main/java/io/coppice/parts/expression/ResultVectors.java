@@ -7,7 +7,6 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.parts.column.Vectors;
 import java.math.BigInteger;
-import java.util.Arrays;
 import java.util.Objects;
 import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.BaseVariableWidthVector;
@@ -190,20 +189,12 @@ final class ResultVectors {
   }
 
   private static void writeList(Values.Lists values, DataType type, ListVector vector, int rows) {
-    Values.Lists full = (Values.Lists) values.full(rows);
+    Values.Lists full = values.packed(rows);
     vector.setInitialTotalCapacity(Math.max(rows, 1), 1);
     vector.allocateNew();
     writeOffsets(full.offsets, vector, rows);
     validity(null, vector, rows);
-    int from = full.offsets[0];
-    int count = full.offsets[rows] - from;
-    Values elements = full.elements;
-    if (from != 0 || elements.constant() || elements.size() != count) {
-      int[] picked = new int[count];
-      Arrays.setAll(picked, i -> from + i);
-      elements = elements.pick(picked, count);
-    }
-    write(elements, LeafTypes.element(type), vector.getDataVector(), count);
+    write(full.elements, LeafTypes.element(type), vector.getDataVector(), full.offsets[rows]);
     vector.setLastSet(rows - 1);
     vector.setValueCount(rows);
   }

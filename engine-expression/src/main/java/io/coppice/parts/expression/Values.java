@@ -139,16 +139,7 @@ public abstract sealed class Values {
 
     @Override
     Longs pick(int[] rows, int count) {
-      long[] values = values();
-      long[] picked = Heap.longs(count);
-      if (constant()) {
-        Arrays.fill(picked, values[0]);
-      } else {
-        for (int i = 0; i < count; i++) {
-          picked[i] = values[rows[i]];
-        }
-      }
-      return new Longs(picked, false, pickNulls(rows, count));
+      return new Longs(Loops.pick(buffer, rows, count), pickNulls(rows, count));
     }
 
     @Override
@@ -202,16 +193,7 @@ public abstract sealed class Values {
 
     @Override
     Doubles pick(int[] rows, int count) {
-      double[] values = values();
-      double[] picked = Heap.doubles(count);
-      if (constant()) {
-        Arrays.fill(picked, values[0]);
-      } else {
-        for (int i = 0; i < count; i++) {
-          picked[i] = values[rows[i]];
-        }
-      }
-      return new Doubles(picked, false, pickNulls(rows, count));
+      return new Doubles(Loops.pick(buffer, rows, count), pickNulls(rows, count));
     }
 
     @Override
@@ -362,22 +344,38 @@ public abstract sealed class Values {
 
     @Override
     Lists pick(int[] rows, int count) {
+      int[] starts = new int[count];
       int[] picked = new int[count + 1];
       long total = 0;
       for (int i = 0; i < count; i++) {
-        int at = at(rows[i]);
-        total += offsets[at + 1] - offsets[at];
+        starts[i] = from(rows[i]);
+        total += length(rows[i]);
         picked[i + 1] = ValueSizes.elementCount(total);
       }
-      int[] inner = Heap.ints((int) total);
-      int n = 0;
-      for (int i = 0; i < count; i++) {
-        int at = at(rows[i]);
-        for (int j = offsets[at]; j < offsets[at + 1]; j++) {
-          inner[n++] = j;
-        }
+      return new Lists(
+          picked,
+          elements.pick(Offsets.ranges(starts, picked), (int) total),
+          false,
+          pickNulls(rows, count));
+    }
+
+    int from(int row) {
+      return offsets[at(row)];
+    }
+
+    int length(int row) {
+      return offsets[at(row) + 1] - offsets[at(row)];
+    }
+
+    /** So many arrays, never a constant, with just their elements and those from 0 on. */
+    Lists packed(int rows) {
+      if (size() != rows
+          || offsets[0] != 0
+          || elements.size() != offsets[rows]
+          || elements.constant()) {
+        return pick(Offsets.first(rows), rows);
       }
-      return new Lists(picked, elements.pick(inner, n), false, pickNulls(rows, count));
+      return constant() ? new Lists(offsets, elements, false, nulls()) : this;
     }
 
     @Override

@@ -1,0 +1,303 @@
+package io.coppice.parts.expression;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.ArrayType;
+import io.coppice.language.type.DataType.MapType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.ComparisonFunctions.Sign;
+import io.coppice.parts.expression.Function.Call;
+import io.coppice.parts.expression.Function.Resolved;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Looks for values in arrays, and for keys in maps. NULL equals NULL here, and NaN nothing.
+ * Stateless.
+ */
+final class ArraySearch {
+  private ArraySearch() {}
+
+  private enum Question {
+    ANY,
+    POSITION,
+    COUNT
+  }
+
+  static Resolved has(Call call) {
+    return search(call, Question.ANY);
+  }
+
+  /** The place of the first element that equals a value, from 1; 0 if there is none. */
+  static Resolved indexOf(Call call) {
+    return search(call, Question.POSITION);
+  }
+
+  static Resolved countEqual(Call call) {
+    return search(call, Question.COUNT);
+  }
+
+  /** The type of the elements of the first argument, or of its keys. */
+  private static DataType searched(Call call, boolean takesMap) {
+    Families.count(call, 2, 2);
+    if (!call.type(0).isArray() && !(takesMap && call.type(0).isMap())) {
+      throw Families.illegal(call, 0);
+    }
+    return call.type(0).children().get(0);
+  }
+
+  /** The elements or keys of the first argument as arrays of the common type. */
+  private static Values.Lists arrays(Call call, Values values, CommonType common) {
+    Values.Lists lists = ((Values.Lists) values).packed(values.size());
+    Values raw =
+        call.type(0).isMap()
+            ? ((Values.Tuples) lists.elements).elements.get(0).full(lists.elements.size())
+            : lists.elements;
+    return new Values.Lists(
+        lists.offsets,
+        common.ofLeft(raw, call.type(0).children().get(0), call),
+        values.constant(),
+        null);
+  }
+
+  private static Resolved search(Call call, Question question) {
+    DataType element = searched(call, question == Question.ANY);
+    Optional<Resolved> ofText = ofText(call, element, typed -> search(typed, question));
+    if (ofText.isPresent()) {
+      return ofText.get();
+    }
+    CommonType common = wanted(call, element);
+    return new Resolved(
+        question == Question.ANY ? PlainType.UINT8 : PlainType.UINT64,
+        (args, rows) -> {
+          Values wanted = common.ofRight(args[1], call.type(1), call);
+          Values answer =
+              answer(
+                  question,
+                  arrays(call, args[0], common),
+                  wanted,
+                  common.type(),
+                  Families.rows(args, rows));
+          return Families.allConstant(args) ? answer.asConstant() : answer;
+        });
+  }
+
+  private static Values.Longs answer(
+      Question question, Values.Lists lists, Values wanted, DataType type, int rows) {
+    if (lists.constant()) {
+      return inConstant(question, lists.elements, wanted, type, rows);
+    }
+    int total = lists.elements.size();
+    Values each = wanted.constant() ? wanted : wanted.pick(Offsets.owners(lists.offsets), total);
+    Matches matches = new Matches(lists, equal(lists.elements, each, type, total));
+    return switch (question) {
+      case ANY -> matches.any();
+      case POSITION -> matches.positions(true, PlainType.UINT64);
+      case COUNT -> matches.counts(PlainType.UINT64);
+    };
+  }
+
+  /** Compares all rows with one element of a constant array after the other. */
+  private static Values.Longs inConstant(
+      Question question, Values elements, Values wanted, DataType type, int rows) {
+    int[] answers = new int[rows];
+    int kept = question == Question.COUNT ? -1 : 0;
+    for (int k = elements.size() - 1; k >= 0; k--) {
+      boolean[] equal = equal(elements.constantAt(k), wanted, type, rows);
+      int added = question == Question.POSITION ? k + 1 : 1;
+      for (int i = 0; i < rows; i++) {
+        int match = -(equal[i] ? 1 : 0);
+        answers[i] = (answers[i] & (kept | ~match)) + (added & match);
+      }
+    }
+    return new Values.Longs(NumberBuffer.of(answers), null);
+  }
+
+  /** Where two columns of one type are equal. */
+  private static boolean[] equal(Values x, Values y, DataType type, int rows) {
+    Values equal;
+    if (x instanceof Values.Longs && y instanceof Values.Longs) {
+      equal = ComparisonLoops.signed(Sign.EQUALS, x, y);
+    } else if (x instanceof Values.Doubles && y instanceof Values.Doubles) {
+      equal = ComparisonLoops.floats(Sign.EQUALS, x, y);
+    } else if (x instanceof Values.Strings left && y instanceof Values.Strings right) {
+      equal =
+          ComparisonLoops.strings(
+              Sign.EQUALS, left, right, x.constant() && y.constant() ? 1 : rows);
+    } else {
+      equal =
+          Loops.rows(
+              rows, false, PlainType.BOOL, i -> Comparisons.compare(x, i, y, i, type) == 0 ? 1 : 0);
+    }
+    return NullFlags.notDistinct(
+        Choices.truths(equal, rows), NullFlags.of(x, rows), NullFlags.of(y, rows));
+  }
+
+  /** {@code hasAny}, or {@code hasAll}. */
+  static Resolved hasSome(Call call, boolean all) {
+    DataType element = searched(call, true);
+    if (!(call.type(1) instanceof ArrayType others)) {
+      throw Families.illegal(call, 1);
+    }
+    DataType other = others.element().withoutLowCardinality();
+    CommonType common =
+        wanted(
+            call.withArguments(
+                List.of(call.arguments().get(0), new Function.Argument(other, Optional.empty()))),
+            element);
+    return new Resolved(
+        PlainType.UINT8,
+        (args, rows) -> {
+          int count = Families.rows(args, rows);
+          Values.Lists lists = arrays(call, args[0], common);
+          Values.Lists second = ((Values.Lists) args[1]).packed(args[1].size());
+          Values wanted = common.ofRight(second.elements, other, call);
+          Values answer =
+              args[1].constant()
+                  ? hasConstants(lists, wanted, common.type(), all, count)
+                  : hasElements(
+                      lists,
+                      new Values.Lists(second.offsets, wanted, false, null),
+                      common.type(),
+                      all);
+          return Families.allConstant(args) ? answer.asConstant() : answer;
+        });
+  }
+
+  private static Values hasConstants(
+      Values.Lists lists, Values wanted, DataType type, boolean all, int rows) {
+    boolean[] found = new boolean[rows];
+    Arrays.fill(found, all);
+    for (int k = 0; k < wanted.size(); k++) {
+      boolean[] next =
+          Choices.truths(answer(Question.ANY, lists, wanted.constantAt(k), type, rows), rows);
+      found = all ? NullFlags.both(found, next) : NullFlags.either(found, next);
+    }
+    return NullFlags.column(found, false);
+  }
+
+  private static Values hasElements(
+      Values.Lists lists, Values.Lists wanted, DataType type, boolean all) {
+    int total = wanted.elements.size();
+    Values found;
+    if (lists.constant()) {
+      found = inConstant(Question.ANY, lists.elements, wanted.elements, type, total);
+    } else {
+      int[] owners = Offsets.owners(wanted.offsets);
+      found =
+          Loops.rows(
+              total,
+              false,
+              PlainType.BOOL,
+              k -> {
+                for (int j = lists.offsets[owners[k]]; j < lists.offsets[owners[k] + 1]; j++) {
+                  if (equal(lists.elements, j, wanted.elements, k, type)) {
+                    return 1;
+                  }
+                }
+                return 0;
+              });
+    }
+    Matches matches = Matches.of(wanted, found);
+    return all ? matches.all() : matches.any();
+  }
+
+  private static boolean equal(Values a, int i, Values b, int j, DataType type) {
+    return Comparisons.compare(a, i, b, j, type) == 0 && (a.isNull(i) || !Comparisons.nan(a, i));
+  }
+
+  static Resolved mapElement(Call call, MapType map) {
+    Optional<Resolved> ofText = ofText(call, map.key(), typed -> mapElement(typed, map));
+    if (ofText.isPresent()) {
+      return ofText.get();
+    }
+    Values filler = Defaults.of(map.value());
+    Optional<CommonType> common = ofKey(call, map.key());
+    DataType result =
+        call.type(1).nullable() ? Types.nullable(map.value().withoutLowCardinality()) : map.value();
+    return new Resolved(
+        result,
+        (args, rows) -> {
+          int count = Families.rows(args, rows);
+          Values.Lists packed = ((Values.Lists) args[0]).packed(args[0].size());
+          Values.Lists maps = args[0].constant() ? packed.asConstant() : packed;
+          CommonType both =
+              common.orElseGet(() -> new CommonType(map.key(), map.key(), map.key().bare()));
+          Values wanted =
+              common.isPresent()
+                  ? both.ofRight(args[1], call.type(1), call)
+                  : asKeys(call, args[1], both.type());
+          long[] positions =
+              answer(Question.POSITION, arrays(call, maps, both), wanted, both.type(), count)
+                  .values();
+          int[] at = new int[count];
+          for (int i = 0; i < count; i++) {
+            int place = (int) positions[i] - 1;
+            at[i] = maps.from(i) + place | place >> 31;
+          }
+          Values values = ((Values.Tuples) maps.elements).elements.get(1);
+          Values found =
+              CollectionFunctions.withNullsOf(
+                  args[1], Choices.pickOr(values, at, filler), result, count);
+          return Families.allConstant(args) ? found.asConstant() : found;
+        });
+  }
+
+  /** The keys of the map's own type that equal the wanted ones, and NULL where there is none. */
+  private static Values asKeys(Call call, Values wanted, DataType type) {
+    SetMembers members = SetMembers.ofQuery(call);
+    Values none = Defaults.of(type).withNulls(new boolean[] {true});
+    Values[] keys = new Values[wanted.size()];
+    Arrays.setAll(
+        keys,
+        i ->
+            wanted.isNull(i)
+                ? none
+                : members
+                    .equal(wanted.constantAt(i).withNulls(null), call.type(1).bare(), type)
+                    .orElse(none));
+    return keys.length == 0
+        ? Defaults.empty(type)
+        : Conversions.constantLike(Concatenation.of(keys), wanted);
+  }
+
+  /**
+   * The type in which the keys of a map are compared with the wanted one; empty if that is
+   * converted to theirs.
+   */
+  private static Optional<CommonType> ofKey(Call call, DataType key) {
+    DataType given = call.type(1).bare();
+    if (given == PlainType.STRING && key.bare().isFixedString()) {
+      return Optional.empty(); // it is filled up with zero bytes
+    }
+    return given.isContainer()
+        ? Optional.of(wanted(call, key))
+        : CommonType.find(key, call.type(1));
+  }
+
+  /** The function for a constant text that is looked for among dates or times. */
+  private static Optional<Resolved> ofText(Call call, DataType element, Function typed) {
+    return element.bare().isNumber()
+        ? Optional.empty()
+        : TextConstants.resolve(call, 1, element.bare(), typed);
+  }
+
+  /** The type in which elements and what is looked for among them are compared. */
+  private static CommonType wanted(Call call, DataType element) {
+    DataType value = call.type(1);
+    try {
+      return ComparisonFunctions.common(call, element, value);
+    } catch (EngineException e) {
+      throw e.code() == ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT
+          ? EngineException.of(
+              ErrorCode.NO_COMMON_TYPE,
+              "%s: no common type for elements %s and %s; convert one of them",
+              call.name(),
+              element.text(),
+              value.text())
+          : e;
+    }
+  }
+}
