@@ -24,10 +24,14 @@ final class ServerProcess implements AutoCloseable {
   private static final String READY = "ready for statements at ";
   private static final String FLAGS =
       "--add-opens=java.base/java.nio=ALL-UNNAMED -XX:+UseParallelGC -XX:-UsePerfData"
-          + " -XX:Tier3InvocationThreshold=1500 -XX:Tier3MinInvocationThreshold=800"
-          + " -XX:Tier3CompileThreshold=15000 -XX:Tier4InvocationThreshold=15000"
-          + " -XX:Tier4MinInvocationThreshold=2000 -XX:Tier4CompileThreshold=40000"
-          + " -XX:Tier4BackEdgeThreshold=120000";
+          + " -XX:Tier3InvocationThreshold=400 -XX:Tier3MinInvocationThreshold=2"
+          + " -XX:Tier3CompileThreshold=4000 -XX:Tier3BackEdgeThreshold=8000"
+          + " -XX:Tier4InvocationThreshold=40000 -XX:Tier4MinInvocationThreshold=2"
+          + " -XX:Tier4CompileThreshold=40000 -XX:Tier4BackEdgeThreshold=200000"
+          + " -XX:Tier4LoadFeedback=1000 -XX:TieredCompileTaskTimeout=5000"
+          + " -XX:MaxRecursiveInlineLevel=0 -XX:CompileCommand=quiet"
+          + " -XX:CompileCommand=dontinline,org.antlr.v4.runtime.atn.*::*"
+          + (Runtime.getRuntime().availableProcessors() < 4 ? " -XX:CICompilerCount=3" : "");
 
   private final HttpClient client =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -74,7 +78,11 @@ final class ServerProcess implements AutoCloseable {
   /** The server. It prints its address, and ends with its input. */
   public static void main(String[] arguments) throws IOException {
     try (CoppiceServer server =
-        new CoppiceServer(ServerConfig.NONE.with("path", arguments[0]).with("http_port", 0))) {
+        new CoppiceServer(
+            ServerConfig.NONE
+                .with("path", arguments[0])
+                .with("http_port", 0)
+                .with("warm_up", true))) {
       System.out.println(READY + server.addresses().get(0));
       System.in.readAllBytes();
     }

@@ -1,5 +1,6 @@
 package io.coppice.cli;
 
+import io.coppice.base.disk.Temporary;
 import io.coppice.engine.Engine;
 import io.coppice.engine.Table;
 import io.coppice.fixtures.ArrowBatches;

@@ -2,6 +2,7 @@ package io.coppice.cli;
 
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.LocalDisk;
+import io.coppice.base.disk.Temporary;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.parts.compress.ZlibStreams;

@@ -3,6 +3,7 @@ package io.coppice.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.coppice.backup.BackupState;
+import io.coppice.base.disk.Temporary;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Ensemble;

@@ -45,6 +45,11 @@ final class ServerCommand implements Callable<Integer> {
       description = "Opens ClickHouse's native port, usually 9000; 0 for any that is free.")
   private Integer tcpPort;
 
+  @Option(
+      names = "--no-warm-up",
+      description = "Does not run queries on generated data while the new server is idle.")
+  private boolean noWarmUp;
+
   ServerCommand(Shell shell) {
     this.shell = shell;
   }
@@ -55,6 +60,7 @@ final class ServerCommand implements Callable<Integer> {
     config =
         ReplicaOptions.with(ReplicaOptions.with(config, "listen_host", host), "http_port", port);
     config = ReplicaOptions.with(config, "tcp_port", tcpPort);
+    config = noWarmUp ? config.with("warm_up", false) : config.withDefault("warm_up", true);
     HeapWatchdog.start();
     try (CoppiceServer server = new CoppiceServer(config)) {
       Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(server), "coppice-stop"));

@@ -1,5 +1,11 @@
 package io.coppice.cli;
 
+import io.coppice.base.disk.Temporary;
+import io.coppice.engine.Durability;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.query.WarmUp;
+import io.coppice.server.http.HttpWarmUp;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -11,7 +17,8 @@ import java.util.List;
 
 /**
  * Runs what most commands are made of. The launcher has the JVM archive the classes that this
- * loads; commands start the faster the more of their classes are among them. It prints nothing.
+ * loads; with the argument {@code server}, those of a server. Commands start the faster the more of
+ * their classes are among them. It prints nothing.
  */
 final class Training {
   private static final List<String> STATEMENTS =
@@ -48,6 +55,10 @@ final class Training {
   public static void main(String[] arguments) throws IOException {
     try (Temporary temporary = new Temporary("coppice-training")) {
       String data = temporary.directory().resolve("data").toString();
+      if (List.of(arguments).contains("server")) {
+        serve(data);
+        return;
+      }
       for (String statement : STATEMENTS) {
         run("local", "--path", data, "--query", statement);
       }
@@ -63,6 +74,15 @@ final class Training {
         run("part", "info", part.toString());
         run("part", "verify", part.toString());
       }
+    }
+  }
+
+  private static void serve(String data) throws IOException {
+    run("server", "--help");
+    try (Engine engine =
+        Engine.open(EngineConfig.at(Path.of(data)).withDurability(Durability.FAST))) {
+      HttpWarmUp.run(engine);
+      WarmUp.loadClasses(engine);
     }
   }
 

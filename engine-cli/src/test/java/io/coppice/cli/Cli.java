@@ -57,6 +57,9 @@ final class Cli {
                 System.getProperty("java.class.path"),
                 Main.class.getName()));
     Arrays.stream(arguments).map(Object::toString).forEach(command::add);
+    if (arguments.length > 0 && arguments[0].equals("server")) {
+      command.add("--no-warm-up"); // it would take the processors from the tests
+    }
     return new ProcessBuilder(command);
   }
 

@@ -2,13 +2,18 @@ package io.coppice.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,6 +22,37 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 class ServerLogTest {
   @TempDir Path directory;
+
+  private boolean hasFile(String name) {
+    try (Stream<Path> files = Files.walk(directory)) {
+      return files.anyMatch(file -> file.getFileName().toString().startsWith(name));
+    } catch (IOException | UncheckedIOException changedMeanwhile) {
+      return false;
+    }
+  }
+
+  @Test
+  void aServerWarmsUpByDefaultAndAStopLeavesNothingOfThat() throws Exception {
+    Path log = directory.resolve("log");
+    ProcessBuilder command =
+        Cli.process(directory, "server", "--path=" + directory.resolve("data"), "--http-port=0");
+    command.command().remove("--no-warm-up");
+    Process server = command.redirectError(log.toFile()).start();
+    try {
+      assertThat(server.inputReader().readLine()).startsWith("ready for statements");
+      while (!hasFile("facts.sql")) { // its requests over HTTP come before its tables
+        assertThat(log).isEmptyFile();
+        TimeSource.system().pause(Duration.ofMillis(20));
+      }
+      server.destroy();
+      server.waitFor();
+    } finally {
+      server.destroyForcibly().waitFor();
+    }
+    assertThat(log).isEmptyFile();
+    assertThat(hasFile("coppice-warm-up")).isFalse();
+    assertThat(hasFile("facts")).isFalse();
+  }
 
   @Test
   void anOpenInterserverPortAndAFailedLoginAreLoggedWithTheirTimes() throws Exception {

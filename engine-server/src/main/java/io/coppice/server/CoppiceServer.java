@@ -8,11 +8,13 @@ import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.keeper.Keeper;
+import io.coppice.query.WarmUp;
 import io.coppice.query.system.ProcessList;
 import io.coppice.query.system.ServerState;
 import io.coppice.server.admission.Admission;
 import io.coppice.server.http.HttpInterface;
 import io.coppice.server.http.HttpSettings;
+import io.coppice.server.http.HttpWarmUp;
 import io.coppice.server.http.User;
 import io.coppice.server.listen.Port;
 import io.coppice.server.tcp.TcpInterface;
@@ -61,6 +63,7 @@ public final class CoppiceServer implements AutoCloseable {
     HttpSettings settings = http(config);
     Optional<DdlConfig> ddl = DdlSection.read(config);
     BackupConfig backups = BackupsSection.read(config);
+    boolean warmsUp = config.flag("warm_up", false);
     long grace = settings.grace().toSeconds();
     stopLimit =
         Duration.ofSeconds(
@@ -111,6 +114,11 @@ public final class CoppiceServer implements AutoCloseable {
       http = new HttpInterface(admission, settings);
       shutdown.before("ending the statements", http::close);
       shutdown.before("closing the native port", tcp::refuseNewStatements);
+      if (warmsUp) {
+        WarmUp warmUp =
+            WarmUp.start(engine, () -> !state.processes().running().isEmpty(), HttpWarmUp::run);
+        shutdown.before("ending the warm-up", warmUp::close);
+      }
     } catch (RuntimeException e) {
       close();
       throw e;

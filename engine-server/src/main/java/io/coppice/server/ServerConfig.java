@@ -70,6 +70,7 @@ public record ServerConfig(SortedMap<String, String> values) {
               "shutdown_wait_unfinished",
               "shutdown_timeout",
               "durability",
+              "warm_up",
               "max_replicated_(sends|fetches)_network_bandwidth_for_server",
               "replicated_fetches_http_receive_timeout"));
   private static final int MOST_KEY_CHARS = 500;
@@ -179,6 +180,11 @@ public record ServerConfig(SortedMap<String, String> values) {
     SortedMap<String, String> more = new TreeMap<>(values);
     more.put(key, value.toString());
     return new ServerConfig(more);
+  }
+
+  /** The same with a value for a key that has none. */
+  public ServerConfig withDefault(String key, Object value) {
+    return values.containsKey(key) ? this : with(key, value);
   }
 
   /** The settings of the section {@code keeper_server}; empty without it. */

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Content;
@@ -91,6 +92,11 @@ public final class HttpInterface implements AutoCloseable {
                   + "/"));
     }
     return all;
+  }
+
+  /** Answers requests from this process, given as text. */
+  UnaryOperator<String> inProcess() {
+    return listener.inProcess();
   }
 
   private void answer(Request request, Response response, Callback callback) {

@@ -11,12 +11,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.UnaryOperator;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.AbstractConnectionFactory;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
+import org.eclipse.jetty.server.LocalConnector;
 import org.eclipse.jetty.server.NetworkConnectionLimit;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -26,6 +28,7 @@ import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.server.handler.ErrorHandler;
 import org.eclipse.jetty.server.handler.GracefulHandler;
 import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.component.LifeCycle;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 
@@ -134,6 +137,21 @@ public final class Listener implements AutoCloseable {
   /** An error as the body of an answer. */
   public static String errorText(ErrorCode code, String message) {
     return "Code: %s. DB::Exception: %s. (%s)\n".formatted(code.number(), message, code);
+  }
+
+  /** Answers requests from this process, given as text, without a port. */
+  public UnaryOperator<String> inProcess() {
+    LocalConnector connector = new LocalConnector(server);
+    server.addConnector(connector);
+    LifeCycle.start(connector);
+    server.manage(connector);
+    return request -> {
+      try {
+        return connector.getResponse(request);
+      } catch (Exception e) {
+        throw new EngineException(ErrorCode.NETWORK_ERROR, "a request has failed: " + e, e);
+      }
+    };
   }
 
   /** The number that one of the ports has got. */

@@ -1,6 +1,5 @@
-package io.coppice.cli;
+package io.coppice.base.disk;
 
-import io.coppice.base.disk.LocalDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -17,8 +16,10 @@ import java.util.Set;
  * A directory that is deleted with all below it when closed, or when the process is ended. That of
  * a process that was killed is deleted when the same user next makes one with its prefix: each has
  * a file that is locked for as long as its process lives.
+ *
+ * <p>Internal.
  */
-final class Temporary implements AutoCloseable {
+public final class Temporary implements AutoCloseable {
   private static final String LOCK = "in-use";
   private static final String CONTENT = "files";
 
@@ -30,7 +31,8 @@ final class Temporary implements AutoCloseable {
   private final Thread hook = new Thread(this::end, "coppice-temporary");
   private volatile Runnable beforeEnd = () -> {};
 
-  Temporary(String prefix) throws IOException {
+  /** Creates it in the JVM's temporary directory. */
+  public Temporary(String prefix) throws IOException {
     synchronized (OWN) {
       root = Files.createTempDirectory(prefix);
       OWN.add(root);
@@ -78,12 +80,12 @@ final class Temporary implements AutoCloseable {
     }
   }
 
-  Path directory() {
+  public Path directory() {
     return root.resolve(CONTENT);
   }
 
   /** What is done, while the directory is still there, when a signal ends the process. */
-  void beforeEnd(Runnable work) {
+  public void beforeEnd(Runnable work) {
     beforeEnd = work;
   }
 

@@ -1,0 +1,94 @@
+package io.coppice.query;
+
+import io.coppice.engine.Engine;
+import io.coppice.parts.text.BatchWriter;
+import io.coppice.parts.text.DataFormat;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+
+/** The statements of {@code warm-up.sql}, and how often they run. Confined to one thread. */
+final class WarmUpScript {
+  /** More would make the JIT compile the planner, for which the loops would then have to wait. */
+  private static final int ROUNDS = 2;
+
+  private final Engine engine;
+  private final Session session;
+  private final List<String> statements;
+  private final int rounds;
+
+  /** Work that can be repeated after it was cancelled. */
+  interface Step {
+    void run() throws IOException;
+  }
+
+  /** Runs steps. */
+  interface Steps {
+    /** Returns false if no further step is wanted. */
+    boolean run(Step step) throws IOException;
+  }
+
+  static WarmUpScript whole(Engine engine) throws IOException {
+    return new WarmUpScript(engine, statements(), ROUNDS);
+  }
+
+  /** One round, on a hundredth of the rows. */
+  static WarmUpScript brief(Engine engine) throws IOException {
+    return new WarmUpScript(
+        engine,
+        statements().stream().map(sql -> sql.replaceAll("(numbers\\(\\d+)00\\)", "$1)")).toList(),
+        1);
+  }
+
+  private WarmUpScript(Engine engine, List<String> statements, int rounds) {
+    this.statements = statements;
+    this.rounds = rounds;
+    this.engine = engine;
+    this.session = new Session(engine);
+  }
+
+  private static List<String> statements() throws IOException {
+    try (InputStream in = WarmUpScript.class.getResourceAsStream("warm-up.sql")) {
+      String text = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+      return Arrays.stream(text.replaceAll("(?m)^--.*$", "").split(";\\s*\n", -1))
+          .map(String::strip)
+          .filter(statement -> !statement.isEmpty())
+          .toList();
+    }
+  }
+
+  /**
+   * Runs queries in each round, and other statements in the first. Returns whether all have run.
+   */
+  boolean run(Steps steps) throws IOException {
+    for (int round = 0; round < rounds; round++) {
+      for (String sql : statements) {
+        if ((round == 0 || sql.startsWith("SELECT")) && !steps.run(() -> execute(sql))) {
+          return false;
+        }
+      }
+    }
+    return true;
+  }
+
+  private void execute(String sql) throws IOException {
+    try (QueryResult result = session.execute(sql)) {
+      if (result.givesRows()) {
+        try (BatchWriter writer =
+            BatchWriter.open(
+                DataFormat.named(result.format().orElse("TSV")),
+                OutputStream.nullOutputStream(),
+                result.schema(),
+                result.zone(),
+                engine.allocator())) {
+          while (result.next()) {
+            writer.write(result.batch());
+          }
+        }
+      }
+    }
+  }
+}
