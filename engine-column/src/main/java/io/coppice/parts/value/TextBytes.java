@@ -1,5 +1,10 @@
 package io.coppice.parts.value;
 
+import java.util.Objects;
+import io.coppice.language.text.FloatText;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.bytes.Digits;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import java.io.IOException;
@@ -11,8 +16,23 @@ public class TextBytes {
   /** From the first of March of the year -400. */
   static final int DAYS_BEFORE_1970 = 719_468 + 146_097;
 
-  private byte[] bytes = new byte[256];
+  private static final int MOST_BYTES = Integer.MAX_VALUE - 16;
+
+  /** Up to so many bytes are copied as whole words, because a call costs more. */
+  private static final int SHORT_BYTES = 32;
+
+  private byte[] bytes;
   private int size;
+
+  /** An empty text. */
+  public TextBytes() {
+    bytes = new byte[256];
+  }
+
+  /** An empty text with room for so many bytes. */
+  protected TextBytes(long sizeBytes) {
+    bytes = Heap.bytes((int) Math.min(sizeBytes + SHORT_BYTES, 1 << 30));
+  }
 
   public int size() {
     return size;
@@ -24,8 +44,37 @@ public class TextBytes {
 
   private void room(int more) {
     if (bytes.length - size < more) {
-      bytes = Heap.copyOf(bytes, Math.max(bytes.length * 2, Math.addExact(size, more)));
+      grow((long) size + more);
     }
+  }
+
+  private void grow(long neededBytes) {
+    if (neededBytes > MOST_BYTES) {
+      throw EngineException.of(
+          ErrorCode.TOO_LARGE_STRING_SIZE, "strings of one batch exceed 2 GiB; use smaller batches");
+    }
+    bytes = Heap.copyOf(bytes, (int) Math.min(MOST_BYTES, grownBytes(neededBytes)));
+  }
+
+  /** The size of the next array, which is at least what is needed. */
+  protected long grownBytes(long neededBytes) {
+    return Math.max(2L * bytes.length, neededBytes);
+  }
+
+  /**
+   * Makes room for so many more bytes, and returns where they go in {@link #array()}. The caller
+   * writes them and sets the new end with {@link #truncate}.
+   */
+  public final int reserve(int more) {
+    room(more);
+    return size;
+  }
+
+  /** Appends the lowest 0 to 8 bytes of a word. */
+  public final void putWord(long word, int count) {
+    room(Long.BYTES);
+    Memory.putLong(bytes, size, word);
+    size += Objects.checkIndex(count, Long.BYTES + 1);
   }
 
   public void put(int b) {
@@ -43,9 +92,20 @@ public class TextBytes {
   }
 
   public void put(byte[] from, int offset, int length) {
-    room(length);
-    System.arraycopy(from, offset, bytes, size, length);
-    size += length;
+    byte[] to = bytes;
+    int at = size;
+    if ((offset | length | SHORT_BYTES - length) >= 0
+        && offset <= from.length - SHORT_BYTES
+        && at <= to.length - SHORT_BYTES) {
+      Memory.putLong(to, at, Memory.getLong(from, offset));
+      Memory.putLong(to, at + 8, Memory.getLong(from, offset + 8));
+      Memory.putLong(to, at + 16, Memory.getLong(from, offset + 16));
+      Memory.putLong(to, at + 24, Memory.getLong(from, offset + 24));
+    } else {
+      room(length);
+      System.arraycopy(from, offset, bytes, at, length);
+    }
+    size = at + length;
   }
 
   /** Appends bytes at a raw address. */
@@ -57,31 +117,38 @@ public class TextBytes {
 
   /** Appends a number in decimal. */
   public void putLong(long value) {
-    if (value == Long.MIN_VALUE) {
-      put("-9223372036854775808");
-      return;
-    }
-    room(20);
-    long rest = value;
-    if (rest < 0) {
-      bytes[size++] = '-';
-      rest = -rest;
-    }
-    int digits = 1;
-    for (long bound = 10; digits < 19 && rest >= bound; bound *= 10) {
-      digits++;
-    }
-    for (int i = size + digits - 1; i >= size; i--) {
-      bytes[i] = (byte) ('0' + rest % 10);
-      rest /= 10;
-    }
-    size += digits;
+    room(1 + Digits.ROOM_BYTES);
+    bytes[size] = '-';
+    size = Digits.putUnsigned(bytes, size + (int) (value >>> 63), Math.abs(value));
+  }
+
+  /** Appends a number without a sign in decimal. */
+  public final void putUnsigned(long value) {
+    room(Digits.ROOM_BYTES);
+    size = Digits.putUnsigned(bytes, size, value);
+  }
+
+  /** Appends a Float64 as {@link FloatText} has it. */
+  public final void putDouble(double value) {
+    room(FloatText.ROOM_BYTES);
+    size = FloatText.put(bytes, size, value);
+  }
+
+  /** Appends a Float32 as {@link FloatText} has it. */
+  public final void putFloat(float value) {
+    room(FloatText.ROOM_BYTES);
+    size = FloatText.put(bytes, size, value);
   }
 
   /** Appends a number that is not negative, with zeros in front up to {@code width} digits. */
   public void putPadded(long value, int width) {
-    long bound = 1;
-    for (int i = 1; i < width; i++) {
+    if (value < 100_000_000 && width > 0 && width <= 8) {
+      long digits = Digits.eight((int) value);
+      int zeros = Math.min(8 - width, Long.numberOfTrailingZeros(digits ^ 0x3030303030303030L) >>> 3);
+      putWord(digits >>> 8 * zeros, 8 - zeros);
+      return;
+    }
+    long bound = 1; for (int i = 1; i < width; i++) {
       bound *= 10;
       if (value < bound) {
         put('0');
@@ -101,20 +168,13 @@ public class TextBytes {
     int late = (305 - ofYear) >>> 31;
     int year = quarters / 146_097 * 100 + ofCentury / 1461 - 400 + late;
     int monthAndDay = 2141 * ofYear + 197_913;
-    room(10);
-    putTwo(size, year / 100);
-    putTwo(size + 2, year % 100);
-    bytes[size + 4] = '-';
-    putTwo(size + 5, (monthAndDay >> 16) - 12 * late);
-    bytes[size + 7] = '-';
-    putTwo(size + 8, (monthAndDay & 0xFFFF) / 2141 + 1);
-    size += 10;
+    int month = (monthAndDay >> 16) - 12 * late;
+    long digits = Digits.eight(year * 10_000 + month * 100 + (monthAndDay & 0xFFFF) / 2141 + 1);
+    putWord(digits & 0xFFFFFFFFL | digits << 8 & 0xFFFFL << 40 | 0x2D00002DL << 32, 8);
+    putWord(digits >>> 48, 2);
   }
 
-  private void putTwo(int at, int value) {
-    bytes[at] = (byte) ('0' + value / 10);
-    bytes[at + 1] = (byte) ('0' + value % 10);
-  }
+
 
   /**
    * Appends a number of up to nine digits and six behind the point, else nothing. No two such texts
@@ -129,16 +189,7 @@ public class TextBytes {
     if (Double.doubleToRawLongBits(value) < 0) {
       put('-');
     }
-    putLong((long) millionths / 1_000_000);
-    int fraction = (int) ((long) millionths % 1_000_000);
-    if (fraction > 0) {
-      room(7);
-      bytes[size++] = '.';
-      for (; fraction > 0; fraction = fraction % 100_000 * 10) {
-        bytes[size++] = (byte) ('0' + fraction / 100_000);
-      }
-    }
-    return true;
+    putDouble(magnitude); return true;
   }
 
   /** False only if nothing from a place on is escaped in TSV. */
@@ -154,9 +205,7 @@ public class TextBytes {
     return false;
   }
 
-  /** Cuts the text to its first {@code length} bytes. */
-  public void truncate(int length) {
-    size = length;
+  /** Ends the text after so many bytes of its array. */ public void truncate(int length) { size = Objects.checkIndex(length, bytes.length + 1);
   }
 
   public byte[] toByteArray() {

@@ -214,11 +214,11 @@ final class TimeFields {
     while (letter(peek(0))) {
       at++;
     }
-    String word =
-        new String(bytes, from, at - from, StandardCharsets.US_ASCII).toLowerCase(Locale.ROOT);
-    if (word.equals("t")) {
+    if (at - from == 1 && (bytes[from] | ' ') == 't') {
       return day >= 0 && hour < 0 && digit(peek(0));
     }
+    String word = new String(bytes, from, at - from, StandardCharsets.US_ASCII).toLowerCase(Locale.ROOT);
+    
     if (word.equals("am") || word.equals("pm")) {
       boolean first = halfOfDay.isEmpty();
       halfOfDay = word;

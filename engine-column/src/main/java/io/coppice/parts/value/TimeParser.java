@@ -1,5 +1,6 @@
 package io.coppice.parts.value;
 
+import io.coppice.base.bytes.Digits;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -52,6 +53,10 @@ public final class TimeParser {
   private static final long DAY_SECONDS = 86_400;
   private static final int NO_DAY = Integer.MIN_VALUE;
   private static final int NANO_DIGITS = 9;
+
+  /** By how many days each month exceeds 28, in two bits each. */
+  private static final int MORE_DAYS = 0x3BBEECC;
+
   private static final long[] POWERS = {
     1, 10, 100, 1000, 10_000, 100_000, 1_000_000, 10_000_000, 100_000_000, 1_000_000_000
   };
@@ -64,9 +69,10 @@ public final class TimeParser {
   private final int scale;
   private final long least;
   private final long most;
-  private final ZoneRules rules;
-  private final boolean fixedZone;
-  private final int fixedOffset;
+  private final ZoneOffsets offsets;
+
+  /** Called in place of an error, or null. */
+  private final Runnable onRefusal;
 
   /**
    * A parser for one of the types of dates and times.
@@ -74,15 +80,19 @@ public final class TimeParser {
    * @param zone of times whose text and type name none
    */
   public TimeParser(DataType type, ZoneId zone, DayOrder order, Loss loss) {
+    this(type, ZoneOffsets.of(type.zone().map(ZoneId::of).orElse(zone)), order, loss, null);
+  }
+
+  private TimeParser(DataType type, ZoneOffsets offsets, DayOrder order, Loss loss, Runnable onRefusal) {
+    this.offsets = offsets;
+    this.onRefusal = onRefusal;
     this.type = type;
     this.order = order;
     this.loss = loss;
     date = type.isDateOrDate32();
     timeOfDay = type.isTimeOrTime64();
     scale = type.scale();
-    rules = type.zone().map(ZoneId::of).orElse(zone).getRules();
-    fixedZone = rules.isFixedOffset();
-    fixedOffset = rules.getOffset(java.time.Instant.EPOCH).getTotalSeconds();
+    
     if (date) {
       least = type == PlainType.DATE ? 0 : days(1900, 1, 1);
       most = type == PlainType.DATE ? 0xFFFF : days(2299, 12, 31);
@@ -90,6 +100,14 @@ public final class TimeParser {
       least = type.isDateTime() ? 0 : Long.MIN_VALUE;
       most = type.isDateTime() ? 0xFFFFFFFFL : Long.MAX_VALUE;
     }
+  }
+
+  /**
+   * This parser, but for invalid text it runs an action and returns 0. That is far cheaper than an
+   * exception.
+   */
+  public TimeParser lenient(Runnable onRefusal) {
+    return new TimeParser(type, offsets, order, loss, onRefusal);
   }
 
   /**
@@ -114,7 +132,7 @@ public final class TimeParser {
             : date
                 ? "a Date32 from 1900-01-01 to 2299-12-31 (DateTime64 holds more)"
                 : "a DateTime from 1970-01-01 to 2106-02-07 in UTC (DateTime64 holds more)";
-    throw wrong(ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE, range, bytes, from, to);
+    return wrong(ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE, range, bytes, from, to);
   }
 
   private long day(byte[] bytes, int from, int to) {
@@ -124,9 +142,10 @@ public final class TimeParser {
 
   private long anyDay(byte[] bytes, int from, int to) {
     TimeFields fields = fields(bytes, from, to);
-    boolean timed = fields.hour > 0 || fields.minute > 0 || fields.second > 0 || fields.nanos > 0;
+    if (fields == null) { return 0; }
+boolean timed = fields.hour > 0 || fields.minute > 0 || fields.second > 0 || fields.nanos > 0;
     if (fields.day < 0 || (timed && loss == Loss.NONE)) {
-      throw malformed(bytes, from, to);
+      return malformed(bytes, from, to);
     }
     return isZero(fields) ? 0 : days(fields.year, fields.month, fields.day);
   }
@@ -156,7 +175,7 @@ public final class TimeParser {
     return month >= 1
         && month <= 12
         && day >= 1
-        && (day <= 28 || day <= Month.of(month).length(Year.isLeap(year)));
+        && (day <= 28 + (MORE_DAYS >>> 2 * month & 3) || (day == 29 && Year.isLeap(year)));
   }
 
   /** Days since 1970, counted in years that begin with March, from the year -400 on. */
@@ -179,15 +198,18 @@ public final class TimeParser {
             && (bytes[from + 10] == ' ' || bytes[from + 10] == 'T')
             && bytes[from + 13] == ':'
             && bytes[from + 16] == ':';
-    if (clock) { // nearly always YYYY-MM-DD hh:mm:ss, perhaps with a fraction
-      int day = plainDay(bytes, from);
-      int hour = twoDigits(bytes, from + 11);
-      int minute = twoDigits(bytes, from + 14);
-      int second = twoDigits(bytes, from + 17);
-      int nanos = fractionToEnd(bytes, from + 19, to);
-      if (day != NO_DAY && hour < 24 && minute < 60 && second < 60 && nanos >= 0) {
+    if (clock) { // nearly always YYYY-MM-DD hh:mm:ss, perhaps with a fraction and Z
+ int day = plainDay(bytes, from);
+      // With zeros for the colons the clock is one number. It is -1 if it has other bytes.
+      int digits = (int) Digits.parse(Memory.getLong(bytes, from + 11) ^ 0x00000A00000A0000L, 8);
+      int hour = digits / 1_000_000;
+      int minute = digits / 1000 % 1000;
+      int second = digits % 1000;
+      boolean utc = to - from > 19 && bytes[to - 1] == 'Z';
+int nanos = fractionToEnd(bytes, from + 19, utc ? to - 1 : to);
+      if (day != NO_DAY && digits >= 0 && hour < 24 && minute < 60 && second < 60 && nanos >= 0) {
         long local = day * DAY_SECONDS + hour * 3600L + minute * 60L + second;
-        return ticks(local - offset(local), nanos, bytes, from, to);
+        return ticks(utc ? local : local - offsets.atLocal(local), nanos, bytes, from, to);
       }
     }
     return anyTime(bytes, from, to);
@@ -207,8 +229,7 @@ public final class TimeParser {
           number(bytes, from, from + 10), nanos(bytes, from + 10, run - 10), bytes, from, to);
     }
     TimeFields fields = fields(bytes, from, to);
-    if (isZero(fields)) {
-      return 0; // in every zone
+    if (fields == null || isZero(fields)) { return 0; // in every zone
     }
     long local =
         days(fields.year, Math.abs(fields.month), Math.abs(fields.day)) * DAY_SECONDS
@@ -216,7 +237,7 @@ public final class TimeParser {
             + fields.minute * 60L
             + fields.second;
     return ticks(
-        local - (fields.hasOffset ? fields.offsetSeconds : offset(local)),
+        local - (fields.hasOffset ? fields.offsetSeconds : offsets.atLocal(local)),
         fields.nanos,
         bytes,
         from,
@@ -228,16 +249,16 @@ public final class TimeParser {
     int end = from + 1 + digits(bytes, from + 1, to);
     int nanos = fractionToEnd(bytes, end, to);
     if (end == from + 1 || end > from + 11 || nanos < 0) {
-      throw malformed(bytes, from, to);
+      return malformed(bytes, from, to);
     }
     return -ticks(number(bytes, from + 1, end), nanos, bytes, from, to);
   }
 
-  /** The fields of a date and time that exist. A month or a day that is left out is -1. */
+  /** The fields of a date and time that exist. A month or a day that is left out is -1. Null if a lenient parser has refused them. */
   private TimeFields fields(byte[] bytes, int from, int to) {
     TimeFields fields = new TimeFields(bytes, from, to, order);
     boolean read = to - from <= MOST_BYTES && fields.read();
-    if (fields.ambiguous) {
+    if (fields.ambiguous && onRefusal == null) {
       throw EngineException.of(
           date ? ErrorCode.CANNOT_PARSE_DATE : ErrorCode.CANNOT_PARSE_DATETIME,
           "%s is ambiguous: set date_time_input_format to 'best_effort' if the day comes first, or"
@@ -253,9 +274,7 @@ public final class TimeParser {
     if (!read
         || !clock
         || !(isZero(fields) || exists(fields.year, Math.abs(fields.month), Math.abs(fields.day)))) {
-      throw malformed(bytes, from, to);
-    }
-    return fields;
+      malformed(bytes, from, to); return null; } return fields;
   }
 
   private static boolean isZero(TimeFields fields) {
@@ -277,23 +296,13 @@ public final class TimeParser {
       long borrowed = seconds < 0 ? 1 : 0;
       return Math.addExact(
           Math.multiplyExact(seconds + borrowed, POWERS[scale]),
-          nanos / POWERS[NANO_DIGITS - scale] - borrowed * POWERS[scale]);
+          nanos / (int) POWERS[NANO_DIGITS - scale] - borrowed * POWERS[scale]);
     } catch (ArithmeticException e) {
-      throw wrong(
-          ErrorCode.DECIMAL_OVERFLOW, "a time that fits 64 bits of its unit", bytes, from, to);
+      return wrong(ErrorCode.DECIMAL_OVERFLOW, "a time that fits 64 bits of its unit", bytes, from, to);
     }
   }
 
-  /** Seconds east of UTC when the zone's clocks show {@code local}. */
-  private long offset(long local) {
-    if (fixedZone) {
-      return fixedOffset;
-    }
-    LocalDateTime time = LocalDateTime.ofEpochSecond(local, 0, ZoneOffset.UTC);
-    ZoneOffsetTransition change = rules.getTransition(time);
-    return (change != null && change.isGap() ? change.getOffsetAfter() : rules.getOffset(time))
-        .getTotalSeconds();
-  }
+
 
   /** A time of day or a span of up to 999 hours, also negative: {@code [-]hhh:mm:ss.fff}. */
   private long span(byte[] bytes, int from, int to) {
@@ -306,7 +315,7 @@ public final class TimeParser {
       if (count == 0
           || count > (fields == 0 ? 3 : 2)
           || (fields > 0 && number(bytes, at, at + count) > 59)) {
-        throw malformed(bytes, from, to);
+        return malformed(bytes, from, to);
       }
       seconds = seconds * 60 + number(bytes, at, at + count);
       fields++;
@@ -318,7 +327,7 @@ public final class TimeParser {
     }
     int nanos = fractionToEnd(bytes, at, to);
     if (fields < 2 || nanos < 0 || (at < to && type == PlainType.TIME && loss == Loss.NONE)) {
-      throw malformed(bytes, from, to);
+      return malformed(bytes, from, to);
     }
     long ticks = ticks(seconds, nanos, bytes, from, to);
     return negative ? -ticks : ticks;
@@ -358,7 +367,7 @@ public final class TimeParser {
     return value;
   }
 
-  private EngineException malformed(byte[] bytes, int from, int to) {
+  private long malformed(byte[] bytes, int from, int to) {
     return date
         ? wrong(ErrorCode.CANNOT_PARSE_DATE, "a date such as 2020-01-02", bytes, from, to)
         : wrong(
@@ -369,9 +378,12 @@ public final class TimeParser {
             to);
   }
 
-  private static EngineException wrong(
-      ErrorCode code, String expected, byte[] bytes, int from, int to) {
-    return new EngineException(code, "expected " + expected + ", found " + shown(bytes, from, to));
+  private long wrong(ErrorCode code, String expected, byte[] bytes, int from, int to) {
+    if (onRefusal == null) {
+      throw new EngineException(code, "expected " + expected + ", found " + shown(bytes, from, to));
+    }
+    onRefusal.run();
+    return 0;
   }
 
   private static String shown(byte[] bytes, int from, int to) {

@@ -376,10 +376,13 @@ public abstract class ValuePrinter {
         to.put(at, size);
         return;
       }
-      if (style == Style.TSV) {
+      if (style == Style.TSV || style == Style.QUOTED) {
         int before = to.size();
+        int quotes = style == Style.QUOTED ? 1 : 0;
+        to.putWord('\'', quotes);
         to.put(at, size);
-        if (!to.mayNeedEscapes(before)) {
+        if (!to.mayNeedEscapes(before + quotes)) {
+          to.putWord('\'', quotes);
           return;
         }
         to.truncate(before);
@@ -468,24 +471,13 @@ public abstract class ValuePrinter {
         case 4 -> to.putLong(signed ? Memory.getInt(at) : Memory.getInt(at) & 0xFFFFFFFFL);
         default -> {
           long value = Memory.getLong(at);
-          if (signed || value >= 0) {
-            to.putLong(value);
-          } else {
-            to.put(Long.toUnsignedString(value));
-          }
+          if (signed) { to.putLong(value); } else { to.putUnsigned(value); }
         }
       }
     }
   }
 
-  /** A little-endian integer of any width at an address. */
-  static BigInteger wide(long at, int width, boolean signed) {
-    byte[] bytes = new byte[width];
-    for (int i = 0; i < width; i++) {
-      bytes[width - 1 - i] = Memory.getByte(at + i);
-    }
-    return signed ? new BigInteger(bytes) : new BigInteger(1, bytes);
-  }
+
 
   private static final class WideIntegerText extends ValuePrinter {
     private final PlainType type;
@@ -497,7 +489,7 @@ public abstract class ValuePrinter {
     @Override
     public void append(FieldVector vector, int row, TextBytes to) {
       int width = type.widthBytes();
-      to.put(wide(data(vector) + (long) row * width, width, type.signed()).toString());
+      ScalarText.wide(data(vector) + (long) row * width, width, type.signed(), 0, to);
     }
   }
 
@@ -516,33 +508,27 @@ public abstract class ValuePrinter {
 
     @Override
     public void append(FieldVector vector, int row, TextBytes to) {
-      String text;
-      boolean finite;
+      double value;
       if (type == PlainType.FLOAT64) {
-        double value = Double.longBitsToDouble(Memory.getLong(data(vector) + row * 8L));
-        if (!quoted && to.putIfFewDigits(value)) {
-          return;
-        }
-        text = FloatText.of(value);
-        finite = Double.isFinite(value);
+        value = Memory.getDouble(data(vector) + row * 8L);
+      } else if (type == PlainType.FLOAT32) {
+        value = Memory.getFloat(data(vector) + row * 4L);
       } else {
-        int bits =
-            type == PlainType.FLOAT32
-                ? Memory.getInt(data(vector) + row * 4L)
-                : Memory.getShort(data(vector) + row * 2L) << 16;
-        float value = Float.intBitsToFloat(bits);
-        text = FloatText.of(value);
-        finite = Float.isFinite(value);
+        value = Float.intBitsToFloat(Memory.getShort(data(vector) + row * 2L) << 16);
       }
-      if (json && !finite && !quotedDenormals) {
+      boolean denormal = json && !Double.isFinite(value);
+      if (denormal && !quotedDenormals) {
         to.put("null");
-      } else if (quoted || json && !finite) {
-        to.put('"');
-        to.put(text);
-        to.put('"');
-      } else {
-        to.put(text);
+        return;
       }
+      int quotes = quoted || denormal ? 1 : 0;
+      to.putWord('"', quotes);
+      if (type == PlainType.FLOAT64) {
+        to.putDouble(value);
+      } else {
+        to.putFloat((float) value);
+      }
+      to.putWord('"', quotes);
     }
   }
 
@@ -556,40 +542,23 @@ public abstract class ValuePrinter {
     @Override
     public void append(FieldVector vector, int row, TextBytes to) {
       int width = ((BaseFixedWidthVector) vector).getTypeWidth();
-      BigInteger value = wide(data(vector) + (long) row * width, width, true);
-      if (value.signum() == 0) {
-        to.put('0');
-        return;
-      }
-      to.put(new BigDecimal(value, type.scale()).stripTrailingZeros().toPlainString());
+      ScalarText.wide(data(vector) + (long) row * width, width, true, type.scale(), to);
     }
   }
 
-  // ClickHouse prints what lies outside the years 0 to 9999 as their first or last day.
-  private static final long FIRST_DAY = -719_528;
-  private static final long LAST_DAY = 2_932_896;
-  private static final long DAY_SECONDS = 86_400;
+  
   private static final long MOST_TIME_SECONDS = 3_599_999; // 999:59:59
 
-  private static void appendDate(long given, TextBytes to) {
-    long day = Math.max(FIRST_DAY, Math.min(LAST_DAY, given));
-    to.putDate((int) day);
-  }
+
 
   private static final class DateText extends ValuePrinter {
     @Override
     public void append(FieldVector vector, int row, TextBytes to) {
-      appendDate(Memory.getInt(data(vector) + row * 4L), to);
+      ScalarText.date(Memory.getInt(data(vector) + row * 4L), to);
     }
   }
 
-  private static void appendTimeOfDay(long seconds, TextBytes to) {
-    to.putPadded(seconds / 3600, 2);
-    to.put(':');
-    to.putPadded(seconds / 60 % 60, 2);
-    to.put(':');
-    to.putPadded(seconds % 60, 2);
-  }
+
 
   private static long tenTo(int scale) {
     long power = 1;
@@ -603,16 +572,14 @@ public abstract class ValuePrinter {
     private final int scale;
     private final long ticks;
     private final int width;
-    private final ZoneId zone;
-    private final char between;
+    private final ZoneOffsets zone; private final char between;
     private final String behind;
 
     DateTimeText(int scale, int width, ZoneId zone, char between, String behind) {
       this.scale = scale;
       this.ticks = tenTo(scale);
       this.width = width;
-      this.zone = zone;
-      this.between = between;
+      this.zone = ZoneOffsets.of(zone); this.between = between;
       this.behind = behind;
     }
 
@@ -622,20 +589,11 @@ public abstract class ValuePrinter {
           width == 4
               ? Memory.getInt(data(vector) + row * 4L) & 0xFFFFFFFFL
               : Memory.getLong(data(vector) + row * 8L);
-      long seconds = Math.floorDiv(value, ticks);
-      long fraction = Math.floorMod(value, ticks);
-      long within =
-          Math.max((FIRST_DAY - 2) * DAY_SECONDS, Math.min((LAST_DAY + 2) * DAY_SECONDS, seconds));
-      int offset = zone.getRules().getOffset(Instant.ofEpochSecond(within)).getTotalSeconds();
-      long local =
-          Math.max(
-              FIRST_DAY * DAY_SECONDS, Math.min((LAST_DAY + 1) * DAY_SECONDS - 1, within + offset));
-      appendDate(Math.floorDiv(local, DAY_SECONDS), to);
-      to.put(between);
-      appendTimeOfDay(Math.floorMod(local, DAY_SECONDS), to);
+      long seconds = scale == 0 ? value : Math.floorDiv(value, ticks);
+ScalarText.dateTime(seconds, zone, between, to);
       if (scale > 0) {
         to.put('.');
-        to.putPadded(fraction, scale);
+        to.putPadded(value - seconds * ticks, scale);
       }
       to.put(behind);
     }
@@ -691,7 +649,7 @@ public abstract class ValuePrinter {
         to.put('-');
       }
       long seconds = Math.max(-MOST_TIME_SECONDS, Math.min(MOST_TIME_SECONDS, value / ticks));
-      appendTimeOfDay(Math.abs(seconds), to);
+      ScalarText.timeOfDay((int) Math.abs(seconds), to);
       if (scale > 0) {
         to.put('.');
         to.putPadded(Math.abs(value % ticks), scale);
@@ -703,20 +661,14 @@ public abstract class ValuePrinter {
     @Override
     public void append(FieldVector vector, int row, TextBytes to) {
       long at = data(vector) + row * 16L;
-      to.put(new java.util.UUID(Memory.getLong(at), Memory.getLong(at + 8)).toString());
+      ScalarText.uuid(Memory.getLong(at), Memory.getLong(at + 8), to);
     }
   }
 
   private static final class Ipv4Text extends ValuePrinter {
     @Override
     public void append(FieldVector vector, int row, TextBytes to) {
-      int value = Memory.getInt(data(vector) + row * 4L);
-      for (int shift = 24; shift >= 0; shift -= 8) {
-        to.putLong(value >>> shift & 0xFF);
-        if (shift > 0) {
-          to.put('.');
-        }
-      }
+      ScalarText.ipv4(Memory.getInt(data(vector) + row * 4L), to);
     }
   }
 
@@ -724,50 +676,7 @@ public abstract class ValuePrinter {
     @Override
     public void append(FieldVector vector, int row, TextBytes to) {
       long at = data(vector) + row * 16L;
-      int[] words = new int[8];
-      for (int i = 0; i < 8; i++) {
-        words[i] =
-            (Memory.getByte(at + 2L * i) & 0xFF) << 8 | Memory.getByte(at + 2L * i + 1) & 0xFF;
-      }
-      int bestStart = -1;
-      int bestLength = 1;
-      for (int i = 0; i < 8; i++) {
-        int j = i;
-        while (j < 8 && words[j] == 0) {
-          j++;
-        }
-        if (j - i > bestLength) {
-          bestStart = i;
-          bestLength = j - i;
-        }
-        i = Math.max(i, j);
-      }
-      for (int i = 0; i < 8; i++) {
-        if (bestStart >= 0 && i >= bestStart && i < bestStart + bestLength) {
-          if (i == bestStart) {
-            to.put(':');
-          }
-          continue;
-        }
-        if (i > 0) {
-          to.put(':');
-        }
-        boolean mapped = bestLength == 5 && words[5] == 0xFFFF;
-        if (i == 6 && bestStart == 0 && (bestLength == 6 || mapped)) {
-          to.putLong(words[6] >> 8);
-          to.put('.');
-          to.putLong(words[6] & 0xFF);
-          to.put('.');
-          to.putLong(words[7] >> 8);
-          to.put('.');
-          to.putLong(words[7] & 0xFF);
-          return;
-        }
-        to.put(Integer.toHexString(words[i]));
-      }
-      if (bestStart >= 0 && bestStart + bestLength == 8) {
-        to.put(':');
-      }
+      ScalarText.ipv6(Long.reverseBytes(Memory.getLong(at)), Long.reverseBytes(Memory.getLong(at + 8)), to);
     }
   }
 

@@ -1,101 +1,177 @@
 package io.coppice.language.text;
 
-import java.math.BigDecimal;
-import java.math.MathContext;
-import java.math.RoundingMode;
-import java.util.function.Predicate;
-
+import java.nio.charset.StandardCharsets;
+import java.math.BigInteger;
+import java.util.Objects;
+import java.util.Arrays;
+import io.coppice.base.bytes.Digits;
+import io.coppice.base.bytes.Memory;
 /**
  * Floating point numbers as ClickHouse prints them: the fewest digits that read back as the same
  * number; an exponent from 1e21 on and below 1e-6; {@code nan}, {@code inf}, {@code -inf}.
+ *
+ * <p>The digits are found by Giulietti's method Schubfach (2020). The JDK has it only from version
+ * 19, and only for strings. Thread-safe.
  */
 public final class FloatText {
   /** What {@code -nan} reads as: a NaN with the sign's bit. */
   public static final double NEGATIVE_NAN = Double.longBitsToDouble(0xfff8000000000000L);
 
+  /** The room that {@code put} needs, whatever the number. */
+  public static final int ROOM_BYTES = 56;
+
+  private static final int LEAST_POWER = -292;
+
+  /** The powers of ten that have been needed. Threads may compute one twice. */
+  private static final Power[] POWERS = new Power[617];
+
+  /** The leading 126 bits of a power of ten, plus one, in two halves of 63 bits. */
+  private record Power(long high, long low) {
+    static Power of(int exponent) {
+      BigInteger power = BigInteger.TEN.pow(Math.abs(exponent));
+      int shift = 125 - log2OfPower(exponent);
+      BigInteger bits =
+          (exponent < 0 ? BigInteger.ONE.shiftLeft(shift).divide(power) : power.shiftLeft(shift))
+              .add(BigInteger.ONE);
+      return new Power(bits.shiftRight(63).longValue(), bits.longValue() & Long.MAX_VALUE);
+    }
+
+    /** The product without its lowest 127 bits, made odd if it is not whole. */
+    long times(long factor) {
+      long middle = (high * factor >>> 1) + Math.multiplyHigh(low, factor);
+      long whole = Math.multiplyHigh(high, factor) + (middle >>> 63);
+      return whole | ((middle & Long.MAX_VALUE) + Long.MAX_VALUE) >>> 63;
+    }
+  }
+
   private FloatText() {}
 
   /** The text of a Float64. */
   public static String of(double value) {
-    if (Double.isNaN(value)) {
-      return "nan";
-    }
-    if (Double.isInfinite(value)) {
-      return value > 0 ? "inf" : "-inf";
-    }
-    return value == 0 ? zero(1 / value < 0) : digits(value, shortest(value));
+    byte[] text = new byte[ROOM_BYTES];
+    return new String(text, 0, put(text, 0, value), StandardCharsets.US_ASCII);
   }
 
   /** The text of a Float32, which has fewer digits than the same value as Float64. */
   public static String of(float value) {
-    if (Float.isNaN(value) || Float.isInfinite(value)) {
-      return of((double) value);
-    }
-    return value == 0 ? zero(1 / value < 0) : digits(value, shortest(value));
+    byte[] text = new byte[ROOM_BYTES];
+    return new String(text, 0, put(text, 0, value), StandardCharsets.US_ASCII);
   }
 
-  private static String zero(boolean negative) {
-    return negative ? "-0" : "0";
+  /** Writes a Float64 and returns its end. The bytes behind it may change. */
+  public static int put(byte[] to, int at, double value) {
+    if (Double.isNaN(value)) {
+      return putName(to, at, "nan");
+    }
+    long bits = Double.doubleToRawLongBits(value);
+    to[at] = '-';
+    int start = at + (int) (bits >>> 63);
+    return Double.isInfinite(value)
+        ? putName(to, start, "inf")
+        : putFinite(to, start, bits & Long.MAX_VALUE, 52, -1074);
   }
 
-  private static BigDecimal shortest(double value) {
-    return shortest(
-        new BigDecimal(Double.toString(value)),
-        new BigDecimal(value),
-        candidate -> candidate.doubleValue() == value);
+  /** Writes a Float32 and returns its end. The bytes behind it may change. */
+  public static int put(byte[] to, int at, float value) {
+    if (!Float.isFinite(value)) {
+      return put(to, at, (double) value);
+    }
+    int bits = Float.floatToRawIntBits(value);
+    to[at] = '-';
+    return putFinite(to, at + (bits >>> 31), bits & Integer.MAX_VALUE, 23, -149);
   }
 
-  private static BigDecimal shortest(float value) {
-    return shortest(
-        new BigDecimal(Float.toString(value)),
-        new BigDecimal(value),
-        candidate -> candidate.floatValue() == value);
+  private static int putName(byte[] to, int at, String name) {
+    for (int i = 0; i < name.length(); i++) {
+      to[at + i] = (byte) name.charAt(i);
+    }
+    return at + name.length();
   }
 
-  /**
-   * The JDK's digits until 19 are at times one too many, and not always the nearest of their
-   * number.
-   */
-  private static BigDecimal shortest(
-      BigDecimal printed, BigDecimal exact, Predicate<BigDecimal> same) {
-    BigDecimal best = printed.stripTrailingZeros();
-    for (int precision = best.precision(); precision > 0; precision--) {
-      BigDecimal near = exact.round(new MathContext(precision, RoundingMode.HALF_EVEN));
-      BigDecimal away = exact.round(new MathContext(precision, RoundingMode.UP));
-      if (same.test(near)) {
-        best = near.stripTrailingZeros();
-      } else if (same.test(away)) {
-        best = away.stripTrailingZeros();
-      } else if (precision < printed.precision()) {
-        break;
-      }
+  private static int putFinite(byte[] to, int at, long bits, int fractionBits, int leastExponent) {
+    int biased = (int) (bits >>> fractionBits);
+    long fraction = bits & (1L << fractionBits) - 1;
+    long significand = biased == 0 ? fraction : fraction | 1L << fractionBits;
+    int exponent = leastExponent + Math.max(0, biased - 1);
+    if (bits == 0 || (exponent < 0 && Long.numberOfTrailingZeros(significand) >= -exponent)) {
+      return Digits.putUnsigned(to, at, significand >>> -exponent);
     }
-    return best;
+    // Below a power of two the neighbour is half as far.
+    boolean uneven = fraction == 0 && biased > 1;
+    int power = (int) (exponent * 661_971_961_083L - (uneven ? 274_743_187_321L : 0) >> 41);
+    return layOut(to, at, shortest(significand, exponent, uneven, -power), power);
   }
 
-  private static String digits(double sign, BigDecimal value) {
-    String digits = value.unscaledValue().abs().toString();
-    int exponent = digits.length() - value.scale() - 1; // of the first digit
-    StringBuilder out = new StringBuilder();
-    if (sign < 0) {
-      out.append('-');
+  /** The digits of {@code significand * 2^exponent * 10^scale}, with the most zeros at the end. */
+  private static long shortest(long significand, int exponent, boolean uneven, int scale) {
+    Power power = POWERS[scale - LEAST_POWER];
+    if (power == null) {
+      power = Power.of(scale);
+      POWERS[scale - LEAST_POWER] = power;
     }
-    if (exponent >= 21 || exponent < -6) {
-      out.append(digits.charAt(0));
-      if (digits.length() > 1) {
-        out.append('.').append(digits, 1, digits.length());
-      }
-      return out.append('e').append(exponent).toString();
+    // In quarters: the number, and the least and the greatest that read back as it.
+    int shift = exponent + log2OfPower(scale) + 2;
+    long odd = significand & 1;
+    long exact = power.times(4 * significand << shift);
+    long least = power.times(4 * significand - (uneven ? 1 : 2) << shift) + odd;
+    long most = power.times(4 * significand + 2 << shift) - odd;
+    long below = exact >> 2;
+    long tens = below / 10 * 10;
+    boolean lower = least <= 4 * tens;
+    if (below >= 10 && lower != (4 * tens + 40 <= most)) {
+      return lower ? tens : tens + 10;
     }
-    if (exponent < 0) {
-      return out.append("0.").append("0".repeat(-exponent - 1)).append(digits).toString();
+    lower = least <= 4 * below;
+    if (lower != (4 * below + 4 <= most)) {
+      return lower ? below : below + 1;
     }
-    if (digits.length() <= exponent + 1) {
-      return out.append(digits).append("0".repeat(exponent + 1 - digits.length())).toString();
+    return exact + 1 + (below & 1) >> 2; // the nearer one, and of two the even one
+  }
+
+  private static int log2OfPower(int exponent) {
+    return (int) (exponent * 913_124_641_741L >> 38);
+  }
+
+  /** Writes {@code digits * 10^power}. */
+  private static int layOut(byte[] to, int at, long digits, int power) {
+    Objects.checkIndex(at, to.length - ROOM_BYTES + 2);
+    int end = Digits.putUnsigned(to, at, digits);
+    int whole = end - at + power;
+    while (end - at > 8 && Memory.getInt(to, end - 4) == 0x30303030) {
+      end -= 4;
     }
-    return out.append(digits, 0, exponent + 1)
-        .append('.')
-        .append(digits, exponent + 1, digits.length())
-        .toString();
+    while (to[end - 1] == '0') {
+      end--;
+    }
+    if (whole > 21 || whole < -5) {
+      end = end - at > 1 ? insertPoint(to, at + 1, end) : end;
+      to[end] = 'e';
+      to[end + 1] = '-';
+      return Digits.putUnsigned(to, end + (whole < 1 ? 2 : 1), Math.abs(whole - 1));
+    }
+    if (whole <= 0) {
+      move(to, at, 2 - whole);
+      Arrays.fill(to, at, at + 2 - whole, (byte) '0');
+      to[at + 1] = '.';
+      return end + 2 - whole;
+    }
+    if (at + whole < end) {
+      return insertPoint(to, at + whole, end);
+    }
+    Arrays.fill(to, end, at + whole, (byte) '0');
+    return at + whole;
+  }
+
+  private static int insertPoint(byte[] text, int at, int end) {
+    move(text, at, 1);
+    text[at] = '.';
+    return end + 1;
+  }
+
+  /** Moves 24 bytes towards the end. */
+  private static void move(byte[] text, int from, int distance) {
+    for (int at = from + 16; at >= from; at -= 8) {
+      Memory.putLong(text, at + distance, Memory.getLong(text, at));
+    }
   }
 }

@@ -1,0 +1,102 @@
+package io.coppice.parts.value;
+
+import java.util.concurrent.ConcurrentHashMap;
+import java.time.ZoneId;
+import java.util.Map;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.ZoneOffset;
+import java.time.zone.ZoneOffsetTransition;
+import java.time.zone.ZoneRules;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+
+/**
+ * The offsets of a time zone, for printing and reading times of any year. A table answers for the
+ * times from 1833 to 2378 that are not near a change of clocks, and the JDK's rules for the others.
+ * The table is filled as it is needed. Thread-safe.
+ */
+public final class ZoneOffsets {
+  private static final Map<ZoneId, ZoneOffsets> ZONES = new ConcurrentHashMap<>();
+
+  private static final long FIRST_SECOND = -(1L << 32);
+  private static final int STEP_BITS = 16;
+  private static final int PAGE_BITS = 9;
+  private static final int PAGES = 512;
+
+  /** More than any offset, so that an entry serves local times too. */
+  private static final int MARGIN_SECONDS = 86_400;
+
+  private static final int NEAR_CHANGE = Integer.MIN_VALUE;
+
+  private final ZoneRules rules;
+  private final int fixedOffset;
+
+  /** Null for a zone with one offset. */
+  private final AtomicReferenceArray<int[]> pages;
+
+  private ZoneOffsets(ZoneRules rules) {
+    this.rules = rules;
+    this.fixedOffset = rules.getOffset(Instant.EPOCH).getTotalSeconds();
+    this.pages = rules.isFixedOffset() ? null : new AtomicReferenceArray<>(PAGES);
+  }
+
+  /** The offsets of a zone. */
+  public static ZoneOffsets of(ZoneId zone) {
+    ZoneRules rules = zone.getRules();
+    return rules.isFixedOffset()
+        ? new ZoneOffsets(rules)
+        : ZONES.computeIfAbsent(zone, any -> new ZoneOffsets(rules));
+  }
+
+  /** Seconds east of UTC at a moment. */
+  int at(long second) {
+    int offset = known(second);
+    return offset != NEAR_CHANGE ? offset : rules.getOffset(Instant.ofEpochSecond(second)).getTotalSeconds();
+  }
+
+  /**
+   * Seconds east of UTC when the clocks show {@code local}. A skipped time has the offset after the
+   * change, and a repeated one the offset before it.
+   */
+  int atLocal(long local) {
+    int offset = known(local);
+    if (offset != NEAR_CHANGE) {
+      return offset;
+    }
+    LocalDateTime time = LocalDateTime.ofEpochSecond(local, 0, ZoneOffset.UTC);
+    ZoneOffsetTransition change = rules.getTransition(time);
+    return (change != null && change.isGap() ? change.getOffsetAfter() : rules.getOffset(time))
+        .getTotalSeconds();
+  }
+
+  private int known(long second) {
+    if (pages == null) {
+      return fixedOffset;
+    }
+    long step = (second - FIRST_SECOND) >>> STEP_BITS;
+    if (step >= PAGES << PAGE_BITS) {
+      return NEAR_CHANGE;
+    }
+    int index = (int) step >>> PAGE_BITS;
+    int[] page = pages.get(index);
+    return (page != null ? page : fill(index))[(int) step & (1 << PAGE_BITS) - 1];
+  }
+
+  private int[] fill(int index) {
+    int[] page = new int[1 << PAGE_BITS];
+    long until = Long.MIN_VALUE;
+    int offset = 0;
+    for (int i = 0; i < page.length; i++) {
+      long start = FIRST_SECOND + ((long) (index * page.length + i) << STEP_BITS);
+      if (start - MARGIN_SECONDS >= until) {
+        Instant moment = Instant.ofEpochSecond(start - MARGIN_SECONDS);
+        ZoneOffsetTransition next = rules.nextTransition(moment);
+        until = next == null ? Long.MAX_VALUE : next.toEpochSecond();
+        offset = rules.getOffset(moment).getTotalSeconds();
+      }
+      page[i] = start + (1 << STEP_BITS) + MARGIN_SECONDS < until ? offset : NEAR_CHANGE;
+    }
+    pages.set(index, page);
+    return page;
+  }
+}
