@@ -7,6 +7,8 @@ import java.util.Objects;
 
 /** ClickHouse's {@code halfMD5}: the first eight bytes of MD5 as a big-endian number. Stateless. */
 public final class HalfMd5 {
+  private static final ThreadLocal<MessageDigest> DIGESTS = ThreadLocal.withInitial(HalfMd5::md5);
+
   private HalfMd5() {}
 
   /** {@code halfMD5} of several arguments: the hash so far and the next, from left to right. */
@@ -20,10 +22,14 @@ public final class HalfMd5 {
   /** {@code halfMD5} of a part of an array. */
   public static long halfMd5(byte[] bytes, int offset, int size) {
     Objects.checkFromIndexSize(offset, size, bytes.length);
+    MessageDigest md5 = DIGESTS.get();
+    md5.update(bytes, offset, size);
+    return Long.reverseBytes(Memory.getLong(md5.digest(), 0));
+  }
+
+  private static MessageDigest md5() {
     try {
-      MessageDigest md5 = MessageDigest.getInstance("MD5");
-      md5.update(bytes, offset, size);
-      return Long.reverseBytes(Memory.getLong(md5.digest(), 0));
+      return MessageDigest.getInstance("MD5");
     } catch (NoSuchAlgorithmException e) {
       throw new AssertionError("every JVM has MD5", e);
     }

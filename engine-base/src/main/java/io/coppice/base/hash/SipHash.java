@@ -237,6 +237,11 @@ public final class SipHash {
     return hash64(0, 0, bytes, offset, size);
   }
 
+  /** {@code sipHash64} of several arguments: the hash so far and the next, from left to right. */
+  public static long combine(long soFar, long next) {
+    return new SipHash().updateU64(soFar).updateU64(next).hash64();
+  }
+
   /** Hash of 64 bits of raw memory with a key. */
   public static long hash64(long key0, long key1, long address, long size) {
     return once(key0, key1, null, address, size, Form.HASH64, null);
@@ -310,8 +315,12 @@ public final class SipHash {
       a ^= word;
     }
     long last = size << 56;
-    for (int i = (int) (size & 7) - 1; i >= 0; i--) {
-      last |= (byteAt(base, at + i) & 0xffL) << (i * 8);
+    if (size >= 8) {
+      last |= longAt(base, start + size - 8) >>> 8 >>> 56 - 8 * (size & 7);
+    } else {
+      for (int i = 0; i < size; i++) {
+        last |= (byteAt(base, at + i) & 0xffL) << (i * 8);
+      }
     }
     return finish(a, b, c, d, last, form, result);
   }

@@ -6,21 +6,19 @@ import static io.coppice.parts.function.FunctionDeclaration.Trait.PASSES_NULLS;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.language.parse.Parser;
+import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.FixedStringType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.Resolved;
+import io.coppice.parts.value.ScalarText;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.Predicate;
 
 /** IP addresses as numbers, as text and in networks. Stateless. */
 final class AddressFunctions {
   private static final DataType BYTES = new FixedStringType(16);
-
-  private static final DataType TEXT_OR_NULL = Types.nullable(PlainType.STRING);
 
   private AddressFunctions() {}
 
@@ -67,12 +65,13 @@ final class AddressFunctions {
         "isIPv4String(Text(IPv4))",
         "Whether a string is an IPv4 address.",
         "isIPv4String('1.2.3') => 0",
-        test(text -> IpText.readIpv4(text) >= 0));
+        TextArguments.toNumber(
+            PlainType.UINT8, (text, from, to) -> IpText.readIpv4(text, from, to) >= 0 ? 1 : 0));
     family.add(
         "isIPv6String(Text(IPv6))",
         "Whether a string is an IPv6 address.",
         "isIPv6String('::1') => 1",
-        test(text -> text.contains(":") && IpText.readIpv6(text) != null));
+        AddressFunctions::isIpv6);
     family.add(
         "isIPAddressInRange(Text(IPv4), '96.0.0.0/4')",
         "Whether an address is in a network. NULL is in none.",
@@ -102,17 +101,26 @@ final class AddressFunctions {
 
   private static Resolved mapped(Call call) {
     requireIpv4(call, 1);
-    return RowWise.strings(
+    return new Resolved(
         call.type(0) == PlainType.IPV4 ? PlainType.IPV6 : BYTES,
-        (args, i) -> IpText.mapped(RowWise.number(args[0], i)));
+        (args, rows) -> IpText.mapped(args[0]));
   }
 
-  private static Function test(Predicate<String> holds) {
-    return call -> {
-      RowWise.requireStrings(call, 1);
-      return RowWise.longs(
-          PlainType.UINT8, (args, i) -> holds.test(RowWise.text(args[0], i)) ? 1 : 0);
-    };
+  private static Resolved isIpv6(Call call) {
+    TextArguments.strings(call, 1);
+    return new Resolved(
+        PlainType.UINT8,
+        (args, rows) -> {
+          IpText address = new IpText();
+          return TextLoops.numbers(
+              args[0],
+              PlainType.UINT8,
+              (text, from, to) -> hasColon(text, from, to) && address.read(text, from, to) ? 1 : 0);
+        });
+  }
+
+  private static boolean hasColon(byte[] text, int from, int to) {
+    return ByteScans.indexOf(text, from, to, ':') < to;
   }
 
   private static Call requireText(Call call) {
@@ -140,12 +148,20 @@ final class AddressFunctions {
 
   private static Resolved dotted(Call call, boolean classC) {
     requireIpv4(call, 1);
-    return RowWise.texts(
-        (args, i) -> {
-          long value = RowWise.number(args[0], i);
-          String network =
-              (value >> 24 & 255) + "." + (value >> 16 & 255) + "." + (value >> 8 & 255);
-          return network + "." + (classC ? "xxx" : Long.toString(value & 255));
+    return new Resolved(
+        PlainType.STRING,
+        (args, rows) -> {
+          long[] addresses = ((Values.Longs) args[0]).values();
+          return TextLoops.rows(
+              args,
+              rows,
+              (row, out) -> {
+                ScalarText.ipv4((int) addresses[row] & (classC ? ~0xFF : -1), out);
+                if (classC) {
+                  out.truncate(out.size() - 1);
+                  out.putWord('x' * ByteScans.ONES, 3);
+                }
+              });
         });
   }
 
@@ -166,94 +182,124 @@ final class AddressFunctions {
     if (call.type(1) != PlainType.STRING) {
       throw Families.illegal(call, 1);
     }
-    Resolved ofTexts =
-        RowWise.longs(
-            PlainType.UINT8,
-            (args, i) ->
-                !args[0].isNull(i) && inRange(RowWise.text(args[0], i), RowWise.text(args[1], i))
-                    ? 1
-                    : 0);
-    return ofTexts.withKernel(
+    return new Resolved(
+        PlainType.UINT8,
         (args, rows) -> {
-          Values texts = Conversions.convert(args[0], call.type(0), TEXT_OR_NULL, call, rows);
-          return ofTexts.kernel().run(new Values[] {texts, args[1]}, rows);
+          Values.Strings texts =
+              type == PlainType.STRING
+                  ? (Values.Strings) args[0]
+                  : Conversions.toText(args[0], type, call.defaultZone());
+          StringMemo<Network> networks = new StringMemo<>(Network::parse);
+          IpText address = new IpText();
+          return Loops.rows(
+              Families.rows(args, rows),
+              Families.allConstant(args),
+              PlainType.UINT8,
+              row ->
+                  !texts.isNull(row) && networks.get(args[1], row).has(texts, row, address)
+                      ? 1
+                      : 0);
         });
   }
 
-  private static boolean inRange(String address, String network) {
-    int slash = network.indexOf('/');
-    String prefix = network.substring(slash + 1);
-    String base = network.substring(0, Math.max(0, slash));
-    boolean six = base.contains(":");
-    if (!prefix.matches("\\d{1,3}") || Integer.parseInt(prefix) > (six ? 128 : 32)) {
+  /** A network, with IPv4 addresses mapped. */
+  private record Network(long high, long low, int bits, boolean six) {
+    static Network parse(byte[] text) {
+      int slash = ByteScans.indexOf(text, 0, text.length, '/');
+      int digits = text.length - slash - 1;
+      boolean six = hasColon(text, 0, slash);
+      if (digits < 1
+          || digits > 3
+          || ByteScans.endOfDigits(text, slash + 1, text.length) < text.length
+          || NumberReaders.digits(text, slash + 1, text.length) > (six ? 128 : 32)) {
+        throw EngineException.of(
+            ErrorCode.CANNOT_PARSE_TEXT,
+            "'%s' is not a network such as 10.0.0.0/8",
+            ByteText.of(text));
+      }
+      IpText base = new IpText();
+      read(text, 0, slash, base);
+      int bits = (int) NumberReaders.digits(text, slash + 1, text.length);
+      return new Network(base.high, base.low, six ? bits : bits + 96, six);
+    }
+
+    boolean has(Values.Strings texts, int row, IpText address) {
+      read(texts.bytes, texts.from(row), texts.to(row), address);
+      return ((address.high ^ high) & ~hostBits(bits) | (address.low ^ low) & ~hostBits(bits - 64L))
+              == 0
+          && hasColon(texts.bytes, texts.from(row), texts.to(row)) == six;
+    }
+  }
+
+  private static void read(byte[] text, int from, int to, IpText address) {
+    if (!address.read(text, from, to)) {
       throw EngineException.of(
-          ErrorCode.CANNOT_PARSE_TEXT, "'%s' is not a network such as 10.0.0.0/8", network);
+          ErrorCode.CANNOT_PARSE_TEXT,
+          "'%s' is not an IP address",
+          ByteText.of(Arrays.copyOfRange(text, from, to)));
     }
-    int bits = Integer.parseInt(prefix) + (six ? 0 : 96);
-    return Arrays.equals(bound(parsed(address), bits, false), bound(parsed(base), bits, false))
-        && address.contains(":") == six;
   }
 
-  private static byte[] parsed(String text) {
-    byte[] address = IpText.readIpv6(text);
-    if (address == null) {
-      throw EngineException.of(ErrorCode.CANNOT_PARSE_TEXT, "'%s' is not an IP address", text);
-    }
-    return address;
-  }
-
-  /** The first or the last address of a network. */
-  private static byte[] bound(byte[] address, long bits, boolean last) {
-    byte[] out = new byte[address.length];
-    for (int i = 0; i < out.length; i++) {
-      int host = 0xFF >> Math.max(0, Math.min(8, bits - 8L * i));
-      out[i] = (byte) (last ? address[i] | host : address[i] & ~host);
-    }
-    return out;
+  /** The bits of a word that lie behind a prefix. */
+  private static long hostBits(long prefixBits) {
+    return prefixBits >= Long.SIZE ? 0 : -1L >>> Math.max(0, prefixBits);
   }
 
   private static Resolved ipv4Range(Call call) {
     requireIpv4(call, 2);
     return range(
         call,
-        "IPv4",
-        last ->
-            RowWise.longs(
+        PlainType.IPV4,
+        (args, rows) ->
+            Loops.longs(
+                args[0],
+                args[1],
                 PlainType.IPV4,
-                (args, i) -> {
-                  long host = 0xFFFFFFFFL >> Math.min(32, RowWise.number(args[1], i));
-                  long address = RowWise.number(args[0], i) & 0xFFFFFFFFL;
-                  return last ? address | host : address & ~host;
-                }));
+                (address, bits) -> address & ~hostBits(bits + 32)),
+        (args, rows) ->
+            Loops.longs(
+                args[0],
+                args[1],
+                PlainType.IPV4,
+                (address, bits) -> address | hostBits(bits + 32)));
   }
 
   private static Resolved ipv6Range(Call call) {
     requireIpv6(call, 2);
     return range(
         call,
-        "IPv6",
-        last ->
-            RowWise.strings(
-                PlainType.IPV6,
-                (args, i) ->
-                    bound(((Values.Strings) args[0]).get(i), RowWise.number(args[1], i), last)));
+        PlainType.IPV6,
+        (args, rows) -> bounds(args, rows, 0),
+        (args, rows) -> bounds(args, rows, -1));
   }
 
-  private interface Bound {
-    Resolved of(boolean last);
+  /** The addresses with the bits of {@code host} behind their prefixes. */
+  private static Values bounds(Values[] args, int rows, long host) {
+    Values.Strings addresses = (Values.Strings) args[0];
+    Values.Longs prefixes = (Values.Longs) args[1];
+    return TextLoops.rows(
+        args,
+        rows,
+        (row, out) -> {
+          for (int half = 0; half < 2; half++) {
+            long mask = Long.reverseBytes(hostBits(prefixes.get(row) - 64L * half));
+            long word = ByteScans.word(addresses.bytes, addresses.from(row) + Long.BYTES * half);
+            out.putWord(word & ~mask | host & mask, Long.BYTES);
+          }
+        });
   }
 
-  private static Resolved range(Call call, String type, Bound bound) {
+  private static Resolved range(
+      Call call, DataType type, Function.Kernel first, Function.Kernel last) {
     if (call.type(1) != PlainType.UINT8) {
       throw Families.illegal(call, 1);
     }
-    List<Resolved> bounds = List.of(bound.of(false), bound.of(true));
     return new Resolved(
-        Parser.type("Tuple(" + type + ", " + type + ")"),
+        Types.tupleOf(List.of(type, type)),
         (args, rows) ->
             new Values.Tuples(
                 Families.rows(args, rows),
-                bounds.stream().map(one -> one.kernel().run(args, rows)).toList(),
+                List.of(first.run(args, rows), last.run(args, rows)),
                 Families.allConstant(args),
                 null));
   }

@@ -1,158 +1,264 @@
 package io.coppice.parts.expression;
 
+import io.coppice.parts.expression.RegexTree.Anchor;
+import io.coppice.parts.expression.RegexTree.Node;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.regex.PatternSyntaxException;
 
 /**
- * Runs simple regular expressions by backtracking, which is several times faster than RE2/J: on
- * {@link AsciiPattern} for ASCII, and on the JDK's engine for other text. It takes only syntax that
- * means the same in all three. A search may read each character a fixed number of times, so its
- * time stays linear; after that the caller uses RE2/J.
+ * A regular expression as steps that {@link BacktrackingCursor} runs on bytes where they lie. That
+ * is many times faster than RE2/J. Immutable once built.
  */
 final class Backtracking {
-  private static final int READS_PER_CHAR = 24;
+  /** The index of the end of the text in a guard. */
+  static final int END = 256;
 
-  /** Choices that read no character are not limited by the reads, so their number is. */
-  private static final int MOST_PATHS = 256;
+  private static final int MOST_LENGTH = 4000;
+  private static final int MOST_STEPS = 1000;
 
-  private static final int MOST_LENGTH = 400;
+  enum Kind {
+    LITERAL,
+    GREEDY,
+    LAZY,
+    CHOICE,
+    MARK,
+    ANCHOR,
+    MATCH
+  }
 
-  /** RE2 takes braces for text if a count in them has a leading zero. */
-  private static final String COUNT = "(?:0|[1-9]\\d{0,2})";
+  static final class Step {
+    final Kind kind;
+    final int index;
+    Step next;
 
-  private static final Pattern REPEAT =
-      Pattern.compile("(?:[*+?]|\\{" + COUNT + "(?:," + COUNT + "?)?\\})\\??");
-  private static final Pattern CLASS =
-      Pattern.compile("\\[\\^?(?:\\\\[dw]|(?:[\\w]-[\\w]|[^\\\\\\[\\]&^-]|\\\\\\p{Punct}))+-?\\]");
-  private static final Pattern ATOM =
-      Pattern.compile("\\\\[dDwWnt\\p{Punct}]|[^\\\\\\[\\](){}*+?|^$]");
+    /** What a choice tries second. */
+    Step other;
 
-  /** The search has used up its reads. */
-  static final class TooSlow extends RuntimeException {
-    TooSlow() {
-      super(null, null, false, false);
+    byte[] literal;
+
+    /** The first eight bytes of the literal, and the bits of them that it has. */
+    long word;
+
+    long mask;
+
+    /** The characters that a repeat takes, and how many. */
+    CharacterClass members;
+
+    int least;
+    int most;
+
+    /** Whether the next step can succeed only where the repeat cannot go on. */
+    boolean possessive;
+
+    /** Twice the number of a group for its start, and one more for its end. */
+    int mark;
+
+    Anchor anchor;
+
+    /** For each byte, and for {@link #END}, whether a match can go on from this step before it. */
+    boolean[] guard;
+
+    private Step(Kind kind, int index, Step next) {
+      this.kind = kind;
+      this.index = index;
+      this.next = next;
     }
   }
 
-  /** The JDK's pattern. */
-  final Pattern pattern;
+  final boolean bytewise;
+  final int groupCount;
+  final Step first;
+  final Step[] steps;
+  private final List<Step> added = new ArrayList<>();
 
-  final AsciiPattern ascii;
-
-  /** Whether each match goes on to the end of the text: the pattern lacks the final {@code .*}. */
-  final boolean toTheEnd;
-
-  private Backtracking(Pattern pattern, AsciiPattern ascii, boolean toTheEnd) {
-    this.ascii = ascii;
-    this.pattern = pattern;
-    this.toTheEnd = toTheEnd;
+  private Backtracking(RegexTree tree, boolean bytewise) {
+    this.bytewise = bytewise;
+    groupCount = tree.groupCount();
+    first = compile(tree.root, add(Kind.MATCH, null));
+    steps = added.toArray(Step[]::new);
+    for (Step step : steps) {
+      guard(step);
+      step.possessive =
+          step.kind == Kind.GREEDY && disjoint(starts(step.members), guard(step.next));
+    }
   }
 
-  /** Compiles an expression that RE2/J has accepted, if it is simple enough. */
-  static Optional<Backtracking> compile(String source) {
-    if (source.length() > MOST_LENGTH
-        || source.chars().anyMatch(c -> Character.isSurrogate((char) c))) {
-      return Optional.empty();
-    }
+  /**
+   * Compiles an expression that RE2/J has accepted, unless it is too large or {@link RegexTree}
+   * gives up.
+   */
+  static Optional<Backtracking> compile(String source, boolean bytewise) {
     try {
-      return translate(source);
-    } catch (PatternSyntaxException e) {
+      return source.length() > MOST_LENGTH
+          ? Optional.empty()
+          : Optional.of(new Backtracking(new RegexTree(source, bytewise), bytewise));
+    } catch (RegexTree.Unsupported e) {
       return Optional.empty();
     }
   }
 
-  private static Optional<Backtracking> translate(String source) {
-    StringBuilder out = new StringBuilder();
-    AsciiPattern.Builder ascii = new AsciiPattern.Builder();
-    long paths = 1;
-    boolean toTheEnd = false;
-    for (int at = 0; at < source.length(); ) {
-      String rest = source.substring(at);
-      toTheEnd = (rest.equals(".*") || rest.equals(".*$")) && source.indexOf('|') < 0;
-      if (toTheEnd) {
-        break;
+  private Step add(Kind kind, Step next) {
+    if (added.size() == MOST_STEPS) {
+      throw new RegexTree.Unsupported();
+    }
+    Step step = new Step(kind, added.size(), next);
+    added.add(step);
+    return step;
+  }
+
+  /** The first step of a node that {@code next} follows. */
+  private Step compile(Node node, Step next) {
+    if (node instanceof RegexTree.Sequence sequence) {
+      return sequence(sequence.parts(), next);
+    }
+    if (node instanceof RegexTree.Literal) {
+      return literal(List.of(node), next);
+    }
+    if (node instanceof RegexTree.Member) {
+      return repeat(new RegexTree.Repeat(node, 1, 1, false), next);
+    }
+    if (node instanceof RegexTree.Repeat repeat) {
+      return repeat(repeat, next);
+    }
+    if (node instanceof RegexTree.Capture capture) {
+      return mark(
+          2 * capture.group(), compile(capture.body(), mark(2 * capture.group() + 1, next)));
+    }
+    if (node instanceof RegexTree.Choice choice) {
+      List<Node> alternatives = choice.alternatives();
+      Step rest = compile(alternatives.get(alternatives.size() - 1), next);
+      for (int i = alternatives.size() - 2; i >= 0; i--) {
+        rest = link(add(Kind.CHOICE, null), compile(alternatives.get(i), next), rest, false);
       }
-      char c = source.charAt(at);
-      int end = at + 1;
-      if (source.startsWith("(?:", at)) {
-        end = at + 3;
-        ascii.open(false);
-      } else if (c == '(') {
-        ascii.open(true);
-      } else if (c == '|') {
-        ascii.or();
-        paths *= 2;
-      } else if (c == ')') {
-        // The engines capture differently in a repeated group, so a group may only be optional.
-        boolean optional = source.startsWith("?", end);
-        if (optional) {
-          end++;
-          paths *= 2;
+      return rest;
+    }
+    Step step = add(Kind.ANCHOR, next);
+    step.anchor = (Anchor) node;
+    return step;
+  }
+
+  private Step sequence(List<Node> parts, Step next) {
+    Step rest = next;
+    int end = parts.size();
+    while (end > 0) {
+      int start = end;
+      while (start > 0 && parts.get(start - 1) instanceof RegexTree.Literal) {
+        start--;
+      }
+      rest =
+          start < end
+              ? literal(parts.subList(start, end), rest)
+              : compile(parts.get(--start), rest);
+      end = start;
+    }
+    return rest;
+  }
+
+  private Step literal(List<Node> characters, Step next) {
+    StringBuilder text = new StringBuilder();
+    for (Node character : characters) {
+      text.appendCodePoint(((RegexTree.Literal) character).point());
+    }
+    Step step = add(Kind.LITERAL, next);
+    step.literal =
+        text.toString().getBytes(bytewise ? StandardCharsets.ISO_8859_1 : StandardCharsets.UTF_8);
+    step.word = ByteScans.word(step.literal, 0);
+    step.mask = ByteScans.mask(step.literal.length);
+    return step;
+  }
+
+  private Step mark(int mark, Step next) {
+    Step step = add(Kind.MARK, next);
+    step.mark = mark;
+    return step;
+  }
+
+  private static Step link(Step choice, Step taken, Step skipped, boolean lazy) {
+    choice.next = lazy ? skipped : taken;
+    choice.other = lazy ? taken : skipped;
+    return choice;
+  }
+
+  private Step repeat(RegexTree.Repeat repeat, Step next) {
+    if (repeat.body() instanceof RegexTree.Member member) {
+      Step step = add(repeat.lazy() ? Kind.LAZY : Kind.GREEDY, next);
+      step.members = member.of();
+      step.least = repeat.least();
+      step.most = repeat.most();
+      return step;
+    }
+    Step rest = next;
+    int copies = repeat.least();
+    if (repeat.most() == RegexTree.UNBOUNDED) {
+      Step loop = add(Kind.CHOICE, null);
+      Step body = compile(repeat.body(), loop);
+      link(loop, body, next, repeat.lazy());
+      rest = copies-- > 0 ? body : loop;
+    } else {
+      for (int i = repeat.least(); i < repeat.most(); i++) {
+        rest = link(add(Kind.CHOICE, null), compile(repeat.body(), rest), next, repeat.lazy());
+      }
+    }
+    for (int i = 0; i < copies; i++) {
+      rest = compile(repeat.body(), rest);
+    }
+    return rest;
+  }
+
+  /** Each cycle of steps takes a character, so the recursion ends. */
+  private static boolean[] guard(Step step) {
+    if (step.guard == null) {
+      boolean[] guard = new boolean[END + 1];
+      switch (step.kind) {
+        case LITERAL -> guard[step.literal[0] & 0xFF] = true;
+        case GREEDY, LAZY -> {
+          unite(guard, starts(step.members));
+          if (step.least == 0) {
+            unite(guard, guard(step.next));
+          }
         }
-        ascii.close(optional);
-      } else if (c == '^' || c == '$') {
-        ascii.anchor(c == '^');
-      } else {
-        int atomEnd = after(c == '[' ? CLASS : ATOM, source, at);
-        if (atomEnd == at) {
-          return Optional.empty();
+        case CHOICE -> {
+          unite(guard, guard(step.next));
+          unite(guard, guard(step.other));
         }
-        end = after(REPEAT, source, atomEnd);
-        ascii.atom(source.substring(at, atomEnd), source.substring(atomEnd, end));
+        case MARK, ANCHOR -> {
+          if (step.anchor == Anchor.TEXT_END) {
+            guard[END] = true;
+          } else {
+            guard = guard(step.next);
+          }
+        }
+        case MATCH -> Arrays.fill(guard, true);
       }
-      if (paths > MOST_PATHS) {
-        return Optional.empty();
-      }
-      out.append(c == '$' ? "\\z" : source.substring(at, end));
-      at = end;
+      step.guard = guard;
     }
-    return Optional.of(
-        new Backtracking(Pattern.compile(out.toString(), Pattern.DOTALL), ascii.build(), toTheEnd));
+    return step.guard;
   }
 
-  /** How many reads the searches in a text of this length may take. */
-  static long reads(int length) {
-    return (length + 8L) * READS_PER_CHAR;
-  }
-
-  private static int after(Pattern token, String source, int at) {
-    Matcher matcher = token.matcher(source).region(at, source.length());
-    return matcher.lookingAt() ? matcher.end() : at;
-  }
-
-  /** A text that counts its reads. For one thread. */
-  static final class Text implements CharSequence {
-    private String text = "";
-    private long readsLeft;
-
-    void set(String other) {
-      text = other;
-      readsLeft = reads(other.length());
+  /** The bytes that a member can begin with. */
+  private static boolean[] starts(CharacterClass members) {
+    boolean[] starts = Arrays.copyOf(members.members, END + 1);
+    if (members.wide) {
+      Arrays.fill(starts, 0xC2, 0xF5, true);
     }
+    return starts;
+  }
 
-    @Override
-    public char charAt(int index) {
-      if (--readsLeft < 0) {
-        throw new TooSlow();
+  private static void unite(boolean[] all, boolean[] more) {
+    for (int i = 0; i <= END; i++) {
+      all[i] |= more[i];
+    }
+  }
+
+  private static boolean disjoint(boolean[] a, boolean[] b) {
+    for (int i = 0; i <= END; i++) {
+      if (a[i] && b[i]) {
+        return false;
       }
-      return text.charAt(index);
     }
-
-    @Override
-    public int length() {
-      return text.length();
-    }
-
-    @Override
-    public CharSequence subSequence(int start, int end) {
-      return text.subSequence(start, end);
-    }
-
-    @Override
-    public String toString() {
-      return text;
-    }
+    return true;
   }
 }

@@ -1,7 +1,6 @@
 package io.coppice.parts.expression;
 
 import io.coppice.base.bytes.Memory;
-import java.util.Arrays;
 
 /**
  * Finds constant bytes in strings where they lie: anywhere, at the start, at the end, or as the
@@ -128,46 +127,6 @@ final class ByteMatcher {
       }
     }
     return true;
-  }
-
-  static boolean isAscii(byte[] bytes, int from, int to) {
-    long all = 0;
-    if (to - from < 8) {
-      for (int at = from; at < to; at++) {
-        all |= bytes[at];
-      }
-      return all >= 0;
-    }
-    for (int at = from; at < to - 8; at += 8) {
-      all |= Memory.getLong(bytes, at);
-    }
-    return ((all | Memory.getLong(bytes, to - 8)) & HIGH_BITS) == 0;
-  }
-
-  /** Where {@code needle} first is in {@code bytes[from, to)}, or -1. */
-  static int find(byte[] bytes, int from, int to, byte[] needle) {
-    int size = needle.length;
-    if (size == 0) {
-      return from;
-    }
-    int at = from;
-    long first = (needle[0] & 0xFFL) * ONES;
-    long end = (needle[size - 1] & 0xFFL) * ONES;
-    for (; at <= to - size - 7; at += 8) {
-      long x = (Memory.getLong(bytes, at) ^ first) | (Memory.getLong(bytes, at + size - 1) ^ end);
-      for (long zeros = (x - ONES) & ~x & HIGH_BITS; zeros != 0; zeros &= zeros - 1) {
-        int candidate = at + (Long.numberOfTrailingZeros(zeros) >>> 3);
-        if (Arrays.equals(bytes, candidate, candidate + size, needle, 0, size)) {
-          return candidate;
-        }
-      }
-    }
-    for (; at <= to - size; at++) {
-      if (bytes[at] == needle[0] && Arrays.equals(bytes, at, at + size, needle, 0, size)) {
-        return at;
-      }
-    }
-    return -1;
   }
 
   /** Where the bytes lie first in [from, to), or -1. */

@@ -12,61 +12,14 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Argument;
 import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.Resolved;
-import java.nio.charset.StandardCharsets;
-import java.time.DayOfWeek;
-import java.time.LocalDate;
-import java.time.OffsetDateTime;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
-import java.time.temporal.WeekFields;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
+import java.util.function.LongUnaryOperator;
 
 /** Week numbers and {@code formatDateTime}, both after MySQL's conventions. Stateless. */
 final class CalendarText {
-  /** The specifiers that {@link DateTimeFormatter} has a pattern for. */
-  private static final Map<Character, String> PATTERNS =
-      Map.ofEntries(
-          Map.entry('a', "EEE"),
-          Map.entry('b', "MMM"),
-          Map.entry('c', "MM"),
-          Map.entry('d', "dd"),
-          Map.entry('D', "MM/dd/uu"),
-          Map.entry('e', "d"),
-          Map.entry('F', "uuuu-MM-dd"),
-          Map.entry('h', "hh"),
-          Map.entry('H', "HH"),
-          Map.entry('i', "mm"),
-          Map.entry('I', "hh"),
-          Map.entry('j', "DDD"),
-          Map.entry('k', "HH"),
-          Map.entry('l', "hh"),
-          Map.entry('m', "MM"),
-          Map.entry('M', "MMMM"),
-          Map.entry('n', "'\n'"),
-          Map.entry('p', "a"),
-          Map.entry('Q', "Q"),
-          Map.entry('r', "hh:mm a"),
-          Map.entry('R', "HH:mm"),
-          Map.entry('s', "ss"),
-          Map.entry('S', "ss"),
-          Map.entry('f', "SSSSSS"),
-          Map.entry('t', "'\t'"),
-          Map.entry('T', "HH:mm:ss"),
-          Map.entry('W', "EEEE"),
-          Map.entry('y', "uu"),
-          Map.entry('Y', "uuuu"),
-          Map.entry('z', "xx"),
-          Map.entry('%', "'%'"));
-
   private CalendarText() {}
-
-  private interface Field {
-    String of(OffsetDateTime time);
-  }
 
   static void register(Family family) {
     Family zoned = family.with(ZONE);
@@ -95,30 +48,17 @@ final class CalendarText {
         ZONE_FOR_NUMBERS);
   }
 
-  /**
-   * The wall clock of the first argument, in the zone of its type or of argument {@code zoneAt}.
-   */
-  private static RowWise.Row<OffsetDateTime> wallClock(Call call, int zoneAt) {
-    DataType type = call.type(0);
-    if (!type.isDateOrInstant()) {
+  /** The zone of the first argument's type, or of the third argument. */
+  private static Calendar calendar(Call call) {
+    if (!call.type(0).isDateOrInstant()) {
       throw Families.illegal(call, 0);
     }
-    Calendar calendar = TimeFunctions.calendar(call, zoneAt);
-    boolean days = type.isDateOrDate32();
-    long ticks = Numbers.power10(type.scale()).longValueExact();
-    return (args, row) -> {
-      long value = RowWise.number(args[0], row);
-      long second = days ? calendar.startOfDay(value) : Math.floorDiv(value, ticks);
-      second = Math.max(-62_167_132_800L, Math.min(253_402_214_400L, second)); // years 0 to 9999
-      return java.time.Instant.ofEpochSecond(
-              second, Math.floorMod(value, ticks) * (1_000_000_000 / ticks))
-          .atOffset(ZoneOffset.ofTotalSeconds(calendar.offset(second)));
-    };
+    return TimeFunctions.calendar(call, 2);
   }
 
   private static Resolved week(Call call, boolean withYear) {
     Families.count(call, 1, 3);
-    RowWise.Row<OffsetDateTime> time = wallClock(call, 2);
+    Calendar calendar = calendar(call);
     long mode = call.count() > 1 ? Families.constantLong(call, 1) : 0;
     if (mode < 0 || mode > 9) {
       throw EngineException.of(
@@ -126,15 +66,22 @@ final class CalendarText {
     }
     boolean monday = (mode & 1) != 0;
     int daysInFirstWeek = mode >= 8 ? 1 : monday == ((mode & 4) == 0) ? 4 : 7;
-    WeekFields weeks = WeekFields.of(monday ? DayOfWeek.MONDAY : DayOfWeek.SUNDAY, daysInFirstWeek);
+
     boolean fromOne = withYear || mode >= 8 || (mode & 2) != 0;
-    return RowWise.longs(
-        withYear ? PlainType.UINT32 : PlainType.UINT8,
-        (args, row) -> {
-          LocalDate day = time.of(args, row).toLocalDate();
-          int week = day.get(fromOne ? weeks.weekOfWeekBasedYear() : weeks.weekOfYear());
-          return withYear ? day.get(weeks.weekBasedYear()) * 100L + week : week;
-        });
+    DataType type = withYear ? PlainType.UINT32 : PlainType.UINT8;
+    boolean days = call.type(0).isDateOrDate32();
+    long ticks = Numbers.power10(call.type(0).scale()).longValueExact();
+    LongUnaryOperator number =
+        value -> {
+          long day =
+              Calendar.floorDay(calendar.local(TimeFormat.second(value, days, ticks, calendar)));
+          // A week belongs to the year of this one of its days.
+          long deciding = day - Math.floorMod(day + (monday ? 3 : 4), 7) + 7 - daysInFirstWeek;
+          int year = Calendar.year(Calendar.ymd(fromOne ? deciding : day));
+          long week = (deciding + 7 - Calendar.days(year, 1, 1)) / 7;
+          return withYear ? year * 100L + week : week;
+        };
+    return new Resolved(type, (args, rows) -> Loops.longs(args[0], type, number));
   }
 
   private static Resolved fromSeconds(Call call) {
@@ -163,53 +110,9 @@ final class CalendarText {
     if (call.count() == 3 && call.type(0).isDateOrDate32()) {
       throw Families.illegal(call, 0); // a date has no zone
     }
-    RowWise.Row<OffsetDateTime> clock = wallClock(call, 2);
-    String format = new String(Families.constantBytes(call, 1), StandardCharsets.ISO_8859_1);
-    List<Field> fields = new ArrayList<>();
-    int at = 0;
-    while (at < format.length()) {
-      int percent = format.indexOf('%', at);
-      String literal = format.substring(at, percent < 0 ? format.length() : percent);
-      fields.add(time -> literal);
-      if (percent == format.length() - 1) {
-        throw EngineException.of(
-            ErrorCode.BAD_ARGUMENTS, "function %s: the format ends in %%", call.name());
-      }
-      if (percent >= 0) {
-        fields.add(field(call, format.charAt(percent + 1)));
-      }
-      at = percent < 0 ? format.length() : percent + 2;
-    }
-    return RowWise.texts(
-        (args, row) -> {
-          OffsetDateTime time = clock.of(args, row);
-          StringBuilder out = new StringBuilder();
-          fields.forEach(field -> out.append(field.of(time)));
-          return out.toString();
-        });
-  }
-
-  private static Field field(Call call, char specifier) {
-    if (PATTERNS.containsKey(specifier)) {
-      return DateTimeFormatter.ofPattern(PATTERNS.get(specifier), Locale.US)::format;
-    }
-    return switch (specifier) {
-      case 'C' -> time -> twoDigits(time.getYear() / 100);
-      case 'g' -> time -> twoDigits(time.get(WeekFields.ISO.weekBasedYear()) % 100);
-      case 'G' -> time -> Integer.toString(time.get(WeekFields.ISO.weekBasedYear()));
-      case 'V' -> time -> twoDigits(time.get(WeekFields.ISO.weekOfWeekBasedYear()));
-      case 'u' -> time -> Integer.toString(time.getDayOfWeek().getValue());
-      case 'w' -> time -> Integer.toString(time.getDayOfWeek().getValue() % 7);
-      default ->
-          throw EngineException.of(
-              "UvxX".indexOf(specifier) >= 0 ? ErrorCode.NOT_IMPLEMENTED : ErrorCode.BAD_ARGUMENTS,
-              "function %s: the format has %%%s, which is not supported",
-              call.name(),
-              specifier);
-    };
-  }
-
-  private static String twoDigits(int number) {
-    return (number < 10 ? "0" : "") + number;
+    Calendar calendar = calendar(call);
+    TimeFormat format = new TimeFormat(call, Families.constantBytes(call, 1));
+    return new Resolved(
+        PlainType.STRING, (args, rows) -> format.of(args[0], call.type(0), calendar));
   }
 }

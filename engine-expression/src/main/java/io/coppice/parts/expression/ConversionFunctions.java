@@ -24,10 +24,8 @@ import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.MonotonicityRule;
 import io.coppice.parts.expression.Function.Resolved;
 import java.math.BigInteger;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 
 /** toInt8 … toIPv6, CAST, toString, toTypeName, reinterpretAs…, toInterval…. */
@@ -209,7 +207,7 @@ final class ConversionFunctions {
     }
     family.add(
         "reinterpretAsString(UInt64)",
-        "The argument's little-endian bytes, without trailing zero bytes.",
+        "The little-endian bytes of a value of a fixed size, without trailing zero bytes.",
         "reinterpretAsString(65) => 'A'",
         ConversionFunctions::reinterpretAsString);
     for (IntervalType.Unit unit : IntervalType.Unit.values()) {
@@ -251,17 +249,7 @@ final class ConversionFunctions {
     DataType from = call.type(0).withoutNullable();
     return new Resolved(
         call.type(0).nullable() ? new NullableType(PlainType.STRING) : PlainType.STRING,
-        (args, rows) -> {
-          Values times = args[0].full(rows);
-          Map<String, DataType> zoned = new HashMap<>();
-          Values.StringsBuilder out = new Values.StringsBuilder(rows);
-          for (int i = 0; i < rows; i++) {
-            String name = Conversions.string((Values.Strings) args[1], i, false);
-            DataType type = zoned.computeIfAbsent(name, n -> inZone(from, zone(n)));
-            out.add(Conversions.toText(times.constantAt(i), type, name).get(0));
-          }
-          return out.build(times.nulls());
-        });
+        (args, rows) -> PrintedValues.inZones(args[0].full(rows), from, args[1]));
   }
 
   /** A moment of the same ticks whose clock stands in another zone; all else as it is. */
@@ -602,55 +590,22 @@ final class ConversionFunctions {
   private static Resolved reinterpret(Call call, PlainType target) {
     Families.count(call, 1, 1);
     DataType from = call.type(0);
-    int width = target.widthBytes();
-    return new Resolved(
-        target,
-        (args, rows) -> {
-          int size = args[0].size();
-          BigInteger[] out = ValueSizes.bigs(size);
-          for (int i = 0; i < size; i++) {
-            byte[] bytes = HashFunctions.memory(args[0], i, from);
-            byte[] big = new byte[width + 1];
-            for (int k = 0; k < Math.min(width, bytes.length); k++) {
-              big[width - k] = bytes[k];
-            }
-            out[i] = new BigInteger(big);
-          }
-          if (target.floating()) {
-            double[] values = new double[size];
-            for (int i = 0; i < size; i++) {
-              values[i] =
-                  width == 4
-                      ? Float.intBitsToFloat(out[i].intValue())
-                      : Double.longBitsToDouble(out[i].longValue());
-            }
-            return new Values.Doubles(values, args[0].constant(), null);
-          }
-          for (int i = 0; i < size; i++) {
-            out[i] = Types.wrap(out[i], target);
-          }
-          return Numbers.ofBigs(out, target, args[0].constant());
-        });
+    return new Resolved(target, (args, rows) -> RawBytes.asNumbers(args[0], from, target));
   }
 
   private static Resolved reinterpretAsString(Call call) {
     Families.count(call, 1, 1);
     DataType from = call.type(0);
+    if (from == PlainType.STRING) {
+      return new Resolved(from, (args, rows) -> args[0]);
+    }
     return new Resolved(
         PlainType.STRING,
-        (args, rows) -> {
-          int size = args[0].size();
-          Values.StringsBuilder out = new Values.StringsBuilder(size);
-          for (int i = 0; i < size; i++) {
-            byte[] bytes = HashFunctions.memory(args[0], i, from);
-            int end = bytes.length;
-            while (end > 0 && bytes[end - 1] == 0) {
-              end--;
-            }
-            out.add(bytes, 0, end);
-          }
-          return Conversions.constantLike(out.build(null), args[0]);
-        });
+        (args, rows) ->
+            TextLoops.strings(
+                RawBytes.of(args[0], from),
+                (bytes, start, end, out) ->
+                    out.append(bytes, start, ByteScans.startOfPadding(bytes, start, end))));
   }
 
   private static Resolved interval(Call call, IntervalType.Unit unit) {

@@ -1,32 +1,21 @@
 package io.coppice.parts.expression;
 
-import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.text.FloatText;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.AggregateType;
 import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.DataType.EnumType;
 import io.coppice.language.type.DataType.IntervalType;
 import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
-import io.coppice.parts.state.StateLayout;
-import io.coppice.parts.table.ArrowMapping;
-import io.coppice.parts.value.TextBytes;
-import io.coppice.parts.value.ValuePrinter;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
-import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.memory.RootAllocator;
-import org.apache.arrow.vector.FieldVector;
 
 /** A column of one type as a column of another, as CAST does it. */
 final class Conversions {
@@ -93,77 +82,22 @@ final class Conversions {
     return false;
   }
 
-  /** As fromText, with NULL for what cannot be read. */
+  /** Reads texts, with NULL for an invalid one and for an integer that the type does not hold. */
   static Values orNull(Values.Strings values, DataType from, DataType to, Call call) {
-    if (to.isInteger()) {
-      return integersOrNull(values, from, to);
-    }
-    try {
-      return fromText(values, from, to, call).withNulls(values.nulls());
-    } catch (EngineException e) {
-      if (e.code() == ErrorCode.NOT_IMPLEMENTED) {
-        throw e;
-      }
-    }
-    int size = values.size();
-    boolean[] nulls = new boolean[size];
-    for (int i = 0; i < size; i++) {
-      nulls[i] = values.isNull(i);
-      if (!nulls[i]) {
-        try {
-          fromText(values.pick(new int[] {i}, 1), from, to, call);
-        } catch (EngineException e) {
-          Heap.rethrowIfFull(e);
-          nulls[i] = true;
-        }
-      }
-    }
-    return fromText(values.withNulls(nulls), from, to, call).withNulls(nulls);
-  }
-
-  /** NULL also for a number that the type does not hold. */
-  static Values integersOrNull(Values.Strings texts, DataType from, DataType to) {
-    boolean fixed = from.isFixedString();
-    long[] small = Types.big(to) ? null : new long[texts.size()];
-    BigInteger[] big = small == null ? ValueSizes.bigs(texts.size()) : null;
-    long most = Numbers.max(to).min(BigInteger.valueOf(Long.MAX_VALUE)).longValue();
-    boolean[] nulls = null;
-    for (int i = 0; i < texts.size(); i++) {
-      long digits = small == null || texts.isNull(i) ? -1 : digits(texts, i);
-      if (digits >= 0 && digits <= most) {
-        small[i] = digits;
-        continue;
-      }
-      Optional<BigInteger> number =
-          texts.isNull(i)
-              ? Optional.empty()
-              : ScalarReaders.wholeIfAny(string(texts, i, fixed))
-                  .filter(value -> Numbers.fits(value, to));
-      if (small != null) {
-        small[i] = number.orElse(BigInteger.ZERO).longValue();
-      } else {
-        big[i] = number.orElse(BigInteger.ZERO);
-      }
-      if (number.isEmpty()) {
-        nulls = nulls == null ? new boolean[texts.size()] : nulls;
-        nulls[i] = true;
-      }
-    }
-    return small != null
-        ? new Values.Longs(small, texts.constant(), nulls)
-        : new Values.Bigs(big, texts.constant(), nulls);
+    return TextConversions.read(values, from, to, call, true);
   }
 
   /** Converts between two different types, neither of them Nullable. */
   static Values inner(Values values, DataType from, DataType to, Call call) {
     if (from.isStringOrFixedString() && to != PlainType.STRING) {
-      return fromText((Values.Strings) values, from, to, call);
+      return TextConversions.read((Values.Strings) values, from, to, call, false);
     }
     return switch (to.kind()) {
       case STRING -> toText(values, from, call.defaultZone());
       case FIXED_STRING -> {
         require(from.isEnum(), from, to, call);
-        yield fromText(toText(values, from, call.defaultZone()), PlainType.STRING, to, call);
+        yield TextConversions.read(
+            toText(values, from, call.defaultZone()), PlainType.STRING, to, call, false);
       }
       case UINT8,
           UINT16,
@@ -193,11 +127,7 @@ final class Conversions {
       case DATE, DATE32, DATE_TIME, DATE_TIME64 -> TimeConversions.convert(values, from, to, call);
       case IPV6 -> {
         require(from == PlainType.IPV4, from, to, call);
-        Values.StringsBuilder out = new Values.StringsBuilder(values.size());
-        for (long value : ((Values.Longs) values).values()) {
-          out.add(IpText.mapped(value));
-        }
-        yield constantLike(out.build(values.nulls()), values);
+        yield IpText.mapped(values).withNulls(values.nulls());
       }
       case TUPLE -> {
         require(from.isTuple(), from, to, call);
@@ -392,163 +322,15 @@ final class Conversions {
   // Text
 
   static Values.Strings toText(Values values, DataType from, String zone) {
-    if (from.isAggregate()) {
-      return (Values.Strings) values;
-    }
-    int size = values.size();
-    Values.StringsBuilder out = new Values.StringsBuilder(size);
-    if (from.isFixedString() && values instanceof Values.Strings strings) {
-      for (int i = 0; i < size; i++) {
-        int to = strings.offsets[i + 1];
-        while (to > strings.offsets[i] && strings.bytes[to - 1] == 0) {
-          to--;
-        }
-        out.add(strings.bytes, strings.offsets[i], to);
-      }
-    } else {
-      if (from instanceof EnumType names) {
-        requireNames((Values.Longs) values, names);
-      }
-      print(values, from, zone, out);
-    }
-    return (Values.Strings) constantLike(out.build(values.nulls()), values);
-  }
-
-  private static void requireNames(Values.Longs values, EnumType type) {
-    long[] known = type.entries().stream().mapToLong(EnumType.Entry::value).sorted().toArray();
-    for (int i = 0; i < values.size(); i++) {
-      if (!values.isNull(i) && java.util.Arrays.binarySearch(known, values.values()[i]) < 0) {
-        throw EngineException.of(
-            ErrorCode.BAD_ARGUMENTS, "%d is not an element of %s", values.values()[i], type.text());
-      }
-    }
-  }
-
-  /** Prints through a vector, which is what the one printer of values reads. */
-  private static void print(Values values, DataType type, String zone, Values.StringsBuilder out) {
-    ValuePrinter printer = ValuePrinter.plain(type, ZoneId.of(zone));
-    TextBytes text = new TextBytes();
-    try (BufferAllocator allocator = new RootAllocator();
-        FieldVector vector = ArrowMapping.field("value", type).createVector(allocator)) {
-      ResultVectors.write(values, type, vector, values.size());
-      for (int i = 0; i < values.size(); i++) {
-        text.clear();
-        if (!values.isNull(i)) {
-          printer.append(vector, i, text);
-        }
-        out.add(text.array(), 0, text.size());
-      }
-    }
-  }
-
-  private static Values fromText(Values.Strings values, DataType from, DataType to, Call call) {
-    boolean fixed = from.isFixedString();
-    return switch (to.kind()) {
-      case UINT8, UINT16, UINT32, UINT64, INT8, INT16, INT32, INT64, BOOL, ENUM, IPV4, INTERVAL ->
-          readLongs(values, fixed, to);
-      case UINT128, UINT256, INT128, INT256 ->
-          readBigs(values, fixed, text -> Types.wrap(ScalarReaders.whole(text, to), to));
-      case DECIMAL ->
-          Types.big(to)
-              ? readBigs(values, fixed, text -> ScalarReaders.decimal(text, (DecimalType) to))
-              : readLongs(values, fixed, to);
-      case FLOAT32, FLOAT64, BFLOAT16 -> readDoubles(values, fixed, to);
-      case STRING, FIXED_STRING, UUID, IPV6 -> readBytes(values, fixed, to);
-      case DATE, DATE32, DATE_TIME, DATE_TIME64, TIME, TIME64 ->
-          TimeConversions.fromText(values, fixed, to, call);
-      case ARRAY, TUPLE, MAP -> NestedText.read(values, to, call);
-      case AGGREGATE -> checkedStates(values, StateLayout.require((AggregateType) to));
-      case NOTHING, NULLABLE, LOW_CARDINALITY, ALIAS, OPAQUE ->
-          throw EngineException.of(
-              ErrorCode.NOT_IMPLEMENTED,
-              "%s: reading %s from text is not supported here",
-              call.name(),
-              to.text());
-    };
-  }
-
-  private static Values checkedStates(Values.Strings values, StateLayout layout) {
-    for (int i = 0; i < values.size(); i++) {
-      if (!values.isNull(i)) {
-        layout.check(values.bytes, values.offsets[i], values.offsets[i + 1]);
-      }
-    }
-    return values;
-  }
-
-  private static Values readBytes(Values.Strings values, boolean fixed, DataType to) {
-    Values.StringsBuilder out = new Values.StringsBuilder(values.size());
-    for (int i = 0; i < values.size(); i++) {
-      out.add(
-          values.isNull(i)
-              ? new byte[to.widthBytes()]
-              : ScalarReaders.bytes(text(values, i, fixed && to == PlainType.UUID), to));
-    }
-    return constantLike(out.build(values.nulls()), values);
-  }
-
-  private static Values readDoubles(Values.Strings values, boolean fixed, DataType to) {
-    double[] out = new double[values.size()];
-    for (int i = 0; i < out.length; i++) {
-      if (!values.isNull(i)) {
-        out[i] = ScalarReaders.floating(string(values, i, fixed), to);
-      }
-    }
-    Numbers.round(out, to);
-    return new Values.Doubles(out, values.constant(), values.nulls());
-  }
-
-  private static Values readBigs(
-      Values.Strings values, boolean fixed, ScalarReaders.Reader<BigInteger> reader) {
-    BigInteger[] out = ValueSizes.bigs(values.size());
-    for (int i = 0; i < out.length; i++) {
-      out[i] = values.isNull(i) ? BigInteger.ZERO : reader.read(string(values, i, fixed));
-    }
-    return new Values.Bigs(out, values.constant(), values.nulls());
-  }
-
-  private static Values readLongs(Values.Strings values, boolean fixed, DataType to) {
-    long[] out = new long[values.size()];
-    ScalarReaders.Reader<Long> reader = ScalarReaders.longs(to);
-    boolean integer = to.isInteger();
-    for (int i = 0; i < out.length; i++) {
-      if (values.isNull(i)) {
-        continue;
-      }
-      long digits = integer ? digits(values, i) : -1;
-      out[i] = digits >= 0 ? digits : reader.read(string(values, i, fixed));
-    }
-    Types.wrap(out, to);
-    return new Values.Longs(out, values.constant(), values.nulls());
-  }
-
-  /** The number of 1 to 18 plain digits, without making objects; -1 for any other text. */
-  private static long digits(Values.Strings values, int row) {
-    if (values.length(row) == 0 || values.length(row) > 18) {
-      return -1;
-    }
-    long value = 0;
-    for (int i = values.from(row); i < values.to(row); i++) {
-      int digit = values.bytes[i] - '0';
-      if (digit < 0 || digit > 9) {
-        return -1;
-      }
-      value = value * 10 + digit;
-    }
-    return value;
-  }
-
-  private static byte[] text(Values.Strings values, int row, boolean trimmed) {
-    int to = values.to(row);
-    while (trimmed && to > values.from(row) && values.bytes[to - 1] == 0) {
-      to--;
-    }
-    return java.util.Arrays.copyOfRange(values.bytes, values.from(row), to);
+    return PrintedValues.of(values, from, zone);
   }
 
   /** The text of a row, without the zeros that fill up a FixedString. */
   static String string(Values.Strings values, int row, boolean trimmed) {
-    return new String(text(values, row, trimmed), StandardCharsets.UTF_8);
+    int from = values.from(row);
+    int to =
+        trimmed ? ByteScans.startOfPadding(values.bytes, from, values.to(row)) : values.to(row);
+    return new String(values.bytes, from, to - from, StandardCharsets.UTF_8);
   }
 
   /** Whether converting is monotonic everywhere; the rules of ranges are the caller's. */

@@ -1,6 +1,8 @@
 package io.coppice.parts.expression;
 
 import io.coppice.language.type.DataType.FixedStringType;
+import io.coppice.parts.expression.Function.Resolved;
+import java.security.DigestException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
@@ -24,10 +26,25 @@ final class DigestFunctions {
         "The " + algorithm + " digest, as a FixedString.",
         "left(hex(" + name + "('a')), 8) => '" + prefixOfExample + "'",
         call -> {
-          RowWise.requireStrings(call, 1);
-          return RowWise.strings(
+          TextArguments.strings(call, 1);
+          return new Resolved(
               new FixedStringType(digest(algorithm).getDigestLength()),
-              (args, i) -> digest(algorithm).digest(((Values.Strings) args[0]).get(i)));
+              (args, rows) -> digests(args[0], digest(algorithm)));
+        });
+  }
+
+  private static Values digests(Values strings, MessageDigest digest) {
+    int length = digest.getDigestLength();
+    return TextLoops.strings(
+        strings,
+        (bytes, from, to, out) -> {
+          int at = out.reserve(length);
+          digest.update(bytes, from, to - from);
+          try {
+            out.truncate(at + digest.digest(out.array(), at, length));
+          } catch (DigestException e) {
+            throw new IllegalStateException("no room for a digest", e);
+          }
         });
   }
 

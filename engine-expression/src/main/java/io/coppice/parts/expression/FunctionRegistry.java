@@ -50,7 +50,9 @@ final class FunctionRegistry {
     CalendarText.register(family("Dates and times"));
     EpochFunctions.register(family("Dates and times"));
     StringFunctions.register(family("Strings"));
-    TextFunctions.register(family("Strings"));
+    NeedleFunctions.register(family("Strings"));
+    ConcatFunctions.register(family("Strings"));
+    EncodingFunctions.register(family("Strings"));
     PatternFunctions.register(family("Patterns and searching"));
     SearchFunctions.register(family("Patterns and searching"));
     CollectionFunctions.register(family("Arrays, maps and tuples"));

@@ -7,6 +7,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.CityHash;
 import io.coppice.base.hash.FarmHash;
 import io.coppice.base.hash.HalfMd5;
+import io.coppice.base.hash.Hash128Slot;
 import io.coppice.base.hash.IntHash;
 import io.coppice.base.hash.JavaHash;
 import io.coppice.base.hash.MetroHash;
@@ -18,58 +19,92 @@ import io.coppice.language.type.DataType.FixedStringType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.Resolved;
-import java.math.BigInteger;
-import java.util.List;
+import java.util.Objects;
+import java.util.function.LongBinaryOperator;
+import java.util.function.LongUnaryOperator;
 
 /** Hashes of any values; of several arguments, and of tuples, the hashes are combined. */
 final class HashFunctions {
   private HashFunctions() {}
-
-  /** A hash of bytes, and of two hashes. */
-  private interface Hash64 {
-    long of(byte[] bytes, int offset, int size);
-  }
-
-  private interface Combine {
-    long of(long soFar, long next);
-  }
 
   static void register(Family family) {
     family.add(
         "cityHash64(String) | (UInt64)",
         "CityHash 1.0.2 of any values.",
         "cityHash64('a') => 2603192927274642682",
-        call -> resolve(call, PlainType.UINT64, CityHash::cityHash64, city(), true));
+        call ->
+            resolve(
+                call,
+                PlainType.UINT64,
+                (b, from, to) -> CityHash.cityHash64(b, from, to - from),
+                CityHash::hash128to64,
+                true));
     family.add(
         "farmHash64(String) | (UInt64)",
         "FarmHash of any values.",
         "farmHash64('a') => 12917804110809363939",
-        call -> resolve(call, PlainType.UINT64, FarmHash::farmHash64, city(), true));
+        call ->
+            resolve(
+                call,
+                PlainType.UINT64,
+                (b, from, to) -> FarmHash.farmHash64(b, from, to - from),
+                CityHash::hash128to64,
+                true));
     family.add(
         "metroHash64(String) | (UInt64)",
         "MetroHash of any values.",
         "metroHash64('a') => 6759146875928959315",
-        call -> resolve(call, PlainType.UINT64, MetroHash::metroHash64, city(), true));
+        call ->
+            resolve(
+                call,
+                PlainType.UINT64,
+                (b, from, to) -> MetroHash.metroHash64(b, from, to - from),
+                CityHash::hash128to64,
+                true));
     family.add(
         "sipHash64(String) | (UInt64)",
         "SipHash-2-4 of any values.",
         "sipHash64('a') => 10863254463029944905",
-        call -> resolve(call, PlainType.UINT64, SipHash::hash64, sip(), false));
+        call ->
+            resolve(
+                call,
+                PlainType.UINT64,
+                (b, from, to) -> SipHash.hash64(b, from, to - from),
+                SipHash::combine,
+                false));
     family.add(
         "halfMD5(String) | (UInt64)",
         "The first 8 bytes of MD5 as a big-endian number.",
         "halfMD5('a') => 919145239626757800",
-        call -> resolve(call, PlainType.UINT64, HalfMd5::halfMd5, HalfMd5::combine, false));
+        call ->
+            resolve(
+                call,
+                PlainType.UINT64,
+                (b, from, to) -> HalfMd5.halfMd5(b, from, to - from),
+                HalfMd5::combine,
+                false));
     family.add(
         "xxHash64(String) | (UInt64)",
         "XXH64 of any values.",
         "xxHash64('a') => 15154266338359012955",
-        call -> resolve(call, PlainType.UINT64, XxHash::xxHash64, XxHash::combine64, false));
+        call ->
+            resolve(
+                call,
+                PlainType.UINT64,
+                (b, from, to) -> XxHash.xxHash64(b, from, to - from),
+                XxHash::combine64,
+                false));
     family.add(
         "xxh3(String) | (UInt64)",
         "XXH3 of any values, in 64 bits.",
         "xxh3('a') => 16629034431890738719",
-        call -> resolve(call, PlainType.UINT64, XxHash::xxh3, XxHash::combine64, false));
+        call ->
+            resolve(
+                call,
+                PlainType.UINT64,
+                (b, from, to) -> XxHash.xxh3(b, from, to - from),
+                XxHash::combine64,
+                false));
     family.add(
         "xxHash32(String) | (UInt64)",
         "XXH32 of any values.",
@@ -78,7 +113,7 @@ final class HashFunctions {
             resolve(
                 call,
                 PlainType.UINT32,
-                (b, o, n) -> XxHash.xxHash32(b, o, n) & 0xffffffffL,
+                (b, from, to) -> XxHash.xxHash32(b, from, to - from) & 0xffffffffL,
                 (x, y) -> XxHash.combine32((int) x, (int) y) & 0xffffffffL,
                 false));
 
@@ -90,7 +125,7 @@ final class HashFunctions {
             resolve(
                 call,
                 PlainType.UINT32,
-                (b, o, n) -> MurmurHash.murmurHash2x32(b, o, n) & 0xffffffffL,
+                (b, from, to) -> MurmurHash.murmurHash2x32(b, from, to - from) & 0xffffffffL,
                 HashFunctions::combine32,
                 false));
     family.add(
@@ -98,7 +133,12 @@ final class HashFunctions {
         "MurmurHash2 in 64 bits.",
         "murmurHash2_64('a') => 510903276987443985",
         call ->
-            resolve(call, PlainType.UINT64, MurmurHash::murmurHash2x64, IntHash::combine64, false));
+            resolve(
+                call,
+                PlainType.UINT64,
+                (b, from, to) -> MurmurHash.murmurHash2x64(b, from, to - from),
+                IntHash::combine64,
+                false));
     family.add(
         "murmurHash3_32(String) | (UInt64)",
         "MurmurHash3 in 32 bits.",
@@ -107,7 +147,7 @@ final class HashFunctions {
             resolve(
                 call,
                 PlainType.UINT32,
-                (b, o, n) -> MurmurHash.murmurHash3x32(b, o, n) & 0xffffffffL,
+                (b, from, to) -> MurmurHash.murmurHash3x32(b, from, to - from) & 0xffffffffL,
                 HashFunctions::combine32,
                 false));
     family.add(
@@ -115,7 +155,12 @@ final class HashFunctions {
         "MurmurHash3 in 64 bits.",
         "murmurHash3_64('a') => 7196874446409822675",
         call ->
-            resolve(call, PlainType.UINT64, MurmurHash::murmurHash3x64, IntHash::combine64, false));
+            resolve(
+                call,
+                PlainType.UINT64,
+                (b, from, to) -> MurmurHash.murmurHash3x64(b, from, to - from),
+                IntHash::combine64,
+                false));
     family.add(
         "sipHash128(String)",
         "SipHash of one value, in 16 bytes.",
@@ -144,23 +189,12 @@ final class HashFunctions {
     return IntHash.combine32((int) x, (int) y) & 0xffffffffL;
   }
 
-  private static Combine city() {
-    return CityHash::hash128to64;
-  }
-
-  private static Combine sip() {
-    return (soFar, next) -> {
-      byte[] both = new byte[16];
-      for (int i = 0; i < 8; i++) {
-        both[i] = (byte) (soFar >>> (8 * i));
-        both[8 + i] = (byte) (next >>> (8 * i));
-      }
-      return SipHash.hash64(both, 0, 16);
-    };
-  }
-
   private static Resolved resolve(
-      Call call, PlainType result, Hash64 hash, Combine combine, boolean intHash) {
+      Call call,
+      PlainType result,
+      TextLoops.Measure hash,
+      LongBinaryOperator combine,
+      boolean intHash) {
     Families.count(call, 1, Integer.MAX_VALUE);
     for (int i = 0; i < call.count(); i++) {
       if (unproven(call.type(i))) {
@@ -171,23 +205,15 @@ final class HashFunctions {
             call.type(i).text());
       }
     }
+    Algorithm algorithm = new Algorithm(result, hash, combine, intHash);
     return new Resolved(
         result,
         (args, rows) -> {
-          int count = Families.rows(args, rows);
-          long[] out = new long[count];
-          Accumulator accumulator = new Accumulator(hash, combine, intHash, result);
-          Adder[] adders =
-              call.arguments().stream().map(a -> accumulator.adder(a.type())).toArray(Adder[]::new);
-          for (int i = 0; i < count; i++) {
-            accumulator.start();
-            for (int k = 0; k < args.length; k++) {
-              adders[k].add(args[k], args[k].at(i));
-            }
-            out[i] = accumulator.value;
+          Values.Longs hashes = null;
+          for (int i = 0; i < args.length; i++) {
+            hashes = algorithm.add(hashes, args[i], call.type(i));
           }
-          Types.wrap(out, result);
-          return new Values.Longs(out, Families.allConstant(args), null);
+          return hashes != null ? hashes : Values.Longs.constant(0);
         });
   }
 
@@ -196,33 +222,15 @@ final class HashFunctions {
     return type.bare().contains(DataType::nullable);
   }
 
-  /** Adds the hash of one value to an {@link Accumulator}. */
-  private interface Adder {
-    void add(Values values, int row);
-  }
-
-  /** Walks through tuples and arrays, hashing what they hold. */
-  private static final class Accumulator {
-    private final Hash64 hash;
-    private final Combine combine;
-    private final boolean intHash;
-    private final boolean narrow;
-    private boolean first;
-    private long value;
-
-    Accumulator(Hash64 hash, Combine combine, boolean intHash, PlainType result) {
-      this.narrow = result == PlainType.UINT32;
-      this.hash = hash;
-      this.combine = combine;
-      this.intHash = intHash;
-    }
-
-    void start() {
-      first = true;
-      value = 0;
-    }
-
-    Adder adder(DataType declared) {
+  /**
+   * Hashes a column at a time, through tuples and arrays.
+   *
+   * @param intHash whether numbers have {@code intHash64} as their hash
+   */
+  private record Algorithm(
+      PlainType result, TextLoops.Measure hash, LongBinaryOperator combine, boolean intHash) {
+    /** The hashes so far with those of a column. Null stands for no value so far. */
+    Values.Longs add(Values.Longs soFar, Values values, DataType declared) {
       DataType type = declared.bare();
       return switch (type.kind()) {
         case UINT8,
@@ -243,16 +251,17 @@ final class HashFunctions {
             ENUM,
             IPV4,
             INTERVAL ->
-            intHash ? ofNumber(type) : ofMemory(type);
-        case STRING, FIXED_STRING, UUID, IPV6, AGGREGATE ->
-            (values, row) -> {
-              Values.Strings strings = (Values.Strings) values;
-              one(hash.of(strings.bytes, strings.from(row), strings.length(row)));
-            };
-        case TUPLE -> ofTuple(type.children().stream().map(this::adder).toList());
-        case ARRAY, MAP -> ofList(adder(LeafTypes.element(type)));
-        case NULLABLE, LOW_CARDINALITY, ALIAS -> throw new AssertionError(type);
-        case UINT128,
+            combined(
+                soFar,
+                intHash
+                    ? Loops.longs(RawBytes.bits(values, type), result, IntHash::intHash64)
+                    : ofBytes(values, type));
+        case STRING,
+            FIXED_STRING,
+            UUID,
+            IPV6,
+            AGGREGATE,
+            UINT128,
             UINT256,
             INT128,
             INT256,
@@ -262,110 +271,62 @@ final class HashFunctions {
             DATE_TIME64,
             TIME64,
             OPAQUE ->
-            ofMemory(type);
+            combined(soFar, ofBytes(values, type));
+        case TUPLE -> ofTuples(soFar, (Values.Tuples) values, type);
+        case ARRAY, MAP -> ofLists(soFar, (Values.Lists) values, LeafTypes.element(type));
+        case NULLABLE, LOW_CARDINALITY, ALIAS -> throw new AssertionError(type);
       };
     }
 
-    private Adder ofNumber(DataType type) {
-      if (!type.isFloat()) {
-        return (values, row) ->
-            one(
-                IntHash.intHash64(
-                    unsignedBits(((Values.Longs) values).values()[values.at(row)], type)));
+    private Values.Longs combined(Values.Longs soFar, Values.Longs next) {
+      return soFar == null ? next : Loops.longs(soFar, next, result, combine);
+    }
+
+    private Values.Longs ofBytes(Values values, DataType type) {
+      return TextLoops.numbers(RawBytes.of(values, type), result, hash);
+    }
+
+    private Values.Longs ofTuples(Values.Longs soFar, Values.Tuples tuples, DataType type) {
+      Values.Longs hashes = soFar;
+      for (int i = 0; i < tuples.elements.size(); i++) {
+        Values element = tuples.elements.get(i);
+        hashes =
+            add(hashes, tuples.constant() ? element.asConstant() : element, type.children().get(i));
       }
-      return (values, row) -> {
-        byte[] bytes = memory(values, row, type);
-        long bits = 0;
-        for (int i = bytes.length - 1; i >= 0; i--) {
-          bits = bits << 8 | (bytes[i] & 0xff);
-        }
-        one(IntHash.intHash64(bits));
-      };
+      return hashes;
     }
 
-    private Adder ofMemory(DataType type) {
-      return (values, row) -> {
-        byte[] bytes = memory(values, row, type);
-        one(hash.of(bytes, 0, bytes.length));
-      };
-    }
-
-    private Adder ofTuple(List<Adder> elements) {
-      return (values, row) -> {
-        Values.Tuples tuples = (Values.Tuples) values;
-        for (int i = 0; i < elements.size(); i++) {
-          elements.get(i).add(tuples.elements.get(i), tuples.at(row));
-        }
-      };
-    }
-
-    private Adder ofList(Adder element) {
-      return (values, row) -> {
-        Values.Lists lists = (Values.Lists) values;
-        int from = lists.offsets[lists.at(row)];
-        int to = lists.offsets[lists.at(row) + 1];
-        one(narrow ? IntHash.intHash32(to - from) & 0xffffffffL : IntHash.intHash64(to - from));
-        for (int i = from; i < to; i++) {
-          // An element that is an array or a tuple is hashed by itself first.
-          long before = value;
-          start();
-          element.add(lists.elements, i);
-          value = combine.of(before, value);
-        }
-      };
-    }
-
-    private void one(long next) {
-      value = first ? next : combine.of(value, next);
-      first = false;
-    }
-  }
-
-  private static long unsignedBits(long value, DataType type) {
-    int width = type.widthBytes();
-    return width >= 8 || width == 0 ? value : value & ((1L << (width * 8)) - 1);
-  }
-
-  /** The bytes of one value as they lie in memory, little-endian. */
-  static byte[] memory(Values values, int row, DataType type) {
-    if (values instanceof Values.Strings strings) {
-      return strings.get(row);
-    }
-    if (values instanceof Values.Lists
-        || values instanceof Values.Tuples
-        || values instanceof Values.Nothings) {
-      throw EngineException.of(
-          ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-          "a value of %s has no bytes of its own; convert it to String",
-          type.text());
-    }
-    int width = type.withoutNullable().widthBytes();
-    byte[] out = new byte[width];
-    if (values instanceof Values.Bigs bigs) {
-      BigInteger value = bigs.values()[bigs.at(row)];
-      byte[] big = value.toByteArray();
-      byte fill = (byte) (value.signum() < 0 ? -1 : 0);
-      for (int i = 0; i < width; i++) {
-        out[i] = i < big.length ? big[big.length - 1 - i] : fill;
+    /** The size of an array, and then each element, which is hashed by itself first. */
+    private Values.Longs ofLists(Values.Longs soFar, Values.Lists lists, DataType element) {
+      int[] offsets = lists.offsets;
+      boolean narrow = result == PlainType.UINT32;
+      Values.Longs sizes =
+          Loops.rows(
+              lists.size(),
+              lists.constant(),
+              result,
+              i ->
+                  narrow
+                      ? IntHash.intHash32(offsets[i + 1] - offsets[i])
+                      : IntHash.intHash64(offsets[i + 1] - offsets[i]));
+      Values.Longs begun = combined(soFar, sizes);
+      if (offsets[0] == offsets[lists.size()]) {
+        return begun;
       }
-      return out;
+      Values.Longs elements =
+          Objects.requireNonNullElse(add(null, lists.elements, element), Values.Longs.constant(0));
+      return Loops.rows(
+          begun.size(),
+          begun.constant(),
+          result,
+          row -> {
+            long value = begun.get(row);
+            for (int i = offsets[lists.at(row)]; i < offsets[lists.at(row) + 1]; i++) {
+              value = combine.applyAsLong(value, elements.get(i));
+            }
+            return value;
+          });
     }
-    long bits;
-    if (values instanceof Values.Doubles doubles) {
-      double value = doubles.values()[doubles.at(row)];
-      bits =
-          width == 8
-              ? Double.doubleToRawLongBits(value)
-              : width == 4
-                  ? Float.floatToRawIntBits((float) value)
-                  : Float.floatToRawIntBits((float) value) >>> 16;
-    } else {
-      bits = ((Values.Longs) values).values()[values.at(row)];
-    }
-    for (int i = 0; i < width; i++) {
-      out[i] = (byte) (bits >>> (8 * i));
-    }
-    return out;
   }
 
   private static Resolved sipHash128(Call call) {
@@ -383,19 +344,14 @@ final class HashFunctions {
     return new Resolved(
         new FixedStringType(16),
         (args, rows) -> {
-          int count = args[0].size();
-          Values.StringsBuilder out = new Values.StringsBuilder(count);
-          for (int i = 0; i < count; i++) {
-            byte[] bytes = memory(args[0], i, type);
-            io.coppice.base.hash.Hash128 hash = SipHash.hash128(bytes);
-            byte[] result = new byte[16];
-            for (int k = 0; k < 8; k++) {
-              result[k] = (byte) (hash.low() >>> (8 * k));
-              result[8 + k] = (byte) (hash.high() >>> (8 * k));
-            }
-            out.add(result);
-          }
-          return Conversions.constantLike(out.build(null), args[0]);
+          Hash128Slot hash = new Hash128Slot();
+          return TextLoops.strings(
+              RawBytes.of(args[0], type),
+              (bytes, from, to, out) -> {
+                SipHash.hash128(bytes, from, to - from, hash);
+                out.putWord(hash.low(), Long.BYTES);
+                out.putWord(hash.high(), Long.BYTES);
+              });
         });
   }
 
@@ -412,49 +368,24 @@ final class HashFunctions {
     if (!takes) {
       throw Families.illegal(call, 0);
     }
-    return new Resolved(
-        result,
-        (args, rows) -> {
-          long[] out = ((Values.Longs) args[0]).values().clone();
-          for (int i = 0; i < out.length; i++) {
-            out[i] =
-                result == PlainType.UINT32
-                    ? IntHash.intHash32(out[i]) & 0xffffffffL
-                    : IntHash.intHash64(out[i]);
-          }
-          return new Values.Longs(out, args[0].constant(), null);
-        });
+    LongUnaryOperator hash = result == PlainType.UINT32 ? IntHash::intHash32 : IntHash::intHash64;
+    return new Resolved(result, (args, rows) -> Loops.longs(args[0], result, hash));
   }
 
   private static Resolved javaHash(Call call) {
     Families.count(call, 1, 1);
     DataType type = call.type(0);
     if (type.isStringOrFixedString()) {
-      return new Resolved(
-          PlainType.INT32,
-          (args, rows) -> {
-            Values.Strings strings = (Values.Strings) args[0];
-            long[] out = new long[strings.size()];
-            for (int i = 0; i < out.length; i++) {
-              out[i] = JavaHash.javaHash(strings.bytes, strings.offsets[i], strings.length(i));
-            }
-            return new Values.Longs(out, args[0].constant(), null);
-          });
+      return TextArguments.toNumber(
+              PlainType.INT32, (b, from, to) -> JavaHash.javaHash(b, from, to - from))
+          .resolve(call);
     }
     if (!type.isIntegerOrBool() || !Types.signed(type) || Types.big(type)) {
       throw Families.illegal(call, 0);
     }
+    LongUnaryOperator hash =
+        type == PlainType.INT64 ? JavaHash::javaHash : x -> JavaHash.javaHash((int) x);
     return new Resolved(
-        PlainType.INT32,
-        (args, rows) -> {
-          long[] out = ((Values.Longs) args[0]).values().clone();
-          for (int i = 0; i < out.length; i++) {
-            out[i] =
-                type == PlainType.INT64
-                    ? JavaHash.javaHash(out[i])
-                    : JavaHash.javaHash((int) out[i]);
-          }
-          return new Values.Longs(out, args[0].constant(), null);
-        });
+        PlainType.INT32, (args, rows) -> Loops.longs(args[0], PlainType.INT32, hash));
   }
 }

@@ -1,103 +1,114 @@
 package io.coppice.parts.expression;
 
-import java.util.ArrayList;
-import java.util.List;
+import io.coppice.base.bytes.Digits;
+import io.coppice.parts.expression.Values.StringsBuilder;
 
-/** Addresses of the Internet as text. */
+/**
+ * Reads addresses of the Internet. An instance holds the last IPv6 address, and is for one thread.
+ */
 final class IpText {
-  private IpText() {}
+  private static final long MAPPED = 0xFFFFL << 32;
+
+  /** The first and the last 64 bits. */
+  long high;
+
+  long low;
 
   /** The address as a number, or -1. */
-  static long readIpv4(String text) {
-    String[] parts = text.split("\\.", -1);
-    if (parts.length != 4) {
-      return -1;
-    }
-    long value = 0;
-    for (String part : parts) {
-      if (part.isEmpty()
-          || part.length() > 3
-          || !part.chars().allMatch(c -> c >= '0' && c <= '9')) {
+  static long readIpv4(byte[] text, int from, int to) {
+    long address = 0;
+    int at = from;
+    for (int i = 0; i < 4; i++) {
+      long word = ByteScans.word(text, at);
+      int count =
+          Math.min(to - at, ByteScans.first(Digits.between(word, '0', '9') ^ ByteScans.HIGH_BITS));
+      if (count < 1 || count > 3) {
         return -1;
       }
-      int octet = Integer.parseInt(part);
-      if (octet > 255) {
+      int digits = ((int) word & 0x0F0F0F) << 24 - 8 * count;
+      int octet = (digits & 0xFF) * 100 + (digits >>> 8 & 0xFF) * 10 + (digits >>> 16 & 0xFF);
+      at += count;
+      if (octet > 255 || (i < 3 ? !ByteScans.has(text, at++, to, '.') : at != to)) {
         return -1;
       }
-      value = value << 8 | octet;
+      address = address << 8 | octet;
     }
-    return value;
+    return address;
   }
 
-  /** The 16 bytes, or null; an IPv4 address is mapped. */
-  static byte[] readIpv6(String text) {
-    if (!text.contains(":")) {
-      long v4 = readIpv4(text);
-      return v4 < 0 ? null : mapped(v4);
-    }
-    String head = text;
-    List<Integer> tail = new ArrayList<>();
-    int lastColon = text.lastIndexOf(':');
-    if (text.indexOf('.') > lastColon) {
-      long v4 = readIpv4(text.substring(lastColon + 1));
-      if (v4 < 0) {
-        return null;
+  /** Reads an IPv6 address, or maps an IPv4 address; false if the text is neither. */
+  boolean read(byte[] text, int from, int to) {
+    boolean leadingGap = ByteScans.has(text, from + 1, to, ':') && text[from] == ':';
+    int at = leadingGap ? from + 2 : from;
+    int gap = leadingGap ? 0 : -1;
+    int count = 0;
+    high = 0;
+    low = 0;
+    while (at < to) {
+      int start = at;
+      int group = 0;
+      for (; at < to && at - start < 4 && ByteScans.hexDigit(text[at]) >= 0; at++) {
+        group = group << 4 | ByteScans.hexDigit(text[at]);
       }
-      tail.add((int) (v4 >> 16));
-      tail.add((int) (v4 & 0xffff));
-      head = text.substring(0, lastColon + 1);
-      if (!head.endsWith("::")) {
-        head = head.substring(0, head.length() - 1);
+      if (ByteScans.has(text, at, to, '.')) {
+        long last = readIpv4(text, start, to);
+        if (start == from) {
+          low = MAPPED | last;
+          return last >= 0;
+        }
+        add(last >>> 16);
+        add(last & 0xFFFF);
+        return last >= 0 && widen(gap, count + 2);
+      }
+      if (at == start || (at < to && (text[at++] != ':' || at == to))) {
+        return false;
+      }
+      add(group);
+      count++;
+      if (gap < 0 && ByteScans.has(text, at, to, ':')) {
+        gap = count;
+        at++;
       }
     }
-    int gap = head.indexOf("::");
-    List<Integer> before = groups(gap < 0 ? head : head.substring(0, gap));
-    List<Integer> after = groups(gap < 0 ? "" : head.substring(gap + 2));
-    if (before == null || after == null) {
-      return null;
-    }
-    after.addAll(tail);
-    int count = before.size() + after.size();
-    if (gap < 0 ? count != 8 : count > 7) {
-      return null;
-    }
-    byte[] out = new byte[16];
-    for (int i = 0; i < before.size(); i++) {
-      put(out, i, before.get(i));
-    }
-    for (int i = 0; i < after.size(); i++) {
-      put(out, 8 - after.size() + i, after.get(i));
-    }
-    return out;
+    return widen(gap, count);
   }
 
-  static byte[] mapped(long v4) {
-    byte[] out = new byte[16];
-    out[10] = -1;
-    out[11] = -1;
-    put(out, 6, (int) (v4 >> 16));
-    put(out, 7, (int) (v4 & 0xffff));
-    return out;
+  private void add(long group) {
+    high = high << 16 | low >>> 48;
+    low = low << 16 | group;
   }
 
-  private static void put(byte[] out, int group, int value) {
-    out[group * 2] = (byte) (value >> 8);
-    out[group * 2 + 1] = (byte) value;
+  /** Moves the groups before the gap to the front. */
+  private boolean widen(int gap, int count) {
+    if (gap < 0 || count > 7) {
+      return gap < 0 && count == 8;
+    }
+    int keptBytes = 2 * (count - gap);
+    long keptLow = low & ByteScans.mask(keptBytes);
+    long keptHigh = high & ByteScans.mask(Math.max(0, keptBytes - 8));
+    low ^= keptLow;
+    high ^= keptHigh;
+    for (int i = count; i < 8; i++) {
+      add(0);
+    }
+    low |= keptLow;
+    high |= keptHigh;
+    return true;
   }
 
-  private static List<Integer> groups(String text) {
-    List<Integer> groups = new ArrayList<>();
-    if (text.isEmpty()) {
-      return groups;
-    }
-    for (String part : text.split(":", -1)) {
-      if (part.isEmpty()
-          || part.length() > 4
-          || !part.chars().allMatch(c -> Character.digit(c, 16) >= 0)) {
-        return null;
-      }
-      groups.add(Integer.parseInt(part, 16));
-    }
-    return groups;
+  /** Appends the 16 bytes of an address. */
+  static void append(long high, long low, StringsBuilder out) {
+    out.putWord(Long.reverseBytes(high), Long.BYTES);
+    out.putWord(Long.reverseBytes(low), Long.BYTES);
+  }
+
+  /** The IPv6 addresses that IPv4 addresses are mapped to. */
+  static Values.Strings mapped(Values addresses) {
+    long[] numbers = ((Values.Longs) addresses).values();
+    return TextLoops.rows(
+        numbers.length,
+        addresses.constant(),
+        null,
+        (row, out) -> append(0, MAPPED | numbers[row] & 0xFFFFFFFFL, out));
   }
 }

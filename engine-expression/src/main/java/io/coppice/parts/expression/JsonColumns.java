@@ -4,16 +4,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
+import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.DataType.Element;
 import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
-import io.coppice.parts.expression.JsonNode.Kind;
+import io.coppice.parts.expression.JsonScanner.Kind;
+import io.coppice.parts.expression.Values.StringsBuilder;
 import java.math.BigDecimal;
-import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -28,7 +30,7 @@ final class JsonColumns {
 
   private JsonColumns() {}
 
-  static Values of(List<JsonNode> nodes, DataType declared, Call call) {
+  static Values of(JsonNodes nodes, DataType declared, Call call) {
     DataType type = declared.withoutLowCardinality();
     return withDefaults(orNull(nodes, type.withoutNullable(), call), type);
   }
@@ -40,27 +42,28 @@ final class JsonColumns {
   }
 
   /** An array counts if it is empty or if one of its elements does. */
-  private static Values arrays(List<JsonNode> nodes, DataType element, Call call) {
-    List<JsonNode> elements = new ArrayList<>();
-    int[] offsets = children(nodes, Kind.ARRAY, elements);
+  private static Values arrays(JsonNodes nodes, DataType element, Call call) {
+    JsonNodes.Members members = nodes.members(Kind.ARRAY);
+    JsonNodes elements = members.values;
+    int[] offsets = members.offsets;
     Values values = orNull(elements, element.withoutNullable(), call);
     boolean[] nulls = new boolean[nodes.size()];
     for (int i = 0; i < nulls.length; i++) {
-      nulls[i] = nodes.get(i).kind() != Kind.ARRAY || offsets[i] < offsets[i + 1];
+      nulls[i] = nodes.kind(i) != Kind.ARRAY || offsets[i] < offsets[i + 1];
       for (int j = offsets[i]; j < offsets[i + 1]; j++) {
-        nulls[i] &= !counts(values, j, elements.get(j), element);
+        nulls[i] &= !counts(values, j, elements, element);
       }
     }
     return new Values.Lists(offsets, withDefaults(values, element), false, nulls);
   }
 
   /** Whether a row of {@link #orNull} is a value of the type, which may be Nullable. */
-  static boolean counts(Values values, int row, JsonNode node, DataType type) {
-    return !values.isNull(row) || (type.nullable() && node.kind() == Kind.NULL);
+  static boolean counts(Values values, int row, JsonNodes nodes, DataType type) {
+    return !values.isNull(row) || (type.nullable() && nodes.kind(row) == Kind.NULL);
   }
 
   /** The values of a type that is not Nullable, with NULL for those that it does not hold. */
-  static Values orNull(List<JsonNode> nodes, DataType type, Call call) {
+  static Values orNull(JsonNodes nodes, DataType type, Call call) {
     return switch (type.structure()) {
       case ARRAY -> arrays(nodes, ((ArrayType) type).element().withoutLowCardinality(), call);
       case MAP -> maps(nodes, (MapType) type, call);
@@ -70,7 +73,7 @@ final class JsonColumns {
     };
   }
 
-  private static Values maps(List<JsonNode> nodes, MapType map, Call call) {
+  private static Values maps(JsonNodes nodes, MapType map, Call call) {
     if (map.key().withoutLowCardinality() != PlainType.STRING) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
@@ -78,56 +81,29 @@ final class JsonColumns {
           call.name(),
           map.text());
     }
-    List<JsonNode> values = new ArrayList<>();
-    int[] offsets = children(nodes, Kind.OBJECT, values);
-    return pairs(offsets, keys(nodes), of(values, map.value(), call));
+    JsonNodes.Members members = nodes.members(Kind.OBJECT);
+    return pairs(members.offsets, members.keys.strings(), of(members.values, map.value(), call));
   }
 
-  private static Values tuples(List<JsonNode> nodes, TupleType tuple, Call call) {
+  /** An element of a tuple is found by its name in an object, and by its position otherwise. */
+  private static Values tuples(JsonNodes nodes, TupleType tuple, Call call) {
+    JsonNodes.Members members = nodes.members(Kind.ARRAY, Kind.OBJECT);
     List<Values> columns = new ArrayList<>();
     for (Element element : tuple.elements()) {
-      int index = columns.size();
-      List<JsonNode> parts = nodes.stream().map(node -> part(node, element, index)).toList();
+      byte[] name = element.name().map(ByteText::bytes).orElse(null);
+      JsonNodes parts = new JsonNodes(nodes.json, nodes.size());
+      for (int row = 0; row < nodes.size(); row++) {
+        boolean byName = name != null && nodes.kind(row) == Kind.OBJECT;
+        int at = members.offsets[row] + (byName ? 0 : columns.size());
+        int end = members.offsets[row + 1];
+        while (byName && at < end && !nodes.json.is(members.keys.get(at), name, 0, name.length)) {
+          at++;
+        }
+        parts.add(at < end ? members.values.get(at) : JsonScanner.MISSING);
+      }
       columns.add(of(parts, element.type(), call));
     }
     return new Values.Tuples(nodes.size(), columns, false, null);
-  }
-
-  private static Values scalars(List<JsonNode> nodes, DataType type, Call call) {
-    Values.StringsBuilder out = new Values.StringsBuilder(nodes.size());
-    boolean[] nulls = new boolean[nodes.size()];
-    for (int i = 0; i < nulls.length; i++) {
-      String text = nodes.get(i).hasValue() ? text(nodes.get(i), type) : null;
-      nulls[i] = text == null;
-      out.add(nulls[i] ? new byte[0] : text.getBytes(UTF_8));
-    }
-    Values.Strings texts = out.build(nulls);
-    return type == PlainType.STRING
-        ? texts
-        : Conversions.orNull(texts, PlainType.STRING, type, call);
-  }
-
-  /** Collects the children of the nodes of a kind, and returns where those of each node begin. */
-  static int[] children(List<JsonNode> nodes, Kind kind, List<JsonNode> into) {
-    int[] offsets = new int[nodes.size() + 1];
-    for (int i = 0; i < nodes.size(); i++) {
-      if (nodes.get(i).kind() == kind) {
-        into.addAll(nodes.get(i).children());
-      }
-      offsets[i + 1] = into.size();
-    }
-    return offsets;
-  }
-
-  /** The keys of all objects among the nodes. */
-  static Values keys(List<JsonNode> nodes) {
-    return strings(nodes.stream().flatMap(node -> node.keys().stream()).toList());
-  }
-
-  static Values strings(List<String> texts) {
-    Values.StringsBuilder out = new Values.StringsBuilder(texts.size());
-    texts.forEach(text -> out.add(text.getBytes(UTF_8)));
-    return out.build(null);
   }
 
   static Values pairs(int[] offsets, Values keys, Values values) {
@@ -135,54 +111,125 @@ final class JsonColumns {
         offsets, new Values.Tuples(keys.size(), List.of(keys, values), false, null), false, null);
   }
 
-  /** An element of a tuple is found by its name in an object, and by its position otherwise. */
-  private static JsonNode part(JsonNode node, Element element, int index) {
-    if (node.kind() == Kind.OBJECT && element.name().isPresent()) {
-      return node.child(element.name().get());
-    }
-    return index < node.children().size() ? node.children().get(index) : JsonNode.MISSING;
+  /**
+   * Appends what a scalar type is to read of a value that is not null; false if it takes no such
+   * value.
+   */
+  private interface Spelling {
+    boolean append(JsonScanner json, long node, Kind kind, StringsBuilder out);
   }
 
-  /** What a scalar type is to read; null if it takes no such value. */
-  private static String text(JsonNode node, DataType type) {
-    Kind kind = node.kind();
-    if (type.isStringOrFixedString()) {
-      return kind == Kind.STRING ? node.text() : node.json();
+  private static Values scalars(JsonNodes nodes, DataType type, Call call) {
+    Spelling spelling = spelling(type);
+    boolean[] nulls = new boolean[nodes.size()];
+    Values.Strings texts =
+        TextLoops.rows(
+            nulls.length,
+            false,
+            null,
+            (row, out) -> {
+              Kind kind = nodes.kind(row);
+              nulls[row] =
+                  kind == Kind.MISSING
+                      || kind == Kind.NULL
+                      || !spelling.append(nodes.json, nodes.get(row), kind, out);
+            });
+    for (int i = 0; i < nulls.length && texts.nulls() == null; i++) {
+      texts = nulls[i] ? texts.withNulls(nulls) : texts;
     }
-    if (kind == Kind.ARRAY || kind == Kind.OBJECT) {
-      return null;
+    if (type != PlainType.BOOL) {
+      return Conversions.orNull(texts, PlainType.STRING, type, call);
+    }
+    Values numbers = Conversions.orNull(texts, PlainType.STRING, PlainType.UINT8, call);
+    return Loops.longs(numbers, type, x -> x != 0 ? 1 : 0).withNulls(numbers.nulls());
+  }
+
+  private static Spelling spelling(DataType type) {
+    if (type.isStringOrFixedString()) {
+      return (json, node, kind, out) -> {
+        if (kind == Kind.STRING) {
+          JsonText.appendString(json.bytes, node, out);
+        } else {
+          JsonText.appendJson(json, node, out);
+        }
+        return true;
+      };
     }
     if (!type.isNumber()) {
-      boolean counts = kind != Kind.DOUBLE || type.isDateTime64();
-      boolean numeric = type.isDateOrInstant() || type.isEnum();
-      return kind == Kind.STRING || (kind != Kind.BOOL && counts && numeric) ? node.text() : null;
+      boolean integers = type.isDateOrInstant() || type.isEnum();
+      boolean fractions = type.isDateTime64();
+      return (json, node, kind, out) ->
+          (kind == Kind.STRING || (kind == Kind.DOUBLE ? fractions : kind != Kind.BOOL && integers))
+              && appendScalar(json, node, kind, out);
     }
-    if (type instanceof DataType.DecimalType decimal) {
-      if (kind != Kind.BOOL && kind != Kind.STRING && !fits(node.text(), decimal)) {
-        throw EngineException.of(
-            ErrorCode.DECIMAL_OVERFLOW, "%s is too large for %s", node.text(), type.text());
-      }
-      return kind == Kind.BOOL ? null : node.text();
+    if (type instanceof DecimalType decimal) {
+      double most = Math.pow(10, decimal.precision() - decimal.scale());
+      return (json, node, kind, out) -> {
+        int start = out.size();
+        boolean taken = kind != Kind.BOOL && appendScalar(json, node, kind, out);
+        if (taken
+            && kind != Kind.STRING
+            && Math.abs(NumberReaders.floating(out.array(), start, out.size(), false)) > most) {
+          throw EngineException.of(
+              ErrorCode.DECIMAL_OVERFLOW, "%s is too large for %s", text(out, start), type.text());
+        }
+        return taken;
+      };
     }
-    if (kind == Kind.BOOL) {
-      return node.text().equals("true") ? "1" : "0";
+    if (type.isFloat()) {
+      return (json, node, kind, out) -> {
+        if (kind != Kind.INT64) {
+          return appendScalar(json, node, kind, out);
+        }
+        JsonText.appendJson(json, node, out); // the integer -0 has no sign
+        return true;
+      };
     }
-    return type.isIntegerOrBool() ? integer(node.text(), type) : node.text();
+    return (json, node, kind, out) -> {
+      int start = out.size();
+      return appendScalar(json, node, kind, out) && (kind == Kind.INT64 || cutFraction(out, start));
+    };
   }
 
-  private static boolean fits(String number, DataType.DecimalType type) {
-    return Math.abs(Double.parseDouble(number)) <= Math.pow(10, type.precision() - type.scale());
+  /** Appends a string's text, a number as it is written, or 0 or 1. */
+  private static boolean appendScalar(JsonScanner json, long node, Kind kind, StringsBuilder out) {
+    if (kind == Kind.STRING) {
+      JsonText.appendString(json.bytes, node, out);
+    } else if (kind == Kind.BOOL) {
+      out.put(json.bytes[JsonScanner.from(node)] == 't' ? '1' : '0');
+    } else if (kind == Kind.ARRAY || kind == Kind.OBJECT) {
+      return false;
+    } else {
+      out.append(json.bytes, JsonScanner.from(node), JsonScanner.to(node));
+    }
+    return true;
   }
 
-  /** A number without its fraction; null if the type does not hold it. */
-  private static String integer(String text, DataType type) {
-    if (!NUMBER.matcher(text).matches()) {
-      return null;
+  private static String text(StringsBuilder out, int start) {
+    return new String(out.array(), start, out.size() - start, UTF_8);
+  }
+
+  /** Makes an integer of the number from {@code start} on; false if that is no number. */
+  private static boolean cutFraction(StringsBuilder out, int start) {
+    byte[] text = out.array();
+    int end = out.size();
+    if (NumberReaders.endOfFloat(text, start, end) != end) {
+      return false;
     }
-    BigInteger value = new BigDecimal(text).toBigInteger();
-    if (type == PlainType.BOOL) {
-      return Numbers.fits(value, PlainType.UINT8) ? Integer.toString(value.signum()) : null;
+    int digits = NumberReaders.behindSign(text, start, end);
+    int point = ByteScans.endOfDigits(text, digits, end);
+    if (point > digits
+        && end - start < 100
+        && ByteScans.indexOf(text, point, end, 'e', 'E') == end) {
+      out.truncate(point);
+      return true;
     }
-    return Numbers.fits(value, type) ? value.toString() : null;
+    String number = text(out, start);
+    if (!NUMBER.matcher(number).matches()) {
+      return false;
+    }
+    out.truncate(start);
+    out.put(new BigDecimal(number).toBigInteger().toString());
+    return true;
   }
 }

@@ -2,7 +2,6 @@ package io.coppice.parts.expression;
 
 import static io.coppice.parts.function.FunctionDeclaration.Trait.DROPS_LOW_CARDINALITY;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.coppice.language.parse.Parser;
 import io.coppice.language.type.DataType;
@@ -10,10 +9,8 @@ import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.Resolved;
-import io.coppice.parts.expression.JsonNode.Kind;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.function.ToLongFunction;
+import io.coppice.parts.expression.JsonScanner.Kind;
+import java.util.Arrays;
 import java.util.stream.IntStream;
 
 /** The functions that parse a JSON text and follow a path of keys and positions. Stateless. */
@@ -28,84 +25,84 @@ final class JsonFunctions {
 
   /** The results for the values at the ends of the paths. */
   private interface Extraction {
-    Values of(List<JsonNode> nodes);
+    Values of(JsonNodes nodes);
   }
 
   static void register(Family family) {
-    Family json = family.with(DROPS_LOW_CARDINALITY);
-    json.add(
+    Family parsing = family.with(DROPS_LOW_CARDINALITY);
+    parsing.add(
         "isValidJSON(json)",
         "Whether a string is JSON.",
         "isValidJSON('{') => 0",
         JsonFunctions::isValid);
-    json.add(
+    parsing.add(
         "JSONHas(json, 'id')",
         "Whether there is a value at a path of keys and positions.",
         "JSONHas('{\"a\":1}', 'a') => 1",
-        number(PlainType.UINT8, node -> node.kind() == Kind.MISSING ? 0 : 1));
-    json.add(
+        number(PlainType.UINT8, (json, node) -> node == JsonScanner.MISSING ? 0 : 1));
+    parsing.add(
         "JSONLength(json, 'tags')",
         "The size of the array or object at a path.",
         "JSONLength('{\"a\":[1,2]}', 'a') => 2",
-        number(PlainType.UINT64, node -> node.children().size()));
-    json.add(
+        number(PlainType.UINT64, JsonScanner::size));
+    parsing.add(
         "JSONType(json, 'id')",
         "The type of the value at a path.",
         "JSONType('{\"a\":[1]}', 'a') => 'Array'",
-        number(KINDS, node -> node.kind().number));
-    json.add(
+        number(KINDS, (json, node) -> json.kind(node).number));
+    parsing.add(
         "JSONExtractBool(json, 'ok')",
         "The boolean at a path.",
         "JSONExtractBool('[true]', 1) => 1",
         number(PlainType.UINT8, JsonFunctions::truth));
-    json.add(
+    parsing.add(
         "JSONExtractInt(json, 'id')",
         "The Int64 at a path.",
         "JSONExtractInt('{\"a\":-1}', 'a') => -1",
         call -> numbers(call, PlainType.INT64));
-    json.add(
+    parsing.add(
         "JSONExtractUInt(json, 'id')",
         "The UInt64 at a path.",
         "JSONExtractUInt('{\"a\":1}', 'a') => 1",
         call -> numbers(call, PlainType.UINT64));
-    json.add(
+    parsing.add(
         "JSONExtractFloat(json, 'price')",
         "The Float64 at a path.",
         "JSONExtractFloat('{\"a\":1.5}', 'a') => 1.5",
         call -> numbers(call, PlainType.FLOAT64));
-    json.add(
+    parsing.add(
         "JSONExtractString(json, 'name') | (json, 'tags', 2)",
         "The string at a path.",
         "JSONExtractString('{\"a\":\"b\"}', 'a') => 'b'",
         call -> typed(call, 0, PlainType.STRING));
-    json.add(
+    parsing.add(
         "JSONExtract(json, 'tags', const 'Array(String)')",
         "The value at a path, in a named type.",
         "JSONExtract('{\"a\":[1]}', 'a', 'Array(UInt8)') => [1]",
         call -> typed(call, 1, namedType(call)),
         ZONE);
-    json.add(
+    parsing.add(
         "JSONExtractRaw(json, 'tags')",
         "The JSON text at a path.",
         "JSONExtractRaw('{\"a\":[1]}', 'a') => '[1]'",
-        call -> along(call, 0, PlainType.STRING, JsonFunctions::raw));
-    json.add(
+        call -> along(call, 0, PlainType.STRING, JsonNodes::raw));
+    parsing.add(
         "JSONExtractArrayRaw(json, 'tags')",
         "The JSON text of each element of an array.",
         "JSONExtractArrayRaw('[1,[2]]') => ['1','[2]']",
         call -> along(call, 0, TEXTS, JsonFunctions::rawElements));
-    json.add(
+    parsing.add(
         "JSONExtractKeys(json)",
         "The keys of an object.",
         "JSONExtractKeys('{\"a\":1}') => ['a']",
         call -> along(call, 0, TEXTS, JsonFunctions::keys));
-    json.add(
+    parsing.add(
         "JSONExtractKeysAndValues(json, const 'String')",
         "The members of an object whose values fit a named type.",
         "JSONExtractKeysAndValues('{\"a\":1}', 'UInt8') => [('a',1)]",
         JsonFunctions::typedPairs,
         ZONE);
-    json.add(
+    parsing.add(
         "JSONExtractKeysAndValuesRaw(json)",
         "The keys of an object with the JSON text of their values.",
         "JSONExtractKeysAndValuesRaw('{\"a\":[1]}') => [('a','[1]')]",
@@ -117,17 +114,29 @@ final class JsonFunctions {
     return FunctionRegistry.instance().resolve("JSONHas", call.arguments(), call.defaultZone());
   }
 
-  private static long truth(JsonNode node) {
-    return switch (node.kind()) {
-      case BOOL -> node.text().equals("true") ? 1 : 0;
-      case INT64, UINT64 -> Double.parseDouble(node.text()) != 0 ? 1 : 0;
+  private static long truth(JsonScanner json, long node) {
+    int from = JsonScanner.from(node);
+    return switch (json.kind(node)) {
+      case BOOL -> json.bytes[from] == 't' ? 1 : 0;
+      case INT64, UINT64 ->
+          NumberReaders.integer(json.bytes, from, JsonScanner.to(node)) != 0 ? 1 : 0;
       default -> 0;
     };
   }
 
-  private static Function number(DataType type, ToLongFunction<JsonNode> of) {
+  private interface Measure {
+    long of(JsonScanner json, long node);
+  }
+
+  private static Function number(DataType type, Measure measure) {
     return call ->
-        along(call, 0, type, nodes -> new Values.Longs(nodes.stream().mapToLong(of).toArray()));
+        along(
+            call,
+            0,
+            type,
+            nodes ->
+                Loops.rows(
+                    nodes.size(), false, type, row -> measure.of(nodes.json, nodes.get(row))));
   }
 
   private static DataType namedType(Call call) {
@@ -136,7 +145,10 @@ final class JsonFunctions {
   }
 
   private static Resolved typed(Call call, int trailing, DataType type) {
-    JsonColumns.of(List.of(), type, call); // refuses a type before any row is seen
+    JsonColumns.of(
+        new JsonNodes(new JsonScanner(new byte[0]), 0),
+        type,
+        call); // refuses a type before any row is seen
     return along(call, trailing, type, nodes -> JsonColumns.of(nodes, type, call));
   }
 
@@ -147,30 +159,28 @@ final class JsonFunctions {
         0,
         type,
         nodes -> {
-          nodes.replaceAll(node -> node.kind() == Kind.BOOL ? JsonNode.MISSING : node);
-          return JsonColumns.of(nodes, type, call);
+          JsonNodes numbers = new JsonNodes(nodes.json, nodes.size());
+          Loops.each(
+              nodes.size(),
+              row ->
+                  numbers.add(nodes.kind(row) == Kind.BOOL ? JsonScanner.MISSING : nodes.get(row)));
+          return JsonColumns.of(numbers, type, call);
         });
   }
 
-  private static Values raw(List<JsonNode> nodes) {
-    return JsonColumns.strings(nodes.stream().map(JsonNode::json).toList());
+  private static Values rawElements(JsonNodes nodes) {
+    JsonNodes.Members members = nodes.members(Kind.ARRAY);
+    return new Values.Lists(members.offsets, members.values.raw(), false, null);
   }
 
-  private static Values rawElements(List<JsonNode> nodes) {
-    List<JsonNode> elements = new ArrayList<>();
-    int[] offsets = JsonColumns.children(nodes, Kind.ARRAY, elements);
-    return new Values.Lists(offsets, raw(elements), false, null);
+  private static Values keys(JsonNodes nodes) {
+    JsonNodes.Members members = nodes.members(Kind.OBJECT);
+    return new Values.Lists(members.offsets, members.keys.strings(), false, null);
   }
 
-  private static Values keys(List<JsonNode> nodes) {
-    int[] offsets = JsonColumns.children(nodes, Kind.OBJECT, new ArrayList<>());
-    return new Values.Lists(offsets, JsonColumns.keys(nodes), false, null);
-  }
-
-  private static Values rawPairs(List<JsonNode> nodes) {
-    List<JsonNode> values = new ArrayList<>();
-    int[] offsets = JsonColumns.children(nodes, Kind.OBJECT, values);
-    return JsonColumns.pairs(offsets, JsonColumns.keys(nodes), raw(values));
+  private static Values rawPairs(JsonNodes nodes) {
+    JsonNodes.Members members = nodes.members(Kind.OBJECT);
+    return JsonColumns.pairs(members.offsets, members.keys.strings(), members.values.raw());
   }
 
   private static DataType pairsOf(DataType value) {
@@ -186,12 +196,15 @@ final class JsonFunctions {
         1,
         pairsOf(declared),
         nodes -> {
-          List<JsonNode> members = new ArrayList<>();
-          int[] all = JsonColumns.children(nodes, Kind.OBJECT, members);
-          Values values = JsonColumns.orNull(members, type.withoutNullable(), call);
+          JsonNodes.Members members = nodes.members(Kind.OBJECT);
+          int[] all = members.offsets;
+          Values values = JsonColumns.orNull(members.values, type.withoutNullable(), call);
+          if (values.nulls() == null) {
+            return JsonColumns.pairs(all, members.keys.strings(), values);
+          }
           int[] kept =
-              IntStream.range(0, members.size())
-                  .filter(i -> JsonColumns.counts(values, i, members.get(i), type))
+              IntStream.range(0, members.values.size())
+                  .filter(i -> JsonColumns.counts(values, i, members.values, type))
                   .toArray();
           int[] offsets = new int[all.length];
           for (int i = 1, at = 0; i < all.length; i++) {
@@ -203,7 +216,7 @@ final class JsonFunctions {
           Values picked = values.pick(kept, kept.length);
           return JsonColumns.pairs(
               offsets,
-              JsonColumns.keys(nodes).pick(kept, kept.length),
+              members.keys.strings().pick(kept, kept.length),
               type.nullable() ? picked : picked.withNulls(null));
         });
   }
@@ -226,31 +239,16 @@ final class JsonFunctions {
         type,
         (args, rows) -> {
           int count = Families.rows(args, rows);
-          List<JsonNode> nodes = new ArrayList<>(count);
-          for (int i = 0; i < count; i++) {
-            nodes.add(find(args, end, i));
+          Values.Strings texts = (Values.Strings) args[0];
+          Values[] path = Arrays.copyOfRange(args, 1, end);
+          Arrays.setAll(path, i -> path[i] instanceof Values.Strings key ? key.padded() : path[i]);
+          JsonScanner json = new JsonScanner(texts.bytes, path);
+          JsonNodes nodes = new JsonNodes(json, count);
+          for (int row = 0; row < count; row++) {
+            nodes.add(json.find(texts.from(row), texts.to(row), row));
           }
           Values values = extraction.of(nodes);
           return Families.allConstant(args) ? values.asConstant() : values;
         });
-  }
-
-  private static JsonNode find(Values[] args, int end, int row) {
-    List<String> leading = new ArrayList<>();
-    int step = 1;
-    for (; step < end && args[step] instanceof Values.Strings key; step++) {
-      leading.add(new String(key.get(row), UTF_8));
-    }
-    Values.Strings json = (Values.Strings) args[0];
-    JsonNode node = JsonNode.parse(json.bytes, json.from(row), json.length(row), leading);
-    for (; step < end; step++) {
-      if (args[step] instanceof Values.Strings key) {
-        node = node.child(new String(key.get(row), UTF_8));
-      } else {
-        int index = node.indexOf(RowWise.number(args[step], row));
-        node = index < 0 ? JsonNode.MISSING : node.children().get(index);
-      }
-    }
-    return node;
   }
 }

@@ -173,6 +173,22 @@ final class LenientConversions {
 
   /** Whole numbers; NULL for those beyond the range. */
   private static Values fitting(Values values, DataType from, DataType to) {
+    if (values instanceof Values.Longs numbers && !Types.big(to)) {
+      long least = from == PlainType.UINT64 ? 0 : Numbers.min(to).longValue();
+      long most = to == PlainType.UINT64 ? Long.MAX_VALUE : Numbers.max(to).longValue();
+      boolean[] beyond = new boolean[values.size()];
+      Values kept =
+          Loops.rows(
+              beyond.length,
+              values.constant(),
+              to,
+              i -> {
+                long x = numbers.get(i);
+                beyond[i] = values.isNull(i) || (from != to && (x < least || x > most));
+                return beyond[i] ? 0 : x;
+              });
+      return kept.withNulls(beyond);
+    }
     BigInteger[] out = ValueSizes.bigs(values.size());
     boolean[] nulls = new boolean[out.length];
     for (int i = 0; i < out.length; i++) {

@@ -2,111 +2,135 @@ package io.coppice.parts.expression;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.language.text.ByteText;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 
 /**
- * A pattern of LIKE: {@code %} any characters, {@code _} one, a backslash takes both as they are.
+ * A pattern of LIKE: {@code %} any characters, {@code _} one, a backslash takes both as they are. A
+ * byte of the text that is not UTF-8 counts as a character. For one thread.
  */
 final class LikePattern {
-  private static final int ANY = -1;
-  private static final int ONE = -2;
+  /** Literal bytes, and how many {@code _} stand before them. */
+  private record Piece(int skipped, Needle literal) {}
 
-  private final int[] pattern;
-  private final boolean ignoreCase;
+  /** The pieces before the first {@code %}, between two, and behind the last. */
+  private final Piece[][] segments;
 
-  /** The texts between the wildcards, as bytes. */
-  private final List<byte[]> pieces = new ArrayList<>();
+  private byte[] required = new byte[0];
 
-  /**
-   * Whether the pieces can be looked for as bytes: they are whole characters, and no _ is there.
-   */
-  private boolean bytewise = true;
-
-  LikePattern(byte[] text, boolean ignoreCase) {
-    this.ignoreCase = ignoreCase;
-    int[] points = fold(ByteText.of(text)).codePoints().toArray();
-    int[] out = new int[points.length];
+  LikePattern(byte[] pattern) {
+    List<Piece[]> all = new ArrayList<>();
+    List<Piece> pieces = new ArrayList<>();
+    byte[] literal = new byte[pattern.length];
     int size = 0;
-    for (int i = 0; i < points.length; i++) {
-      int c = points[i];
-      if (c == '\\') {
-        if (i + 1 == points.length) {
-          throw EngineException.of(
-              ErrorCode.CANNOT_PARSE_ESCAPE_SEQUENCE, "LIKE: the pattern ends with a backslash");
-        }
-        int next = points[i + 1];
-        if (next == '%' || next == '_' || next == '\\') {
-          i++;
-          out[size++] = next;
-        } else {
-          out[size++] = '\\';
-        }
-      } else if (c == '%') {
-        if (size == 0 || out[size - 1] != ANY) {
-          out[size++] = ANY;
-        }
+    int skipped = 0;
+    for (int i = 0; i <= pattern.length; i++) {
+      byte c = i == pattern.length ? (byte) '%' : pattern[i];
+      if (c == '%' || (c == '_' && size > 0)) {
+        byte[] bytes = Arrays.copyOf(literal, size);
+        required = size > required.length ? bytes : required;
+        pieces.add(new Piece(skipped, new Needle(bytes)));
+        size = 0;
+        skipped = 0;
+      }
+      if (c == '%') {
+        all.add(pieces.toArray(Piece[]::new));
+        pieces.clear();
+      } else if (c == '_') {
+        skipped++;
+      } else if (c == '\\' && i + 1 == pattern.length) {
+        throw EngineException.of(
+            ErrorCode.CANNOT_PARSE_ESCAPE_SEQUENCE, "LIKE: the pattern ends with a backslash");
       } else {
-        out[size++] = c == '_' ? ONE : c;
+        literal[size++] = c == '\\' && "%_\\".indexOf(pattern[i + 1]) >= 0 ? pattern[++i] : c;
       }
     }
-    pattern = Arrays.copyOf(out, size);
-    int from = 0;
-    for (int i = 0; i <= size; i++) {
-      if (i == size || pattern[i] < 0) {
-        pieces.add(ByteText.bytes(new String(pattern, from, i - from)));
-        from = i + 1;
-      }
-      bytewise &=
-          i == size || (pattern[i] != ONE && Character.getType(pattern[i]) != Character.SURROGATE);
+    segments = all.toArray(Piece[][]::new);
+  }
+
+  /** Texts or patterns in the case in which ILIKE compares them. */
+  static Values.Strings folded(Values strings) {
+    // A final sigma is a sigma, and a dotted capital I is no i.
+    return Utf8.folded(strings, c -> c == 'ς' ? 'σ' : c == 'İ' ? c : Character.toLowerCase(c));
+  }
+
+  /** Prepares this pattern for the rows of a column in their order. */
+  LikePattern within(Values.Strings strings) {
+    for (Piece[] segment : segments) {
+      segment[0].literal.within(strings);
     }
+    return this;
   }
 
   /** Bytes that every matching string contains; perhaps none. */
   byte[] required() {
-    byte[] longest = new byte[0];
-    for (byte[] piece : pieces) {
-      longest = !ignoreCase && piece.length > longest.length ? piece : longest;
-    }
-    return longest;
+    return required;
   }
 
   /** Whether the string {@code bytes[from, to)} matches. */
   boolean matches(byte[] bytes, int from, int to) {
-    if (bytewise && !ignoreCase) {
-      return hasPieces(bytes, from, to);
+    int at = endOf(segments[0], 0, bytes, from, to);
+    int last = segments.length - 1;
+    if (last == 0) {
+      return at == to;
     }
-    byte[] value = Arrays.copyOfRange(bytes, from, to);
-    return bytewise && ByteMatcher.isAscii(bytes, from, to)
-        ? hasPieces(StringFunctions.lower(value), 0, value.length)
-        : matchesByCharacter(value);
-  }
-
-  private boolean hasPieces(byte[] bytes, int from, int to) {
-    byte[] first = pieces.get(0);
-    if (pieces.size() == 1) {
-      return Arrays.equals(bytes, from, to, first, 0, first.length);
+    for (int i = 1; i < last && at >= 0; i++) {
+      at = find(segments[i], bytes, at, to, false);
     }
-    byte[] last = pieces.get(pieces.size() - 1);
-    int at = from + first.length;
-    int end = to - last.length;
-    if (at > end
-        || !Arrays.equals(bytes, from, at, first, 0, first.length)
-        || !Arrays.equals(bytes, end, to, last, 0, last.length)) {
+    if (at < 0) {
       return false;
     }
-    for (int i = 1; i < pieces.size() - 1; i++) {
-      int found = ByteMatcher.find(bytes, at, end, pieces.get(i));
-      if (found < 0) {
-        return false;
-      }
-      at = found + pieces.get(i).length;
+    Piece[] ending = segments[last];
+    if (ending.length == 1 && ending[0].skipped == 0) {
+      return ending[0].literal.isAt(bytes, Math.max(at, to - ending[0].literal.length()), to);
     }
-    return true;
+    return find(ending, bytes, at, to, true) >= 0;
+  }
+
+  /** The end of the leftmost match of a segment, or -1. */
+  private static int find(Piece[] segment, byte[] bytes, int from, int to, boolean toTheEnd) {
+    Needle first = segment[0].literal;
+    int at = skip(segment[0].skipped, bytes, from, to);
+    if (toTheEnd && first.length() == 0) {
+      return at;
+    }
+    for (; at >= 0; at++) {
+      at = first.find(bytes, at, to);
+      if (at < 0) {
+        break;
+      }
+      int end = endOf(segment, 1, bytes, at + first.length(), to);
+      if (toTheEnd ? end == to : end >= 0) {
+        return end;
+      }
+    }
+    return -1;
+  }
+
+  /** The end of the pieces from one on, if they begin at a place; else -1. */
+  private static int endOf(Piece[] segment, int first, byte[] bytes, int from, int to) {
+    int at = from;
+    for (int i = first; i < segment.length; i++) {
+      at = skip(segment[i].skipped, bytes, at, to);
+      if (at < 0 || !segment[i].literal.isAt(bytes, at, to)) {
+        return -1;
+      }
+      at += segment[i].literal.length();
+    }
+    return at;
+  }
+
+  private static int skip(int characters, byte[] bytes, int from, int to) {
+    int at = from;
+    for (int i = 0; i < characters; i++) {
+      if (at == to) {
+        return -1;
+      }
+      at = Utf8.next(bytes, at, to);
+    }
+    return at;
   }
 
   /**
@@ -133,36 +157,5 @@ final class LikePattern {
             ? behind || from == to ? ByteMatcher.Place.ANYWHERE : ByteMatcher.Place.END
             : behind ? ByteMatcher.Place.START : ByteMatcher.Place.WHOLE;
     return Optional.of(new ByteMatcher(Arrays.copyOfRange(pattern, from, to), place));
-  }
-
-  private String fold(String text) {
-    return ignoreCase ? text.toLowerCase(Locale.ROOT) : text;
-  }
-
-  private boolean matchesByCharacter(byte[] value) {
-    int[] text = fold(ByteText.of(value)).codePoints().toArray();
-    int t = 0;
-    int p = 0;
-    int star = -1;
-    int resume = 0;
-    // Greedy with one point of return: the last %.
-    while (t < text.length) {
-      if (p < pattern.length && (pattern[p] == ONE || pattern[p] == text[t])) {
-        t++;
-        p++;
-      } else if (p < pattern.length && pattern[p] == ANY) {
-        star = p++;
-        resume = t;
-      } else if (star >= 0) {
-        p = star + 1;
-        t = ++resume;
-      } else {
-        return false;
-      }
-    }
-    while (p < pattern.length && pattern[p] == ANY) {
-      p++;
-    }
-    return p == pattern.length;
   }
 }

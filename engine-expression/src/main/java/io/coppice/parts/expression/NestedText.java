@@ -8,8 +8,8 @@ import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
+import io.coppice.parts.expression.Values.StringsBuilder;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
@@ -18,7 +18,11 @@ import java.util.List;
  * of the innermost values are collected column by column and converted together.
  */
 final class NestedText {
+  private static final byte[] NULL = ByteScans.ascii("NULL");
+
   private final byte[] text;
+  private int from;
+  private int to;
   private int at;
 
   private NestedText(byte[] text) {
@@ -28,20 +32,23 @@ final class NestedText {
   /** The values of texts, all of {@code type}; of NULL, the default. */
   static Values read(Values.Strings texts, DataType type, Call call) {
     Node node = node(type);
+    NestedText in = new NestedText(texts.bytes);
     for (int i = 0; i < texts.size(); i++) {
       if (texts.isNull(i)) {
         node.addDefault();
         continue;
       }
-      NestedText in = new NestedText(texts.get(i));
+      in.from = texts.from(i);
+      in.to = texts.to(i);
+      in.at = in.from;
       node.read(in);
-      if (in.at < in.text.length) {
+      if (in.at < in.to) {
         throw EngineException.of(
             ErrorCode.UNEXPECTED_DATA_AFTER_PARSED_VALUE,
             "%s: text after the value of %s at byte %d",
             call.name(),
             type.text(),
-            in.at);
+            in.at - in.from);
       }
     }
     Values values = node.build(call).withNulls(texts.nulls());
@@ -74,7 +81,8 @@ final class NestedText {
     private final Node element;
     private final char open;
     private final char close;
-    private final List<Integer> ends = new ArrayList<>();
+    private int[] offsets = new int[16];
+    private int count;
     private int size;
 
     ArrayNode(Node element, char open, char close) {
@@ -97,22 +105,20 @@ final class NestedText {
         }
         in.blanks();
       }
-      Heap.taking(ValueSizes.OBJECT_BYTES);
-      ends.add(size);
+      addDefault();
     }
 
     @Override
     void addDefault() {
-      ends.add(size);
+      if (++count == offsets.length) {
+        offsets = Heap.copyOf(offsets, ValueSizes.elementCount(2L * count));
+      }
+      offsets[count] = size;
     }
 
     @Override
     Values build(Call call) {
-      int[] offsets = new int[ends.size() + 1];
-      for (int i = 0; i < ends.size(); i++) {
-        offsets[i + 1] = ends.get(i);
-      }
-      return new Values.Lists(offsets, element.build(call), false, null);
+      return new Values.Lists(Arrays.copyOf(offsets, count + 1), element.build(call), false, null);
     }
   }
 
@@ -175,7 +181,8 @@ final class NestedText {
   private static final class Leaf extends Node {
     private final DataType type;
     private final boolean bareText;
-    private final List<byte[]> texts = new ArrayList<>();
+    private final StringsBuilder texts = new StringsBuilder(16);
+    private final java.util.BitSet missing = new java.util.BitSet();
 
     Leaf(DataType type) {
       this.type = type;
@@ -185,126 +192,95 @@ final class NestedText {
 
     @Override
     void read(NestedText in) {
-      if (in.word("NULL")) {
-        texts.add(null);
+      if (ByteScans.startsWith(in.text, in.at, in.to, NULL)) {
+        in.at += NULL.length;
+        addDefault();
       } else if (bareText) {
         if (in.next('\'') || in.next('[')) {
           throw EngineException.of(
               ErrorCode.CANNOT_READ_ARRAY_FROM_TEXT,
               "expected a number at byte %d of %s",
-              in.at - 1,
+              in.at - in.from - 1,
               in.shown());
         }
-        texts.add(ValueSizes.kept(in.token()));
+        in.token(texts);
       } else {
-        texts.add(ValueSizes.kept(in.quoted()));
+        in.quoted(texts);
       }
     }
 
     @Override
     void addDefault() {
-      texts.add(null);
+      missing.set(texts.count());
+      texts.end();
     }
 
     @Override
     Values build(Call call) {
-      Values.StringsBuilder out = new Values.StringsBuilder(texts.size());
-      boolean[] nulls = null;
-      for (int i = 0; i < texts.size(); i++) {
-        byte[] value = texts.get(i);
-        if (value == null) {
-          nulls = nulls == null ? new boolean[texts.size()] : nulls;
-          nulls[i] = true;
-          out.end();
-        } else {
-          out.add(value);
-        }
-      }
-      Values.Strings strings = out.build(nulls);
+      boolean[] nulls = missing.isEmpty() ? null : new boolean[texts.count()];
+      missing.stream().forEach(i -> nulls[i] = true);
+      Values.Strings strings = texts.build(nulls);
       boolean nullable = type.nullable();
       if (nulls == null || nullable) {
         DataType from = nullable ? new NullableType(PlainType.STRING) : PlainType.STRING;
-        return Conversions.convert(strings, from, type, call, texts.size());
+        return Conversions.convert(strings, from, type, call, texts.count());
       }
       DataType with = new NullableType(type);
       Values values =
           Conversions.convert(
-              strings, new NullableType(PlainType.STRING), with, call, texts.size());
+              strings, new NullableType(PlainType.STRING), with, call, texts.count());
       return Defaults.inPlaceOfNulls(values, type);
     }
   }
 
   private void blanks() {
-    while (at < text.length && text[at] == ' ') {
+    while (at < to && text[at] == ' ') {
       at++;
     }
   }
 
   private boolean next(char wanted) {
-    boolean there = at < text.length && text[at] == wanted;
+    boolean there = at < to && text[at] == wanted;
     at += there ? 1 : 0;
     return there;
   }
 
   private void expect(char wanted, ErrorCode code) {
     if (!next(wanted)) {
-      throw EngineException.of(code, "expected %s at byte %d of %s", wanted, at, shown());
+      throw EngineException.of(code, "expected %s at byte %d of %s", wanted, at - from, shown());
     }
   }
 
   private String shown() {
-    String whole = new String(text, StandardCharsets.UTF_8);
+    String whole = new String(text, from, to - from, StandardCharsets.UTF_8);
     return whole.length() > 60 ? whole.substring(0, 60) + "…" : whole;
   }
 
-  private boolean word(String word) {
-    int end = at + word.length();
-    boolean there =
-        end <= text.length
-            && Arrays.equals(
-                text, at, end, word.getBytes(StandardCharsets.UTF_8), 0, word.length());
-    at = there ? end : at;
-    return there;
-  }
-
-  private byte[] token() {
-    int from = at;
-    while (at < text.length && ",:])} ".indexOf(text[at]) < 0) {
+  private void token(StringsBuilder out) {
+    int start = at;
+    while (at < to && (ByteScans.isDigit(text[at]) || ",:])} ".indexOf(text[at]) < 0)) {
       at++;
     }
-    return Arrays.copyOfRange(text, from, at);
+    out.add(text, start, at);
   }
 
-  private byte[] quoted() {
+  private void quoted(StringsBuilder out) {
     expect('\'', ErrorCode.CANNOT_PARSE_QUOTED_STRING);
-    int end = at;
-    while (end < text.length && text[end] != '\'') {
-      end += text[end] == '\\' ? 2 : 1;
-    }
-    byte[] out = new byte[end - at];
-    int size = 0;
     while (true) {
-      if (at == text.length) {
+      int special = ByteScans.indexOf(text, at, to, '\'', '\\');
+      out.append(text, at, special);
+      at = special;
+      if (next('\'')) {
+        out.end();
+        return;
+      }
+      if (to - at < 2) {
         throw EngineException.of(
             ErrorCode.CANNOT_PARSE_QUOTED_STRING, "a quote is not closed in %s", shown());
       }
-      byte b = text[at++];
-      if (b == '\'') {
-        return Arrays.copyOf(out, size);
-      }
-      if (b == '\\' && at < text.length) {
-        b =
-            switch (text[at++]) {
-              case 'n' -> (byte) '\n';
-              case 't' -> (byte) '\t';
-              case 'r' -> (byte) '\r';
-              case '0' -> (byte) 0;
-              case 'b' -> (byte) '\b';
-              case 'f' -> (byte) '\f';
-              default -> text[at - 1];
-            };
-      }
-      out[size++] = b;
+      int escape = "ntr0bf".indexOf(text[at + 1]);
+      out.put(escape >= 0 ? "\n\t\r\0\b\f".charAt(escape) : text[at + 1]);
+      at += 2;
     }
   }
 }

@@ -6,9 +6,8 @@ import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.Resolved;
-import java.util.Arrays;
+import io.coppice.parts.expression.Values.StringsBuilder;
 import java.util.Optional;
-import java.util.function.Supplier;
 
 /** LIKE and the functions of regular expressions. Stateless. */
 final class PatternFunctions {
@@ -17,18 +16,6 @@ final class PatternFunctions {
     ILIKE,
     REGEXP
   }
-
-  /** A test of the string {@code bytes[from, to)}. It may be confined to one thread. */
-  private interface StringTest {
-    boolean test(byte[] bytes, int from, int to);
-  }
-
-  /**
-   * A compiled pattern.
-   *
-   * @param required bytes that every matching string contains
-   */
-  private record Compiled(Supplier<StringTest> tests, ByteMatcher required) {}
 
   private PatternFunctions() {}
 
@@ -77,72 +64,106 @@ final class PatternFunctions {
   }
 
   private static Function matching(Matching kind, boolean not) {
-    return StringFunctions.takingEnums(call -> matching(call, kind, not));
+    return TextArguments.takingEnums(
+        call -> {
+          TextArguments.strings(call, 2);
+          return kind == Matching.REGEXP ? match(call) : like(call, kind == Matching.ILIKE, not);
+        });
   }
 
-  private static void strings(Call call, int count) {
-    Families.count(call, count, count);
-    for (int i = 0; i < count; i++) {
-      if (!call.type(i).isStringOrFixedString()) {
-        throw Families.illegal(call, i);
-      }
-    }
+  private static Optional<byte[]> constantPattern(Call call) {
+    return call.arguments().get(1).constant().map(value -> ((Values.Strings) value).get(0));
   }
 
-  private static Resolved matching(Call call, Matching kind, boolean not) {
-    strings(call, 2);
-    Optional<byte[]> constant =
-        call.arguments().get(1).constant().map(value -> ((Values.Strings) value).get(0));
-    Compiled fixed = constant.map(pattern -> compile(pattern, kind)).orElse(null);
+  /** A test that rules out the strings without some bytes. */
+  private static Optional<ArgumentTest> requiring(byte[] bytes) {
+    return Optional.of(
+        new ArgumentTest.Strings(
+            0, new ByteMatcher(bytes, ByteMatcher.Place.ANYWHERE), false, false));
+  }
+
+  private static Resolved like(Call call, boolean anyCase, boolean not) {
     Function.Kernel kernel =
         (args, rows) -> {
-          Values.Strings strings = (Values.Strings) args[0];
-          long[] out = new long[Families.rows(args, rows)];
-          StringTest test = fixed == null ? null : fixed.tests().get();
-          byte[] last = null;
-          for (int i = 0; i < out.length; i++) {
-            if (fixed == null) {
-              byte[] pattern = ((Values.Strings) args[1]).get(i);
-              test = Arrays.equals(pattern, last) ? test : compile(pattern, kind).tests().get();
-              last = pattern;
-            }
-            out[i] = test.test(strings.bytes, strings.from(i), strings.to(i)) != not ? 1 : 0;
+          Values.Strings strings = anyCase ? LikePattern.folded(args[0]) : (Values.Strings) args[0];
+          Values.Strings patterns =
+              anyCase ? LikePattern.folded(args[1]) : (Values.Strings) args[1];
+          if (patterns.constant()) {
+            LikePattern pattern = new LikePattern(patterns.get(0)).within(strings);
+            return TextLoops.numbers(
+                strings,
+                PlainType.UINT8,
+                (bytes, from, to) -> pattern.matches(bytes, from, to) != not ? 1 : 0);
           }
-          return new Values.Longs(out, Families.allConstant(args), null);
+          StringMemo<LikePattern> compiled = new StringMemo<>(LikePattern::new);
+          return Loops.rows(
+              rows,
+              false,
+              PlainType.UINT8,
+              row ->
+                  compiled
+                              .get(patterns, row)
+                              .matches(strings.bytes, strings.from(row), strings.to(row))
+                          != not
+                      ? 1
+                      : 0);
         };
-    if (fixed == null || call.type(0) != PlainType.STRING) {
+    Optional<byte[]> pattern = constantPattern(call);
+    Optional<LikePattern> fixed = pattern.map(LikePattern::new);
+    if (fixed.isEmpty() || anyCase || call.type(0) != PlainType.STRING) {
       return new Resolved(PlainType.UINT8, kernel);
     }
-    Optional<ByteMatcher> exact =
-        kind == Matching.LIKE ? LikePattern.bytes(constant.get()) : Optional.empty();
+    Optional<ByteMatcher> exact = LikePattern.bytes(pattern.get());
     return new Resolved(
         PlainType.UINT8,
         kernel,
         exact.isPresent()
             ? Optional.of(new ArgumentTest.Strings(0, exact.get(), not, true))
-            : not
-                ? Optional.empty()
-                : Optional.of(new ArgumentTest.Strings(0, fixed.required(), false, false)));
+            : not ? Optional.empty() : requiring(fixed.get().required()));
   }
 
-  private static Compiled compile(byte[] pattern, Matching kind) {
-    if (kind == Matching.REGEXP) {
-      Regex regex = Regex.of(pattern);
-      return new Compiled(() -> regex.new Search()::isFoundIn, anywhere(regex.required()));
+  /** The search for each row of a batch. For one thread. */
+  private static final class Searches {
+    private final Values patterns;
+    private final Regex.Search fixed;
+    private final StringMemo<Regex.Search> compiled;
+
+    Searches(Optional<Regex> constant, Values[] args) {
+      patterns = args[1];
+      fixed =
+          constant.map(regex -> regex.new Search().within((Values.Strings) args[0])).orElse(null);
+      compiled = fixed != null ? null : new StringMemo<>(pattern -> Regex.of(pattern).new Search());
     }
-    LikePattern like = new LikePattern(pattern, kind == Matching.ILIKE);
-    return new Compiled(() -> like::matches, anywhere(like.required()));
+
+    Regex.Search of(int row) {
+      return fixed != null ? fixed : compiled.get(patterns, row);
+    }
   }
 
-  private static ByteMatcher anywhere(byte[] bytes) {
-    return new ByteMatcher(bytes, ByteMatcher.Place.ANYWHERE);
+  private static Resolved match(Call call) {
+    Optional<Regex> fixed = constantPattern(call).map(Regex::of);
+    return new Resolved(
+        PlainType.UINT8,
+        (args, rows) -> {
+          Values.Strings strings = (Values.Strings) args[0];
+          Searches searches = new Searches(fixed, args);
+          return Loops.rows(
+              Families.rows(args, rows),
+              Families.allConstant(args),
+              PlainType.UINT8,
+              row ->
+                  searches.of(row).isFoundIn(strings.bytes, strings.from(row), strings.to(row))
+                      ? 1
+                      : 0);
+        },
+        fixed
+            .filter(regex -> call.type(0) == PlainType.STRING)
+            .flatMap(regex -> requiring(regex.required())));
   }
 
   private static Regex extracting(Call call) {
     Families.count(call, 2, 2);
-    if (call.type(0) != PlainType.STRING) {
-      throw Families.illegal(call, 0);
-    }
+    TextArguments.plainString(call, 0);
     return Regex.of(Families.constantBytes(call, 1));
   }
 
@@ -153,22 +174,14 @@ final class PatternFunctions {
     return new Resolved(
         PlainType.STRING,
         (args, rows) -> {
-          Values.Strings strings = (Values.Strings) args[0];
-          Values.StringsBuilder out = new Values.StringsBuilder(strings.size());
-          Regex.Search search = regex.new Search();
-          RepeatedStrings repeated = new RepeatedStrings(strings);
-          for (int i = 0; i < strings.size(); i++) {
-            int earlier = repeated.earlier(i);
-            if (earlier >= 0) {
-              out.repeat(earlier);
-              continue;
-            }
-            if (search.begin(strings.bytes, strings.from(i), strings.to(i)) && search.find(0)) {
-              search.append(search.start(group), search.end(group), out);
-            }
-            out.end();
-          }
-          return Conversions.constantLike(out.build(null), strings);
+          Regex.Search search = regex.new Search().within((Values.Strings) args[0]);
+          return TextLoops.strings(
+              args[0],
+              (bytes, from, to, out) -> {
+                if (search.begin(bytes, from, to) && search.find(from)) {
+                  search.append(group, out);
+                }
+              });
         });
   }
 
@@ -179,114 +192,96 @@ final class PatternFunctions {
     return new Resolved(
         new ArrayType(PlainType.STRING),
         (args, rows) -> {
-          Values.Strings strings = (Values.Strings) args[0];
-          Values.StringsBuilder out = new Values.StringsBuilder(strings.size());
-          int[] offsets = new int[strings.size() + 1];
-          Regex.Search search = regex.new Search();
-          for (int i = 0; i < strings.size(); i++) {
-            offsets[i + 1] = offsets[i];
-            boolean possible = search.begin(strings.bytes, strings.from(i), strings.to(i));
-            int at = 0;
-            while (possible && search.find(at) && search.end(0) > search.start(0)) {
-              search.append(search.start(group), search.end(group), out);
-              out.end();
-              offsets[i + 1]++;
-              at = search.end(0);
-            }
-          }
-          return new Values.Lists(offsets, out.build(null), strings.constant(), null);
+          Regex.Search search = regex.new Search().within((Values.Strings) args[0]);
+          return TextLoops.arrays(
+              args[0],
+              (bytes, from, to, out) -> {
+                boolean possible = search.begin(bytes, from, to);
+                for (int at = from;
+                    possible && search.find(at) && search.end(0) > search.start(0);
+                    at = search.end(0)) {
+                  search.append(group, out);
+                  out.end();
+                }
+              });
         });
   }
 
   private static Resolved replace(Call call, boolean all) {
-    strings(call, 3);
-    Regex fixed =
-        call.arguments()
-            .get(1)
-            .constant()
-            .map(v -> Regex.of(((Values.Strings) v).get(0)))
-            .orElse(null);
+    TextArguments.strings(call, 3);
+    Optional<Regex> fixed = constantPattern(call).map(Regex::of);
     return new Resolved(
         PlainType.STRING,
         (args, rows) -> {
-          int count = Families.rows(args, rows);
           Values.Strings strings = (Values.Strings) args[0];
           Values.Strings patterns = (Values.Strings) args[1];
-          Values.Strings replacements = (Values.Strings) args[2];
-          Values.StringsBuilder out = new Values.StringsBuilder(count);
-          Regex regex = fixed;
-          Regex.Search search = null;
-          byte[] replacement = null;
-          RepeatedStrings repeated = new RepeatedStrings(strings);
+          Values.Strings replacements = ((Values.Strings) args[2]).padded();
+          Searches searches = new Searches(fixed, args);
           boolean alike = patterns.constant() && replacements.constant();
-          for (int i = 0; i < count; i++) {
-            int earlier = alike ? repeated.earlier(i) : -1;
-            if (earlier >= 0) {
-              out.repeat(earlier);
-              continue;
-            }
-            if (i == 0 || !alike) {
-              regex = fixed != null ? fixed : Regex.of(patterns.get(i));
-              search = regex.new Search();
-              replacement = checked(replacements.get(i), regex, call);
-            }
-            if (patterns.length(i) > 0
-                && search.begin(strings.bytes, strings.from(i), strings.to(i))) {
-              replace(search, replacement, all, out);
-            } else {
-              out.append(strings.bytes, strings.from(i), strings.to(i));
-            }
-            out.end();
-          }
-          return Families.allConstant(args) ? out.build(null).asConstant() : out.build(null);
+          return TextLoops.rows(
+              args,
+              rows,
+              (row, out) -> {
+                Regex.Search search = searches.of(row);
+                if (row == 0 || !alike) {
+                  requireGroups(replacements, row, search.groupCount(), call);
+                }
+                if (patterns.length(row) > 0
+                    && search.begin(strings.bytes, strings.from(row), strings.to(row))) {
+                  replace(search, strings, replacements, row, all, out);
+                } else {
+                  out.append(strings, row);
+                }
+              });
         });
   }
 
-  private static byte[] checked(byte[] replacement, Regex regex, Call call) {
-    for (int i = 0; i < replacement.length - 1; i++) {
-      if (replacement[i] == '\\' && group(replacement[++i]) > regex.groupCount()) {
+  private static void requireGroups(
+      Values.Strings replacements, int row, int groupCount, Call call) {
+    byte[] bytes = replacements.bytes;
+    for (int i = replacements.from(row); i < replacements.to(row) - 1; i++) {
+      if (bytes[i] == '\\' && ByteScans.isDigit(bytes[++i]) && bytes[i] - '0' > groupCount) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
             "function %s: the replacement names group %d, but the expression has %d",
             call.name(),
-            group(replacement[i]),
-            regex.groupCount());
+            bytes[i] - '0',
+            groupCount);
       }
     }
-    return replacement;
-  }
-
-  private static int group(byte digit) {
-    return digit >= '0' && digit <= '9' ? digit - '0' : -1;
   }
 
   private static void replace(
-      Regex.Search search, byte[] replacement, boolean all, Values.StringsBuilder out) {
-    int copied = 0;
-    int at = 0;
+      Regex.Search search,
+      Values.Strings strings,
+      Values.Strings replacements,
+      int row,
+      boolean all,
+      StringsBuilder out) {
+    int to = strings.to(row);
+    int copied = strings.from(row);
+    int at = copied;
     while (search.find(at)) {
-      search.append(copied, search.start(0), out);
-      substitute(search, replacement, out);
+      out.append(strings.bytes, copied, search.start(0));
+      substitute(search, replacements.bytes, replacements.from(row), replacements.to(row), out);
       copied = search.end(0);
       boolean empty = search.start(0) == copied;
-      if (!all || (empty && copied == search.length())) {
+      if (!all || (empty && copied == to)) {
         break;
       }
       at = empty ? search.next(copied) : copied;
     }
-    search.append(copied, search.length(), out);
+    out.append(strings.bytes, copied, to);
   }
 
   /** A backslash before a digit stands for that group; before another byte, for that byte. */
   private static void substitute(
-      Regex.Search search, byte[] replacement, Values.StringsBuilder out) {
-    for (int i = 0; i < replacement.length; i++) {
-      boolean escape = replacement[i] == '\\' && i + 1 < replacement.length;
-      int group = escape ? group(replacement[++i]) : -1;
-      if (group < 0) {
-        out.append(replacement[i]);
+      Regex.Search search, byte[] bytes, int from, int to, StringsBuilder out) {
+    for (int i = from; i < to; i++) {
+      if (bytes[i] == '\\' && i + 1 < to && ByteScans.isDigit(bytes[++i])) {
+        search.append(bytes[i] - '0', out);
       } else {
-        search.append(search.start(group), search.end(group), out);
+        out.put(bytes[i]);
       }
     }
   }

@@ -3,10 +3,12 @@ package io.coppice.parts.expression;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.text.Identifiers;
+import io.coppice.parts.expression.Values.StringsBuilder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
@@ -18,7 +20,6 @@ import java.util.Arrays;
  * <p>Immutable; any thread may use it.
  */
 public final class Regex {
-  private static final int SAMPLE = 32;
 
   private final String text;
   private final boolean bytewise;
@@ -42,7 +43,7 @@ public final class Regex {
       throw refused("it repeats more than " + RegexSyntax.MOST_REPEATS + " times", null);
     }
     pattern = compile(source);
-    simple = Backtracking.compile(source).orElse(null);
+    simple = Backtracking.compile(source, bytewise).orElse(null);
     String strict = syntax.withoutStrayBytes();
     forStrayBytes = bytewise || strict.equals(source) ? pattern : compile(strict);
     required =
@@ -96,95 +97,91 @@ public final class Regex {
     return pattern.groupCount();
   }
 
-  /** Finds matches in one text after another. Positions count characters. For one thread. */
+  /**
+   * Finds matches in one text after another. Positions are indexes of the text's array. For one
+   * thread.
+   */
   final class Search {
-    private final Backtracking.Text counted = new Backtracking.Text();
+    private final Needle needed = new Needle(required);
+    private final BacktrackingCursor cursor =
+        simple == null ? null : new BacktrackingCursor(simple);
 
-    /** Sees each new text without a reset, because {@code find(int)} resets it. */
-    private final java.util.regex.Matcher quick =
-        simple == null ? null : simple.pattern.matcher(counted);
-
-    private final AsciiPattern.Cursor onBytes = simple == null ? null : simple.ascii.new Cursor();
-
-    /** RE2/J's matcher of the text, or null while one of those two is used. */
+    /** RE2/J's matcher of the text, or null while it is not used. */
     private Matcher linear;
 
+    /** The position of each of its characters, and of their end. */
+    private int[] positions;
+
+    private int charCount;
+
     private byte[] bytes;
-    private int first;
-    private int length;
+    private int from;
+    private int to;
 
-    /** Whether the text is matched where it lies, and was not decoded. */
-    private boolean inPlace;
+    /** Prepares this search for the rows of a column in their order. */
+    Search within(Values.Strings strings) {
+      needed.within(strings);
+      return this;
+    }
 
-    /** Whether each character is one byte. */
-    private boolean narrow;
+    int groupCount() {
+      return pattern.groupCount();
+    }
 
-    /** How many texts in a row were not ruled out by the required bytes. */
-    private int passed;
-
-    boolean isFoundIn(byte[] value, int from, int to) {
-      return plain ? hasRequired(value, from, to) : begin(value, from, to) && find(0);
+    boolean isFoundIn(byte[] text, int start, int end) {
+      return plain ? needed.find(text, start, end) >= 0 : begin(text, start, end) && find(start);
     }
 
     /** Goes to another text; false if it cannot have a match. */
-    boolean begin(byte[] value, int from, int to) {
-      // While the required bytes rule out nothing, they are only sampled.
-      if ((passed < SAMPLE || passed % SAMPLE == 0) && !hasRequired(value, from, to)) {
-        passed = 0;
+    boolean begin(byte[] text, int start, int end) {
+      boolean anchored = cursor != null && cursor.anchored();
+      if (!anchored && required.length > 0 && needed.find(text, start, end) < 0) {
         return false;
       }
-      passed++;
-      bytes = value;
-      first = from;
+      bytes = text;
+      from = start;
+      to = end;
       linear = null;
-      narrow = ByteMatcher.isAscii(value, from, to);
-      inPlace = narrow && onBytes != null;
-      if (inPlace) {
-        length = to - from;
-        onBytes.set(value, from, to);
-        return true;
-      }
-      if (narrow) {
-        counted.set(new String(value, from, to - from, StandardCharsets.ISO_8859_1));
+      if (cursor == null) {
+        decode();
       } else {
-        decode(Arrays.copyOfRange(value, from, to));
-      }
-      length = counted.length();
-      if (linear == null && quick == null) {
-        linear = pattern.matcher(counted.toString());
+        cursor.set(text, start, end);
       }
       return true;
     }
 
-    private void decode(byte[] value) {
-      String chars =
-          new String(value, bytewise ? StandardCharsets.ISO_8859_1 : StandardCharsets.UTF_8);
-      if (chars.indexOf('\uFFFD') >= 0 && !isUtf8(value)) {
-        chars = ByteText.of(value);
-        linear = forStrayBytes.matcher(chars);
-      } else if (chars.codePointCount(0, chars.length()) != chars.length()) {
-        linear =
-            pattern.matcher(chars); // the JDK's engine may begin a match between two surrogates
+    /** Gives the text to RE2/J, with the characters of {@link ByteText}. */
+    private void decode() {
+      positions = Heap.ints(to - from + 1);
+      StringBuilder chars = new StringBuilder(to - from);
+      boolean stray = false;
+      for (int at = from; at < to; at = next(at)) {
+        int length = bytewise ? 1 : Utf8.length(bytes, at, to);
+        stray |= length == 0;
+        int before = chars.length();
+        chars.appendCodePoint(
+            length > 1
+                ? Utf8.codePoint(bytes, at, length)
+                : bytes[at] & 0xFF | (length == 0 ? 0xDC00 : 0));
+        positions[chars.length() - 1] = at + 1; // the second of two surrogates is never asked for
+        positions[before] = at;
       }
-      narrow = chars.length() == value.length;
-      counted.set(chars);
+      charCount = chars.length();
+      positions[charCount] = to;
+      linear = (stray ? forStrayBytes : pattern).matcher(chars.toString());
     }
 
     /** Finds the first match that begins at or behind a position. */
     boolean find(int at) {
       if (linear == null) {
         try {
-          return inPlace ? onBytes.find(at) : quick.find(at);
-        } catch (Backtracking.TooSlow | StackOverflowError e) {
-          linear =
-              pattern.matcher(
-                  inPlace
-                      ? new String(bytes, first, length, StandardCharsets.ISO_8859_1)
-                      : counted.toString());
+          return cursor.find(at);
+        } catch (BacktrackingCursor.TooSlow e) {
+          decode();
         }
       }
       try {
-        return linear.find(at);
+        return linear.find(Arrays.binarySearch(positions, 0, charCount + 1, at));
       } catch (StackOverflowError e) {
         throw refused("it has too many optional parts in a row", e);
       }
@@ -192,44 +189,29 @@ public final class Regex {
 
     /** Where a group of the match begins; -1 if it took no part. */
     int start(int group) {
-      if (linear != null) {
-        return linear.start(group);
-      }
-      return inPlace ? onBytes.start(group) : quick.start(group);
+      return linear == null ? cursor.start(group) : position(linear.start(group));
     }
 
     int end(int group) {
-      if (linear != null) {
-        return linear.end(group);
-      }
-      if (group == 0 && simple.toTheEnd) {
-        return length;
-      }
-      return inPlace ? onBytes.end(group) : quick.end(group);
+      return linear == null ? cursor.end(group) : position(linear.end(group));
     }
 
-    int length() {
-      return length;
+    private int position(int index) {
+      return index < 0 ? -1 : positions[index];
     }
 
     /** The position behind the character at a position. */
     int next(int at) {
-      return at + (narrow ? 1 : Character.charCount(counted.toString().codePointAt(at)));
+      return bytewise ? at + 1 : Utf8.next(bytes, at, to);
     }
 
-    /** Appends the bytes between two positions. */
-    void append(int from, int to, Values.StringsBuilder out) {
-      if (from < to && narrow) {
-        out.append(bytes, first + from, first + to);
-      } else if (from < to) {
-        byte[] part = ByteText.bytes(counted.toString().substring(from, to));
-        out.append(part, 0, part.length);
+    /** Appends a group of the match. */
+    void append(int group, StringsBuilder out) {
+      int start = start(group);
+      if (start >= 0) {
+        out.append(bytes, start, end(group));
       }
     }
-  }
-
-  private boolean hasRequired(byte[] value, int from, int to) {
-    return ByteMatcher.find(value, from, to, required) >= 0;
   }
 
   private static boolean isUtf8(byte[] bytes) {

@@ -136,18 +136,24 @@ final class RegexSyntax {
 
   private String characterClass(int start) {
     boolean negated = pattern.startsWith("^", at);
-    at += negated ? 1 : 0;
-    int first = at;
-    while (at < pattern.length() && (at == first || pattern.charAt(at) != ']')) {
-      int named = pattern.startsWith("[:", at) ? pattern.indexOf(":]", at + 2) : -1;
-      at = named >= 0 ? named + 2 : at + (pattern.charAt(at) == '\\' ? 2 : 1);
-    }
-    at = Math.min(at + 1, pattern.length());
+    int first = negated ? at + 1 : at;
+    at = endOfClass(pattern, start);
     if (!negated) {
       return pattern.substring(start, at);
     }
     boolean literalFirst = pattern.startsWith("]", first) || pattern.startsWith("-", first);
     return "[^" + STRAY + (literalFirst ? "\\" : "") + pattern.substring(first, at);
+  }
+
+  /** Where the class ends whose bracket is at {@code start}. */
+  static int endOfClass(String pattern, int start) {
+    int first = start + (pattern.startsWith("[^", start) ? 2 : 1);
+    int at = first;
+    while (at < pattern.length() && (at == first || pattern.charAt(at) != ']')) {
+      int named = pattern.startsWith("[:", at) ? pattern.indexOf(":]", at + 2) : -1;
+      at = named >= 0 ? named + 2 : at + (pattern.charAt(at) == '\\' ? 2 : 1);
+    }
+    return Math.min(at + 1, pattern.length());
   }
 
   private void escape(int start) {

@@ -1,17 +1,21 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.Resolved;
-import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.List;
-import java.util.function.ToLongFunction;
 
 /** The {@code multiSearch} functions, which look for several substrings. Stateless. */
 final class SearchFunctions {
+  private enum Reduction {
+    ANY,
+    FIRST_INDEX,
+    FIRST_POSITION
+  }
+
   private SearchFunctions() {}
 
   static void register(Family family) {
@@ -25,19 +29,17 @@ final class SearchFunctions {
           "multiSearchAny" + signature,
           "Whether any of the substrings occurs" + how,
           "multiSearchAny" + example + "1",
-          reduced(PlainType.UINT8, positions -> firstIndex(positions) > 0 ? 1 : 0));
+          reduced(PlainType.UINT8, Reduction.ANY));
       family.add(
           "multiSearchFirstIndex" + signature,
           "The index of the first substring in the array that occurs, or 0" + how,
           "multiSearchFirstIndex" + example + "2",
-          reduced(PlainType.UINT64, SearchFunctions::firstIndex));
+          reduced(PlainType.UINT64, Reduction.FIRST_INDEX));
       family.add(
           "multiSearchFirstPosition" + signature,
           "The leftmost position of any substring, or 0" + how,
           "multiSearchFirstPosition" + example + "3",
-          reduced(
-              PlainType.UINT64,
-              positions -> Arrays.stream(positions).filter(at -> at > 0).min().orElse(0)));
+          reduced(PlainType.UINT64, Reduction.FIRST_POSITION));
       family.add(
           "multiSearchAllPositions" + signature,
           "The position of each substring, or 0" + how,
@@ -46,81 +48,122 @@ final class SearchFunctions {
     }
   }
 
-  private static long firstIndex(long[] positions) {
-    for (int i = 0; i < positions.length; i++) {
-      if (positions[i] > 0) {
-        return i + 1L;
-      }
-    }
-    return 0;
-  }
-
-  private static Function reduced(PlainType type, ToLongFunction<long[]> reduce) {
+  /** A function of the position of each needle. */
+  private static Function reduced(PlainType type, Reduction reduction) {
     return call -> {
-      RowWise.Row<long[]> positions = positions(call);
-      return RowWise.longs(type, (args, row) -> reduce.applyAsLong(positions.of(args, row)));
+      requireArguments(call);
+      return new Resolved(
+          type,
+          (args, rows) -> {
+            Search search = new Search(call, args);
+            return Loops.rows(
+                Families.rows(args, rows),
+                Families.allConstant(args),
+                type,
+                row -> search.reduce(row, reduction));
+          });
     };
   }
 
   private static Resolved all(Call call) {
-    RowWise.Row<long[]> positions = positions(call);
+    requireArguments(call);
     return new Resolved(
         new ArrayType(PlainType.UINT64),
         (args, rows) -> {
+          Search search = new Search(call, args);
           int count = Families.rows(args, rows);
-          Values.Lists needles = (Values.Lists) args[1];
           int[] offsets = new int[count + 1];
           for (int i = 0; i < count; i++) {
-            int size = needles.offsets[needles.at(i) + 1] - needles.offsets[needles.at(i)];
-            offsets[i + 1] = ValueSizes.elementCount((long) offsets[i] + size);
+            offsets[i + 1] = ValueSizes.elementCount((long) offsets[i] + search.needleCount(i));
           }
-          long[] out = io.coppice.base.bytes.Heap.longs(offsets[count]);
-          for (int i = 0; i < count; i++) {
-            System.arraycopy(
-                positions.of(args, i), 0, out, offsets[i], offsets[i + 1] - offsets[i]);
-          }
+          long[] out = Heap.longs(offsets[count]);
+          Loops.each(
+              count,
+              row -> {
+                for (int i = offsets[row]; i < offsets[row + 1]; i++) {
+                  out[i] = search.position(row, search.find(row, i - offsets[row]));
+                }
+              });
           return new Values.Lists(offsets, new Values.Longs(out), Families.allConstant(args), null);
         });
   }
 
-  /** For each needle its first position, counted from 1, or 0. */
-  private static RowWise.Row<long[]> positions(Call call) {
+  private static void requireArguments(Call call) {
     Families.count(call, 2, 2);
-    if (call.type(0) != PlainType.STRING) {
-      throw Families.illegal(call, 0);
-    }
+    TextArguments.plainString(call, 0);
     DataType needle =
         call.type(1) instanceof ArrayType array ? array.element().withoutLowCardinality() : null;
     if (needle != PlainType.STRING) {
       throw Families.illegal(call, 1);
     }
-    boolean anyCase = call.name().contains("CaseInsensitive");
-    boolean characters = call.name().endsWith("UTF8");
-    return (args, row) -> {
-      byte[] text = folded(((Values.Strings) args[0]).get(row), anyCase, characters);
-      Values.Lists needles = (Values.Lists) args[1];
-      int first = needles.offsets[needles.at(row)];
-      long[] positions = new long[needles.offsets[needles.at(row) + 1] - first];
-      // As in ClickHouse, an empty text has not even an empty needle.
-      for (int i = 0; i < positions.length && text.length > 0; i++) {
-        byte[] wanted =
-            folded(((Values.Strings) needles.elements).get(first + i), anyCase, characters);
-        int at = ByteMatcher.find(text, 0, text.length, wanted);
-        positions[i] = at < 0 ? 0 : 1 + (characters ? StringFunctions.points(text, 0, at) : at);
-      }
-      return positions;
-    };
   }
 
-  private static byte[] folded(byte[] text, boolean anyCase, boolean characters) {
-    if (!anyCase) {
-      return text;
+  /** The texts and the needles of a batch. For one thread. */
+  private static final class Search {
+    private final boolean characters;
+    private final Values.Strings texts;
+    private final Values.Lists lists;
+    private final Values.Strings needles;
+
+    /** The needles of all rows if the array is a constant, else null. */
+    private final Needle[] fixed;
+
+    private final Needle varying = new Needle(new byte[0]);
+
+    Search(Call call, Values[] args) {
+      boolean anyCase = call.name().contains("CaseInsensitive");
+      characters = call.name().endsWith("UTF8");
+      lists = (Values.Lists) args[1];
+      texts = anyCase ? folded(args[0]) : (Values.Strings) args[0];
+      needles = anyCase ? folded(lists.elements) : (Values.Strings) lists.elements;
+      fixed = lists.constant() ? new Needle[needleCount(0)] : null;
+      for (int i = 0; fixed != null && i < fixed.length; i++) {
+        int at = lists.offsets[0] + i;
+        fixed[i] = new Needle(needles.bytes, needles.from(at), needles.to(at)).within(texts);
+      }
     }
-    if (!characters || ByteMatcher.isAscii(text, 0, text.length)) {
-      return StringFunctions.lower(text);
+
+    private Values.Strings folded(Values strings) {
+      return characters ? Utf8.folded(strings, Character::toLowerCase) : Utf8.lowerAscii(strings);
     }
-    int[] lower =
-        new String(text, StandardCharsets.UTF_8).codePoints().map(Character::toLowerCase).toArray();
-    return new String(lower, 0, lower.length).getBytes(StandardCharsets.UTF_8);
+
+    int needleCount(int row) {
+      return lists.offsets[lists.at(row) + 1] - lists.offsets[lists.at(row)];
+    }
+
+    /** Where a needle is in the bytes of the texts, or -1. */
+    int find(int row, int index) {
+      int from = texts.from(row);
+      int to = texts.to(row);
+      // As in ClickHouse, an empty text has not even an empty needle.
+      return from == to
+          ? -1
+          : (fixed != null ? fixed[index] : needle(row, index)).find(texts.bytes, from, to);
+    }
+
+    private Needle needle(int row, int index) {
+      int at = lists.offsets[row] + index;
+      return varying.set(needles.bytes, needles.from(at), needles.to(at));
+    }
+
+    /** What was found, counted from 1, or 0. */
+    long position(int row, int found) {
+      int from = texts.from(row);
+      return found < 0 ? 0 : 1 + (characters ? Utf8.count(texts.bytes, from, found) : found - from);
+    }
+
+    long reduce(int row, Reduction reduction) {
+      int leftmost = -1;
+      for (int i = 0, count = needleCount(row); i < count; i++) {
+        int found = find(row, i);
+        if (found >= 0) {
+          if (reduction != Reduction.FIRST_POSITION) {
+            return reduction == Reduction.ANY ? 1 : i + 1;
+          }
+          leftmost = leftmost < 0 ? found : Math.min(leftmost, found);
+        }
+      }
+      return position(row, leftmost);
+    }
   }
 }

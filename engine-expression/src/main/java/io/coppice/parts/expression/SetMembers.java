@@ -194,8 +194,7 @@ final class SetMembers {
       return read.type().equals(to) ? read.constant() : Optional.empty();
     }
     if (to.isInteger()) {
-      BigInteger number =
-          ScalarReaders.whole(Conversions.string(text, 0, from != PlainType.STRING), to);
+      BigInteger number = NumberReaders.whole(text, from, to);
       return Numbers.fits(number, to)
           ? Optional.of(Numbers.ofBigs(new BigInteger[] {number}, to, true))
           : Optional.empty();

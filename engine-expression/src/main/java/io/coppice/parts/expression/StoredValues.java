@@ -51,7 +51,7 @@ final class StoredValues {
     if (from.isDateOrInstant() && to.isDateOrInstant()) {
       return times((Values.Longs) values, from, (Values.Longs) converted, to, call);
     } else if (from.isStringOrFixedString() && to.isInteger()) {
-      Values read = Conversions.integersOrNull((Values.Strings) values, from, to);
+      Values read = Conversions.orNull((Values.Strings) values, from, to, call);
       kept = row -> !read.isNull(row);
     } else if (to.isFloat() && counts(from)) {
       double[] given = Numbers.doubles(values, from).values();

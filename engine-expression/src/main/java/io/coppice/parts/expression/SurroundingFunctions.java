@@ -7,6 +7,7 @@ import static io.coppice.parts.function.FunctionDeclaration.Trait.RANDOM_ONCE;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.SERVER;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE;
 
+import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -107,17 +108,17 @@ final class SurroundingFunctions {
         "rand()",
         "A random UInt32. An optional argument makes calls distinct.",
         "toTypeName(rand()) => 'UInt32'",
-        call -> drawn(call, PlainType.UINT32, random -> random.nextInt() & 0xFFFFFFFFL));
+        call -> drawn(call, PlainType.UINT32));
     drawing.add(
         "rand64()",
         "A random UInt64.",
         "toTypeName(rand64()) => 'UInt64'",
-        call -> drawn(call, PlainType.UINT64, RandomGenerator::nextLong));
+        call -> drawn(call, PlainType.UINT64));
     drawing.add(
         "generateUUIDv4()",
         "A random UUID.",
         "substring(toString(generateUUIDv4()), 15, 1) => '4'",
-        call -> uuids(call, random -> random.nextLong() & ~0xF000L | 0x4000L));
+        call -> uuids(call, ~0xF000L, 0x4000L));
     drawing.add(
         "generateUUIDv7()",
         "A UUID that begins with the current millisecond.",
@@ -155,8 +156,7 @@ final class SurroundingFunctions {
   }
 
   private static Resolved timedUuids(Call call) {
-    long millis = millis(call);
-    return uuids(call, random -> millis << 16 | 0x7000L | random.nextLong() & 0xFFFL);
+    return uuids(call, 0xFFFL, millis(call) << 16 | 0x7000L);
   }
 
   private static Resolved hostName(Call call) {
@@ -214,45 +214,33 @@ final class SurroundingFunctions {
         type, (args, rows) -> Values.Longs.constant(value), Function.MonotonicityRule.NONE, true);
   }
 
-  private interface Draw {
-    long next(RandomGenerator random);
-  }
-
-  private static Resolved drawn(Call call, DataType type, Draw draw) {
+  private static Resolved drawn(Call call, DataType type) {
     Families.count(call, 0, 1);
-    RandomGenerator random = call.surroundings().random();
     return new Resolved(
         type,
         (args, rows) -> {
-          long[] values = new long[rows];
-          for (int i = 0; i < rows; i++) {
-            values[i] = draw.next(random);
-          }
-          return new Values.Longs(values);
+          RandomGenerator random = RandomDraws.fast(call.surroundings().random(), rows);
+          return type == PlainType.UINT32
+              ? Loops.rows(rows, false, type, row -> random.nextInt())
+              : Loops.rows(rows, false, type, row -> random.nextLong());
         });
   }
 
-  private static Resolved uuids(Call call, Draw high) {
+  /** UUIDs whose first half has some random bits and some given ones. */
+  private static Resolved uuids(Call call, long randomBits, long givenBits) {
     Families.count(call, 0, 1);
-    RandomGenerator random = call.surroundings().random();
     return new Resolved(
         PlainType.UUID,
         (args, rows) -> {
-          Values.StringsBuilder out = new Values.StringsBuilder(rows);
-          for (int i = 0; i < rows; i++) {
-            out.add(
-                littleEndian(high.next(random), random.nextLong() & ~(3L << 62) | 1L << 63), 0, 16);
-          }
-          return out.build(null);
+          RandomGenerator random = RandomDraws.unpredictable(call.surroundings().random(), rows);
+          byte[] bytes = RawBytes.allocate(rows, 16);
+          Loops.each(
+              rows,
+              row -> {
+                Memory.putLong(bytes, 16 * row, random.nextLong() & randomBits | givenBits);
+                Memory.putLong(bytes, 16 * row + 8, random.nextLong() & ~(3L << 62) | 1L << 63);
+              });
+          return Values.Strings.ofWidth(bytes, 16, rows, false);
         });
-  }
-
-  private static byte[] littleEndian(long first, long second) {
-    byte[] bytes = new byte[16];
-    for (int i = 0; i < 8; i++) {
-      bytes[i] = (byte) (first >>> 8 * i);
-      bytes[8 + i] = (byte) (second >>> 8 * i);
-    }
-    return bytes;
   }
 }

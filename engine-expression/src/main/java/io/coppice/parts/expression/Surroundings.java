@@ -19,7 +19,7 @@ import java.util.random.RandomGenerator;
  * generator that may be shared; {@link #system()} is one.
  *
  * @param time asked once when an expression is compiled: all rows see the same moment
- * @param random asked for every row
+ * @param random asked for every row; a {@link SecureRandom} seeds a generator for each large batch
  * @param zone of DateTime and DateTime64 without a zone of their own
  */
 public record Surroundings(TimeSource time, RandomGenerator random, ZoneId zone) {

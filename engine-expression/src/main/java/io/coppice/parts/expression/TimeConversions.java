@@ -8,9 +8,7 @@ import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.DataType.IntervalType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
-import io.coppice.parts.value.TimeParser;
 import java.math.BigInteger;
-import java.time.ZoneId;
 import java.util.function.LongUnaryOperator;
 
 /** Dates and times to each other and to numbers. */
@@ -161,32 +159,6 @@ final class TimeConversions {
           case QUARTER -> 7_889_238_000_000_000L;
           case YEAR -> 31_556_952_000_000_000L;
         });
-  }
-
-  /** Dates and times of texts. {@code padded} texts are those of a FixedString. */
-  static Values fromText(Values.Strings texts, boolean padded, DataType to, Call call) {
-    TimeParser.DayOrder order =
-        !call.name().contains("BestEffort")
-            ? TimeParser.DayOrder.UNKNOWN
-            : call.name().contains("BestEffortUS")
-                ? TimeParser.DayOrder.MONTH_FIRST
-                : TimeParser.DayOrder.DAY_FIRST;
-
-    TimeParser parser =
-        new TimeParser(
-            to,
-            ZoneId.of(call.defaultZone()),
-            order,
-            call.stores() ? TimeParser.Loss.TIME_OF_DAY : TimeParser.Loss.RANGE);
-    long[] out = new long[texts.size()];
-    for (int i = 0; i < out.length; i++) {
-      int end = texts.to(i);
-      while (padded && end > texts.from(i) && texts.bytes[end - 1] == 0) {
-        end--;
-      }
-      out[i] = texts.isNull(i) ? 0 : parser.parse(texts.bytes, texts.from(i), end);
-    }
-    return new Values.Longs(out, texts.constant(), texts.nulls());
   }
 
   static Calendar calendar(DataType type, Call call) {

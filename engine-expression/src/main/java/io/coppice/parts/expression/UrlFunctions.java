@@ -1,38 +1,71 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.expression.ByteScans.has;
+import static io.coppice.parts.expression.ByteScans.indexOf;
+
+import io.coppice.base.bytes.Digits;
+import io.coppice.base.bytes.Memory;
+import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.Resolved;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.function.BinaryOperator;
-import java.util.function.UnaryOperator;
+import io.coppice.parts.expression.Values.StringsBuilder;
 
 /**
  * Parts of URLs. As in ClickHouse, they are found by their delimiters, and no text is an error.
  * Stateless.
  */
 final class UrlFunctions {
-  private static final String NOT_IN_HOST = " \t<>%{}|\\^~[];=&";
+  private static final int WWW = 'w' * 0x010101 | '.' << 24;
+
+  // The kinds of bytes, one bit each.
+  private static final int NOT_IN_SCHEME = 1;
+  private static final int NOT_IN_HOST = 2;
+  private static final int ENDS_HOST = 4;
+  private static final int ENDS_PARAMETER = 8;
+  private static final int AT = 16;
+  private static final int DOT = 32;
+  private static final int EQUALS = 64;
+
+  private static final byte[] KINDS = new byte[256];
+
+  static {
+    for (int c = 0; c < KINDS.length; c++) {
+      boolean inScheme = ByteScans.isLetter(c) || ByteScans.isDigit(c) || "+-.".indexOf(c) >= 0;
+      KINDS[c] = (byte) (inScheme ? 0 : NOT_IN_SCHEME);
+    }
+    mark(" \t<>%{}|\\^~[];=&", NOT_IN_HOST);
+    mark(":/?#", ENDS_HOST);
+    mark("?#&", ENDS_PARAMETER);
+    mark("@", AT);
+    mark(".", DOT);
+    mark("=", EQUALS);
+  }
 
   private UrlFunctions() {}
+
+  private static void mark(String characters, int kind) {
+    for (byte c : ByteScans.ascii(characters)) {
+      KINDS[c] = (byte) (KINDS[c] | kind);
+    }
+  }
 
   static void register(Family family) {
     family.add(
         "protocol(url)",
         "The scheme.",
         "protocol('https://a.org/') => 'https'",
-        part(UrlFunctions::protocol));
+        part((url, from, to, out) -> out.append(url, from, endOfScheme(url, from, to))));
     family.add(
         "domain(url)",
         "The host.",
         "domain('https://www.a.org/b') => 'www.a.org'",
-        part(UrlFunctions::host));
+        part(UrlFunctions::domain));
     family.add(
         "domainWithoutWWW(url)",
         "The host without a leading `www.`.",
         "domainWithoutWWW('https://www.a.org/b') => 'a.org'",
-        part(url -> withoutWww(host(url))));
+        part(UrlFunctions::domainWithoutWww));
     family.add(
         "topLevelDomain(url)",
         "The last label of the host.",
@@ -44,25 +77,22 @@ final class UrlFunctions {
         "port('https://a.org:8443/') => 8443",
         UrlFunctions::port);
     family.add(
-        "path(url)",
-        "The path.",
-        "path('https://a.org/b?c=1') => '/b'",
-        part(url -> before(pathFull(url), "?#")));
+        "path(url)", "The path.", "path('https://a.org/b?c=1') => '/b'", part(UrlFunctions::path));
     family.add(
         "pathFull(url)",
         "The path with the query and fragment.",
         "pathFull('https://a.org/b?c=1') => '/b?c=1'",
-        part(UrlFunctions::pathFull));
+        part((url, from, to, out) -> out.append(url, startOfPath(url, from, to), to)));
     family.add(
         "queryString(url)",
         "The query.",
         "queryString('/b?c=1#d') => 'c=1'",
-        part(url -> before(behind(url, '?'), "#")));
+        part(UrlFunctions::query));
     family.add(
         "fragment(url)",
         "The fragment.",
         "fragment('/b?c=1#d') => 'd'",
-        part(url -> behind(url, '#')));
+        part((url, from, to, out) -> out.append(url, behind(url, from, to, '#'), to)));
     family.add(
         "queryStringAndFragment(url)",
         "The query with the fragment.",
@@ -77,12 +107,12 @@ final class UrlFunctions {
         "cutFragment(url)",
         "Removes the fragment.",
         "cutFragment('/b?c=1#d') => '/b?c=1'",
-        part(url -> before(url, "#")));
+        part((url, from, to, out) -> out.append(url, from, indexOf(url, from, to, '#'))));
     family.add(
         "cutQueryStringAndFragment(url)",
         "Removes the query and the fragment.",
         "cutQueryStringAndFragment('/b?c=1#d') => '/b'",
-        part(UrlFunctions::cutQueryAndFragment));
+        part((url, from, to, out) -> out.append(url, from, startOfQuery(url, from, to))));
     family.add(
         "cutWWW(url)",
         "Removes a leading `www.` from the host.",
@@ -92,32 +122,32 @@ final class UrlFunctions {
         "decodeURLComponent(url)",
         "Decodes percent-encoding.",
         "decodeURLComponent('a%20b+c') => 'a b+c'",
-        part(url -> decode(url, false)));
+        part((url, from, to, out) -> decode(url, from, to, false, out)));
     family.add(
         "decodeURLFormComponent(url)",
         "Decodes percent-encoding, and `+` as a space.",
         "decodeURLFormComponent('a%20b+c') => 'a b c'",
-        part(url -> decode(url, true)));
+        part((url, from, to, out) -> decode(url, from, to, true, out)));
     family.add(
         "encodeURLComponent(String)",
         "Percent-encodes a string.",
         "encodeURLComponent('a b') => 'a%20b'",
-        part(url -> encode(url, false)));
+        call -> encode(call, false));
     family.add(
         "encodeURLFormComponent(String)",
         "Percent-encodes a string, with `+` for a space.",
         "encodeURLFormComponent('a b') => 'a+b'",
-        part(url -> encode(url, true)));
+        call -> encode(call, true));
     family.add(
         "extractURLParameter(url, 'id')",
         "The value of the first parameter of a name.",
         "extractURLParameter('/?a=1&b=2', 'b') => '2'",
-        ofParameter(UrlFunctions::parameter));
+        ofParameter(false));
     family.add(
         "cutURLParameter(url, 'id')",
         "Removes the first parameter of a name.",
         "cutURLParameter('/?a=1&b=2', 'b') => '/?a=1'",
-        ofParameter(UrlFunctions::cutParameter));
+        ofParameter(true));
     family.add(
         "extractURLParameters(url)",
         "All parameters, as `name=value`.",
@@ -130,221 +160,305 @@ final class UrlFunctions {
         allParameters(true));
   }
 
+  private static Function part(TextLoops.Writer function) {
+    return call -> {
+      Resolved resolved = TextArguments.toText(function).resolve(call);
+      Families.searched(call, 0);
+      return resolved;
+    };
+  }
+
   private static Function allParameters(boolean names) {
     return call -> {
-      RowWise.requireStrings(call, 1);
-      return RowWise.textArrays((args, i) -> parameters(RowWise.text(args[0], i), names));
+      TextArguments.strings(call, 1);
+      return new Resolved(
+          new ArrayType(PlainType.STRING),
+          (args, rows) ->
+              TextLoops.arrays(
+                  args[0], (url, from, to, out) -> parameters(url, from, to, names, out)));
     };
   }
 
-  private static Function part(UnaryOperator<String> of) {
+  private static Function ofParameter(boolean cut) {
     return call -> {
-      RowWise.requireStrings(call, 1);
-      Families.searched(call, 0);
-      return RowWise.texts((args, i) -> of.apply(RowWise.text(args[0], i)));
+      TextArguments.strings(call, 2);
+      return new Resolved(
+          PlainType.STRING,
+          (args, rows) -> {
+            Values.Strings urls = (Values.Strings) args[0];
+            Needle names = Needle.of(args[1], urls);
+            return cut
+                ? TextLoops.rows(
+                    args,
+                    rows,
+                    (row, out) ->
+                        cutParameter(
+                            urls.bytes, urls.from(row), urls.to(row), names.ofRow(row), out))
+                : TextLoops.rows(
+                    args,
+                    rows,
+                    (row, out) ->
+                        parameter(urls.bytes, urls.from(row), urls.to(row), names.ofRow(row), out));
+          });
     };
   }
 
-  private static Function ofParameter(BinaryOperator<String> of) {
-    return call -> {
-      RowWise.requireStrings(call, 2);
-      return RowWise.texts(
-          (args, i) -> of.apply(RowWise.text(args[0], i), RowWise.text(args[1], i)));
-    };
-  }
-
-  /** The first of some characters from a position on, or the end. */
-  private static int find(String text, int from, String any) {
+  /** The first byte of some kinds from a position on, or the end. */
+  private static int find(byte[] url, int from, int to, int kinds) {
     int at = from;
-    while (at < text.length() && any.indexOf(text.charAt(at)) < 0) {
+    while (at < to && (KINDS[url[at] & 0xFF] & kinds) == 0) {
       at++;
     }
     return at;
   }
 
-  private static String before(String text, String any) {
-    return text.substring(0, find(text, 0, any));
-  }
-
-  private static String behind(String text, char delimiter) {
-    int at = text.indexOf(delimiter);
-    return at < 0 ? "" : text.substring(at + 1);
-  }
-
-  private static boolean letter(char c) {
-    return (c | ' ') >= 'a' && (c | ' ') <= 'z';
-  }
-
-  private static boolean digit(char c) {
-    return c >= '0' && c <= '9';
-  }
-
-  private static String protocol(String url) {
-    int at = 0;
-    while (at < url.length()
-        && (letter(url.charAt(at))
-            || (at > 0 && (digit(url.charAt(at)) || "+-.".indexOf(url.charAt(at)) >= 0)))) {
-      at++;
+  /** The place behind the last of a byte, or {@code from}. */
+  private static int behindLast(byte[] url, int from, int to, char wanted) {
+    int at = to;
+    while (at > from && url[at - 1] != wanted) {
+      at--;
     }
-    return at > 0 && url.length() >= at + 4 && url.charAt(at) == ':' ? url.substring(0, at) : "";
+    return at;
   }
 
-  /** Where the host begins: behind the scheme and the user. */
-  private static int hostStart(String url) {
-    int scheme = protocol(url).length();
+  private static boolean slashes(byte[] url, int at, int to) {
+    return has(url, at + 1, to, '/') && url[at] == '/';
+  }
+
+  private static boolean www(byte[] url, int at, int to) {
+    return to - at >= 4 && (int) ByteScans.word(url, at) == WWW;
+  }
+
+  /** The colon behind the scheme, or {@code from} if there is no scheme. */
+  private static int endOfScheme(byte[] url, int from, int to) {
+    int at = find(url, from, to, NOT_IN_SCHEME);
+    return to - at >= 4 && url[at] == ':' && ByteScans.isLetter(url[from]) ? at : from;
+  }
+
+  /**
+   * The start of the host in the upper half, and its end. It is empty unless a dot has something
+   * behind it.
+   */
+  private static long host(byte[] url, int from, int to) {
+    int scheme = endOfScheme(url, from, to);
     int start =
-        url.startsWith("//") ? 2 : scheme > 0 && url.startsWith("://", scheme) ? scheme + 3 : 0;
-    return Math.max(start, url.lastIndexOf('@', find(url, start, ":/?#") - 1) + 1);
+        scheme > from && slashes(url, scheme + 1, to)
+            ? scheme + 3
+            : slashes(url, from, to) ? from + 2 : from;
+    int seen = 0;
+    int end = start;
+    for (; end < to; end++) {
+      int kind = KINDS[url[end] & 0xFF];
+      if ((kind & (ENDS_HOST | AT)) == 0) {
+        seen |= kind;
+      } else if ((kind & AT) != 0) { // the user ends
+        start = end + 1;
+        seen = 0;
+      } else {
+        break;
+      }
+    }
+    boolean valid = (seen & (DOT | NOT_IN_HOST)) == DOT && url[end - 1] != '.';
+    return (long) (valid ? start : end) << 32 | end;
   }
 
-  /** The host, if it has a dot with something behind it. */
-  private static String host(String url) {
-    int start = hostStart(url);
-    String host = url.substring(start, find(url, start, ":/?#"));
-    int dot = host.lastIndexOf('.');
-    boolean valid = dot >= 0 && dot < host.length() - 1;
-    return valid && find(host, 0, NOT_IN_HOST) == host.length() ? host : "";
+  private static int start(long range) {
+    return (int) (range >>> 32);
   }
 
-  private static String withoutWww(String host) {
-    return host.startsWith("www.") ? host.substring(4) : host;
+  private static void domain(byte[] url, int from, int to, StringsBuilder out) {
+    long host = host(url, from, to);
+    out.append(url, start(host), (int) host);
   }
 
-  private static String topLevelDomain(String url) {
-    String host = host(url);
-    String last = host.substring(host.lastIndexOf('.') + 1);
-    return last.isEmpty() || digit(last.charAt(0)) ? "" : last;
+  private static void domainWithoutWww(byte[] url, int from, int to, StringsBuilder out) {
+    long host = host(url, from, to);
+    out.append(url, start(host) + (www(url, start(host), (int) host) ? 4 : 0), (int) host);
+  }
+
+  private static void topLevelDomain(byte[] url, int from, int to, StringsBuilder out) {
+    long host = host(url, from, to);
+    int label = behindLast(url, start(host), (int) host, '.');
+    if (label < (int) host && !ByteScans.isDigit(url[label])) {
+      out.append(url, label, (int) host);
+    }
   }
 
   private static Resolved port(Call call) {
     Families.count(call, 1, 2);
-    RowWise.requireStrings(call.withArguments(call.arguments().subList(0, 1)), 1);
+    TextArguments.string(call, 0);
     long otherwise = call.count() == 2 ? Families.constantLong(call, 1) & 0xFFFF : 0;
-    return RowWise.longs(PlainType.UINT16, (args, i) -> port(RowWise.text(args[0], i), otherwise));
+    return new Resolved(
+        PlainType.UINT16,
+        (args, rows) ->
+            TextLoops.numbers(
+                args[0], PlainType.UINT16, (url, from, to) -> port(url, from, to, otherwise)));
   }
 
-  private static long port(String url, long otherwise) {
-    int colon = hostStart(url) + host(url).length();
-    if (host(url).isEmpty() || !url.startsWith(":", colon)) {
+  private static long port(byte[] url, int from, int to, long otherwise) {
+    long host = host(url, from, to);
+    int colon = (int) host;
+    if (start(host) == colon || !has(url, colon, to, ':')) {
       return otherwise;
     }
-    String digits = url.substring(colon + 1, find(url, colon, "/"));
-    boolean valid =
-        digits.length() <= 9
-            && digits.chars().allMatch(c -> digit((char) c))
-            && Integer.parseInt("0" + digits) <= 0xFFFF;
-    return valid ? Integer.parseInt("0" + digits) : otherwise;
-  }
-
-  private static String pathFull(String url) {
-    int slash = url.indexOf('/');
-    if (slash >= 0 && url.startsWith("//", slash)) {
-      slash = url.indexOf('/', slash + 2);
+    int end = ByteScans.endOfDigits(url, colon + 1, to);
+    if (end - colon > 10 || (end < to && url[end] != '/')) {
+      return otherwise;
     }
-    return slash < 0 ? "" : url.substring(slash);
+    long port = NumberReaders.digits(url, colon + 1, end);
+    return port <= 0xFFFF ? port : otherwise;
   }
 
-  private static String queryAndFragment(String url) {
-    int hash = url.indexOf('#');
-    return url.indexOf('?') >= 0 ? behind(url, '?') : hash < 0 ? "" : url.substring(hash);
+  private static int startOfPath(byte[] url, int from, int to) {
+    int slash = indexOf(url, from, to, '/');
+    return slashes(url, slash, to) ? indexOf(url, slash + 2, to, '/') : slash;
   }
 
-  private static String cutQuery(String url) {
-    int start = find(url, 0, "?");
-    return url.substring(0, start) + url.substring(find(url, start, "#"));
+  private static void path(byte[] url, int from, int to, StringsBuilder out) {
+    int start = startOfPath(url, from, to);
+    out.append(url, start, indexOf(url, start, to, '?', '#'));
   }
 
-  private static String cutQueryAndFragment(String url) {
-    return before(url, url.indexOf('?') >= 0 ? "?" : "#");
+  private static int behind(byte[] url, int from, int to, char delimiter) {
+    return Math.min(to, indexOf(url, from, to, delimiter) + 1);
   }
 
-  private static String cutWww(String url) {
-    int slashes = url.indexOf('/');
-    if (slashes < 0 || !url.startsWith("//", slashes)) {
-      return url;
+  private static void query(byte[] url, int from, int to, StringsBuilder out) {
+    int start = behind(url, from, to, '?');
+    out.append(url, start, indexOf(url, start, to, '#'));
+  }
+
+  /** The question mark, or else the hash, or the end. */
+  private static int startOfQuery(byte[] url, int from, int to) {
+    int first = indexOf(url, from, to, '?', '#');
+    int question = has(url, first, to, '#') ? indexOf(url, first, to, '?') : to;
+    return question < to ? question : first;
+  }
+
+  private static void queryAndFragment(byte[] url, int from, int to, StringsBuilder out) {
+    int start = startOfQuery(url, from, to);
+    out.append(url, has(url, start, to, '?') ? start + 1 : start, to);
+  }
+
+  private static void cutQuery(byte[] url, int from, int to, StringsBuilder out) {
+    int start = indexOf(url, from, to, '?');
+    out.append(url, from, start);
+    out.append(url, indexOf(url, start, to, '#'), to);
+  }
+
+  private static void cutWww(byte[] url, int from, int to, StringsBuilder out) {
+    int rest = from;
+    int slash = indexOf(url, from, to, '/');
+    if (slashes(url, slash, to)) {
+      int start = slash + 2;
+      for (int at = indexOf(url, start, to, '@', '/');
+          has(url, at, to, '@');
+          at = indexOf(url, start, to, '@', '/')) {
+        start = at + 1;
+      }
+      if (www(url, start, to)) {
+        out.append(url, from, start);
+        rest = start + 4;
+      }
     }
-    int start = slashes + 2;
-    start = Math.max(start, url.lastIndexOf('@', find(url, start, "/")) + 1);
-    return url.startsWith("www.", start) ? url.substring(0, start) + url.substring(start + 4) : url;
+    out.append(url, rest, to);
   }
 
   /** Where {@code name=} stands as a parameter; -1 if it does not. */
-  private static int parameterStart(String url, String name) {
-    int at = find(url, 0, "?#");
-    while (at < url.length()) {
-      if (url.startsWith(name + "=", at + 1)) {
-        return at + 1;
+  private static int startOfParameter(byte[] url, int from, int to, Needle name) {
+    int at = indexOf(url, from, to, '?', '#') + 1;
+    while (at < to) {
+      if (name.isAt(url, at, to) && has(url, at + name.length(), to, '=')) {
+        return at;
       }
-      at = find(url, at + 1, "?#&");
+      at = find(url, at, to, ENDS_PARAMETER) + 1;
     }
     return -1;
   }
 
-  private static String parameter(String url, String name) {
-    int start = parameterStart(url, name);
-    return start < 0 ? "" : before(url.substring(start + name.length() + 1), "&#");
+  private static void parameter(byte[] url, int from, int to, Needle name, StringsBuilder out) {
+    int start = startOfParameter(url, from, to, name);
+    if (start >= 0) {
+      int value = start + name.length() + 1;
+      out.append(url, value, indexOf(url, value, to, '&', '#'));
+    }
   }
 
-  private static String cutParameter(String url, String name) {
-    int start = parameterStart(url, name);
-    if (start < 0) {
-      return url;
+  private static void cutParameter(byte[] url, int from, int to, Needle name, StringsBuilder out) {
+    int start = startOfParameter(url, from, to, name);
+    int end = from;
+    if (start >= 0) {
+      end = indexOf(url, start + name.length() + 1, to, '&', '#');
+      if (has(url, end, to, '&')) {
+        end++;
+      } else if (url[start - 1] == '&') {
+        start--;
+      }
+      out.append(url, from, start);
     }
-    int end = find(url, start + name.length() + 1, "&#");
-    if (url.startsWith("&", end)) {
-      end++;
-    } else if (url.charAt(start - 1) == '&') {
-      start--;
-    }
-    return url.substring(0, start) + url.substring(end);
+    out.append(url, end, to);
   }
 
-  private static List<String> parameters(String url, boolean names) {
-    List<String> found = new ArrayList<>();
-    int start = find(url, 0, "?#") + 1;
-    while (start < url.length()) {
-      int nameEnd = find(url, start, "=&#?");
-      int end = url.startsWith("=", nameEnd) ? find(url, nameEnd, "&#") : nameEnd;
-      if (nameEnd < url.length() && url.charAt(nameEnd) != '?') {
-        found.add(url.substring(start, names ? nameEnd : end));
+  private static void parameters(byte[] url, int from, int to, boolean names, StringsBuilder out) {
+    int start = indexOf(url, from, to, '?', '#') + 1;
+    while (start < to) {
+      int nameEnd = find(url, start, to, ENDS_PARAMETER | EQUALS);
+      int end = has(url, nameEnd, to, '=') ? indexOf(url, nameEnd, to, '&', '#') : nameEnd;
+      if (nameEnd < to && url[nameEnd] != '?') {
+        out.add(url, start, names ? nameEnd : end);
       }
       start = end + 1;
     }
-    return found;
   }
 
-  private static String decode(String text, boolean form) {
-    StringBuilder out = new StringBuilder(text.length());
-    int at = 0;
-    while (at < text.length()) {
-      char c = text.charAt(at);
-      boolean escape = c == '%' && at + 2 < text.length();
-      int high = escape ? Character.digit(text.charAt(at + 1), 16) : -1;
-      int low = escape ? Character.digit(text.charAt(at + 2), 16) : -1;
-      if (high >= 0 && low >= 0) {
-        out.append((char) (high << 4 | low));
-        at += 3;
+  private static void decode(byte[] text, int from, int to, boolean form, StringsBuilder out) {
+    int at = from;
+    while (true) {
+      int special = indexOf(text, at, to, '%', form ? '+' : '%');
+      out.append(text, at, special);
+      if (special == to) {
+        return;
+      }
+      boolean escape = text[special] == '%' && special + 2 < to;
+      int escaped =
+          escape
+              ? ByteScans.hexDigit(text[special + 1]) << 4 | ByteScans.hexDigit(text[special + 2])
+              : -1;
+      at = text[special] == '+' ? special + 1 : Math.min(to, special + 3);
+      if (escaped >= 0 || text[special] == '+') {
+        out.put(escaped >= 0 ? escaped : ' ');
       } else {
-        out.append(form && c == '+' ? ' ' : c);
-        at++;
+        out.append(text, special, at); // as in ClickHouse, all three bytes stay
       }
     }
-    return out.toString();
   }
 
-  private static String encode(String text, boolean form) {
-    StringBuilder out = new StringBuilder(text.length());
-    for (int i = 0; i < text.length(); i++) {
-      char c = text.charAt(i);
-      if (letter(c) || digit(c) || "-_.~".indexOf(c) >= 0) {
-        out.append(c);
-      } else if (form && c == ' ') {
-        out.append('+');
-      } else {
-        out.append('%').append("0123456789ABCDEF".charAt(c >> 4));
-        out.append("0123456789ABCDEF".charAt(c & 15));
-      }
+  /** The encoding of each byte, with its length in the highest byte. */
+  private static int[] encodings(boolean form) {
+    int[] encodings = new int[256];
+    for (int c = 0; c < encodings.length; c++) {
+      boolean plain = ByteScans.isLetter(c) || ByteScans.isDigit(c) || "-_.~".indexOf(c) >= 0;
+      encodings[c] = plain ? 1 << 24 | c : 3 << 24 | ((int) Digits.hex(c, 'A') & 0xFFFF) << 8 | '%';
     }
-    return out.toString();
+    encodings[' '] = form ? 1 << 24 | '+' : encodings[' '];
+    return encodings;
+  }
+
+  private static Resolved encode(Call call, boolean form) {
+    int[] encodings = encodings(form);
+    return part((text, from, to, out) -> {
+          for (int at = from; at < to; ) {
+            int end = at + Math.min(to - at, 1024);
+            int size = out.reserve(3 * (end - at) + 1);
+            byte[] target = out.array();
+            for (; at < end; at++) {
+              int encoding = encodings[text[at] & 0xFF];
+              Memory.putInt(target, size, encoding);
+              size += encoding >>> 24;
+            }
+            out.truncate(size);
+          }
+        })
+        .resolve(call);
   }
 }

@@ -1,8 +1,8 @@
 package io.coppice.parts.expression;
 
 import io.coppice.base.bytes.Heap;
-import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.value.TextBytes;
 import java.lang.invoke.VarHandle;
 import java.math.BigInteger;
 import java.util.Arrays;
@@ -122,6 +122,11 @@ public abstract sealed class Values {
     long[] values() {
       long[] known = widened;
       return known != null ? known : widen();
+    }
+
+    /** The number of a row. */
+    long get(int row) {
+      return values()[at(row)];
     }
 
     private long[] widen() {
@@ -281,6 +286,15 @@ public abstract sealed class Values {
       this.offsets = offsets;
     }
 
+    /** So many strings of one width, one behind another. */
+    static Strings ofWidth(byte[] bytes, int widthBytes, int count, boolean constant) {
+      int[] offsets = new int[count + 1];
+      for (int i = 0; i <= count; i++) {
+        offsets[i] = i * widthBytes;
+      }
+      return new Strings(bytes, offsets, constant, null);
+    }
+
     static Strings constant(byte[] value) {
       return new Strings(value, new int[] {0, value.length}, true, null);
     }
@@ -296,6 +310,21 @@ public abstract sealed class Values {
     int length(int row) {
       int at = at(row);
       return offsets[at + 1] - offsets[at];
+    }
+
+    /** These strings. A constant gets room behind its bytes, so that they are copied as words. */
+    Strings padded() {
+      return constant() ? withBytes(Heap.copyOf(bytes, end() + 32)) : this;
+    }
+
+    /** Where the last string ends. */
+    int end() {
+      return offsets[size()];
+    }
+
+    /** These strings with other bytes in the same places. */
+    Strings withBytes(byte[] other) {
+      return new Strings(other, offsets, constant(), null);
     }
 
     byte[] get(int row) {
@@ -446,56 +475,39 @@ public abstract sealed class Values {
     }
   }
 
-  /** Strings one after the other. */
-  static final class StringsBuilder {
-    private byte[] bytes;
+  /** Strings one after the other. What is appended belongs to the current string. */
+  static final class StringsBuilder extends TextBytes {
+    /** The most that the array grows beyond the need on an estimate alone. */
+    private static final long MOST_GUESSED_BYTES = 16 << 20;
+
     private int[] offsets;
     private int rows;
-    private int size;
 
     StringsBuilder(int rows) {
-      this(rows, rows * 8L);
+      this(rows, rows * 4L);
     }
 
     /** A builder with room for so many strings and bytes. It grows beyond both. */
     StringsBuilder(int rows, long sizeBytes) {
-      this.bytes = Heap.bytes((int) Math.max(16, Math.min(sizeBytes + 16, 1 << 30)));
+      super(sizeBytes);
       this.offsets = new int[rows + 1];
     }
 
-    /** Room for {@code more} bytes; where they go in {@link #bytes()}. */
-    int reserve(int more) {
-      if (size + more < 0) {
-        throw io.coppice.base.error.EngineException.of(
-            io.coppice.base.error.ErrorCode.TOO_LARGE_STRING_SIZE,
-            "strings of one batch exceed 2 GiB; use smaller batches");
-      }
-      if (size + more > bytes.length) {
-        bytes = Heap.copyOf(bytes, (int) Math.min(Integer.MAX_VALUE - 16, (size + more) * 2L));
-      }
-      return size;
-    }
-
-    byte[] bytes() {
-      return bytes;
+    /** Expects the strings to come to be as long as those so far. */
+    @Override
+    protected long grownBytes(long neededBytes) {
+      long expected = neededBytes * offsets.length / (rows + 1);
+      return Math.max(
+          neededBytes + neededBytes / 2,
+          Math.min(expected + expected / 8, neededBytes + MOST_GUESSED_BYTES));
     }
 
     void append(byte[] from, int start, int end) {
-      int at = reserve(end - start);
-      boolean slack = start >= 0 && start <= from.length - 16 && at <= bytes.length - 16;
-      if (slack && end - start <= 16 && end >= start) { // a call costs more than a short string
-        Memory.putLong(bytes, at, Memory.getLong(from, start));
-        Memory.putLong(bytes, at + 8, Memory.getLong(from, start + 8));
-      } else {
-        System.arraycopy(from, start, bytes, at, end - start);
-      }
-      size += end - start;
+      put(from, start, end - start);
     }
 
-    void append(byte b) {
-      int at = reserve(1); // may replace the array
-      bytes[at] = b;
-      size++;
+    void append(Strings strings, int row) {
+      append(strings.bytes, strings.from(row), strings.to(row));
     }
 
     /** Ends the current string. */
@@ -503,18 +515,17 @@ public abstract sealed class Values {
       if (++rows == offsets.length) {
         offsets = Heap.copyOf(offsets, ValueSizes.elementCount(rows * 2L));
       }
-      offsets[rows] = size;
+      offsets[rows] = size();
+    }
+
+    /** How many strings have been ended. */
+    int count() {
+      return rows;
     }
 
     void add(byte[] from, int start, int end) {
       append(from, start, end);
       end();
-    }
-
-    /** Adds an earlier string again. */
-    void repeat(int row) {
-      reserve(offsets[row + 1] - offsets[row]); // may replace the array
-      add(bytes, offsets[row], offsets[row + 1]);
     }
 
     void add(byte[] value) {
@@ -523,7 +534,7 @@ public abstract sealed class Values {
 
     Strings build(boolean[] nulls) {
       int[] ends = offsets.length == rows + 1 ? offsets : Arrays.copyOf(offsets, rows + 1);
-      return new Strings(bytes, ends, false, nulls);
+      return new Strings(array(), ends, false, nulls);
     }
   }
 }

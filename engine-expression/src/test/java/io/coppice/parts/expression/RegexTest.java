@@ -91,7 +91,7 @@ class RegexTest {
     assertThat(compared).isGreaterThan(50_000);
   }
 
-  /** The backtracking engines must find the matches and the groups that RE2/J finds. */
+  /** The backtracking engine must find the matches and the groups that RE2/J finds. */
   @Test
   void backtrackingAgreesWithRe2j() {
     long seed = Seeds.seed();
@@ -132,6 +132,27 @@ class RegexTest {
             "(?:",
             ")?",
             "(a|b|)",
+            ")*",
+            ")+?",
+            "){1,2}",
+            "(a|ab)*",
+            "(?:(a)|b)+",
+            "(.b?){2}",
+            "(?i)",
+            "(?m)",
+            "(?U)",
+            "(?-s)",
+            "(?P<n>a)",
+            "\\b",
+            "\\B",
+            "\\A",
+            "\\z",
+            "\\s",
+            "\\pL",
+            "[^é]",
+            "[[:alpha:]]",
+            "É",
+            "😀",
             "\\n",
             "\\W",
             "\\.");
@@ -145,7 +166,7 @@ class RegexTest {
         continue;
       }
       Regex.Search search = Regex.of(source).new Search();
-      for (int k = 0; k < 5 && Backtracking.compile(source).isPresent(); k++) {
+      for (int k = 0; k < 5 && Backtracking.compile(source, false).isPresent(); k++) {
         String text = draw(random, TEXT);
         String after = "ab".repeat(random.nextInt(6)); // whole words are read where there is room
         if (k % 2 == 0) {
@@ -157,12 +178,15 @@ class RegexTest {
         Matcher matcher = plain.matcher(text);
         int at =
             text.offsetByCodePoints(0, random.nextInt(text.codePointCount(0, text.length()) + 1));
-        boolean found = search.begin(bytes, 2, bytes.length - after.length()) && search.find(at);
+        boolean found =
+            search.begin(bytes, 2, bytes.length - after.length())
+                && search.find(position(text, at));
         assertThat(found).as("%s in %s from %d", source, text, at).isEqualTo(matcher.find(at));
         for (int group = 0; found && group <= plain.groupCount(); group++) {
           assertThat(List.of(search.start(group), search.end(group)))
               .as("group %d of %s in %s from %d", group, source, text, at)
-              .containsExactly(matcher.start(group), matcher.end(group));
+              .containsExactly(
+                  position(text, matcher.start(group)), position(text, matcher.end(group)));
         }
         compared++;
       }
@@ -170,11 +194,22 @@ class RegexTest {
     assertThat(compared).isGreaterThan(20_000);
   }
 
+  /** Where a character lies in the bytes of a text that two others precede. */
+  private static int position(String text, int index) {
+    return index < 0 ? -1 : 2 + text.substring(0, index).getBytes(StandardCharsets.UTF_8).length;
+  }
+
+  @Test
+  void aSearchThatFillsTheStackIsFinishedByRe2j() {
+    assertThat(Regex.of("^(a|é)*$").isFoundIn("aé".repeat(50_000))).isTrue();
+    assertThat(Regex.of("^(a|é)*$").isFoundIn("aé".repeat(50_000) + "b")).isFalse();
+  }
+
   /** Backtracking alone would not end. */
   @Test
   void aSearchThatBacktracksMuchIsFinishedByRe2j() {
     String source = "a*".repeat(30) + "[bc]";
-    assertThat(Backtracking.compile(source)).isPresent();
+    assertThat(Backtracking.compile(source, false)).isPresent();
     assertThat(Regex.of(source).isFoundIn("a".repeat(2000))).isFalse();
     assertThat(Regex.of(source).isFoundIn("a".repeat(2000) + "-ac")).isTrue();
   }

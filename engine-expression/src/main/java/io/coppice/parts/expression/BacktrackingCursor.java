@@ -1,0 +1,348 @@
+package io.coppice.parts.expression;
+
+import static io.coppice.parts.expression.Backtracking.END;
+
+import io.coppice.parts.expression.Backtracking.Kind;
+import io.coppice.parts.expression.Backtracking.Step;
+import io.coppice.parts.expression.RegexTree.Anchor;
+import java.util.Arrays;
+
+/**
+ * Finds the matches of a {@link Backtracking} in one text after another. The searches in a text may
+ * take a number of steps that is linear in its length; after that the caller uses RE2/J. Positions
+ * are indexes of the text's array. For one thread.
+ */
+final class BacktrackingCursor {
+  private static final int STEPS_PER_BYTE = 24;
+
+  /** A frame is the index of a step and two numbers. */
+  private static final int FRAME = 3;
+
+  private static final int MOST_STACK = FRAME << 16;
+
+  /** The search has used up its steps or its stack. */
+  static final class TooSlow extends RuntimeException {
+    TooSlow() {
+      super(null, null, false, false);
+    }
+  }
+
+  private final Backtracking program;
+
+  /** The first step that is no mark. */
+  private final Step head;
+
+  /** The literal that every match begins with, or null. */
+  private final Needle prefix;
+
+  private final int[] marks;
+  private int[] stack = new int[FRAME * 16];
+  private int top;
+
+  /** Where the step that {@link #backtrack} returned goes on. */
+  private int resumed;
+
+  private byte[] bytes;
+  private int from;
+  private int to;
+  private long stepsLeft;
+
+  BacktrackingCursor(Backtracking program) {
+    this.program = program;
+    Step step = program.first;
+    while (step.kind == Kind.MARK) {
+      step = step.next;
+    }
+    head = step;
+    prefix = head.kind == Kind.LITERAL ? new Needle(head.literal) : null;
+    marks = new int[2 * program.groupCount + 2];
+  }
+
+  /** Whether a match can begin only at the start of a text. */
+  boolean anchored() {
+    return head.anchor == Anchor.TEXT_START;
+  }
+
+  /** Goes to another text. */
+  void set(byte[] text, int begin, int end) {
+    if (bytes != text) { // storing a reference costs more than comparing it
+      bytes = text;
+    }
+    from = begin;
+    to = end;
+    stepsLeft = (end - begin + 8L) * (STEPS_PER_BYTE + program.steps.length);
+  }
+
+  /**
+   * Finds the first match that begins at or behind a position.
+   *
+   * @throws TooSlow when the text was read too often
+   */
+  boolean find(int position) {
+    for (int i = 2; i < marks.length; i++) {
+      marks[i] = -1;
+    }
+    int at = position;
+    while (true) {
+      at = candidate(at);
+      if (at < 0) {
+        return false;
+      }
+      if (matches(at)) {
+        marks[0] = at;
+        return true;
+      }
+      if (head.most == RegexTree.UNBOUNDED) {
+        at = span(head.members, at); // a later start in the same run has fewer ways to go on
+      }
+      if (at == to) {
+        return false;
+      }
+      at = program.bytewise ? at + 1 : Utf8.next(bytes, at, to);
+    }
+  }
+
+  /** The first place from a position on where a match may begin, or -1. */
+  private int candidate(int position) {
+    if (anchored()) {
+      return position == from ? position : -1;
+    }
+    if (prefix != null) {
+      return prefix.find(bytes, position, to);
+    }
+    boolean[] guard = head.guard;
+    byte[] text = bytes;
+    for (int at = position, end = to; at < end; at++) {
+      if (guard[text[at] & 0xFF]) {
+        return at;
+      }
+    }
+    return guard[END] ? to : -1;
+  }
+
+  /** Where a group of the match begins; -1 if it took no part. */
+  int start(int group) {
+    return marks[2 * group];
+  }
+
+  int end(int group) {
+    return marks[2 * group + 1];
+  }
+
+  private int peek(int at) {
+    return at < to ? bytes[at] & 0xFF : END;
+  }
+
+  private boolean matches(int position) {
+    top = 0;
+    Step step = program.first;
+    int at = position;
+    while (true) {
+      if (--stepsLeft < 0) {
+        throw new TooSlow();
+      }
+      Kind kind = step.kind;
+      Step next = step.next;
+      if (kind == Kind.GREEDY || kind == Kind.LAZY) {
+        at = repeat(step, at);
+      } else if (kind == Kind.LITERAL) {
+        at = follows(step, at) ? at + step.literal.length : -1;
+      } else if (kind == Kind.MATCH) {
+        marks[1] = at;
+        return true;
+      } else if (kind == Kind.MARK) {
+        push(step, marks[step.mark], 0);
+        marks[step.mark] = at;
+      } else if (kind == Kind.CHOICE) {
+        next = choose(step, at);
+      } else if (!holds(step.anchor, at)) {
+        at = -1;
+      }
+      if (at < 0) {
+        next = backtrack();
+        if (next == null) {
+          return false;
+        }
+        at = resumed;
+      }
+      step = next;
+    }
+  }
+
+  private boolean follows(Step step, int at) {
+    byte[] literal = step.literal;
+    return to - at >= literal.length
+        && (ByteScans.word(bytes, at) & step.mask) == step.word
+        && (literal.length <= Long.BYTES
+            || Arrays.equals(bytes, at, at + literal.length, literal, 0, literal.length));
+  }
+
+  private Step choose(Step step, int at) {
+    int c = peek(at);
+    if (!step.next.guard[c]) {
+      return step.other;
+    }
+    if (step.other.guard[c]) {
+      push(step, 0, at);
+    }
+    return step.next;
+  }
+
+  /**
+   * Takes as many members as a repeat tries first, and returns their end; -1 if there are too few.
+   */
+  private int repeat(Step step, int start) {
+    int least = start;
+    for (int i = 0; i < step.least; i++) {
+      least = endOfMember(step, least);
+      if (least < 0) {
+        stepsLeft -= i;
+        return -1;
+      }
+    }
+    stepsLeft -= step.least;
+    if (step.most == step.least) {
+      return least;
+    }
+    if (step.kind == Kind.LAZY) {
+      push(step, step.most - step.least, least);
+      return least;
+    }
+    int end =
+        step.most == RegexTree.UNBOUNDED ? span(step.members, least) : boundedSpan(step, least);
+    stepsLeft -= end - least;
+    if (end > least && !step.possessive) {
+      push(step, least, end);
+    }
+    return end;
+  }
+
+  private int endOfMember(Step step, int at) {
+    return at < to ? step.members.endOfMember(bytes, at, to) : -1;
+  }
+
+  private int boundedSpan(Step step, int start) {
+    int end = start;
+    for (int i = step.least; i < step.most; i++) {
+      int next = endOfMember(step, end);
+      if (next < 0) {
+        break;
+      }
+      end = next;
+    }
+    return end;
+  }
+
+  /** The end of the members from a place on. */
+  private int span(CharacterClass of, int start) {
+    byte[] text = bytes;
+    boolean[] members = of.members;
+    int end = to;
+    int at = start;
+    while (true) {
+      if (of.stop == -1) {
+        while (at < end && members[text[at] & 0xFF]) {
+          at++;
+        }
+      } else {
+        at = endOfAsciiBefore(of.stop, at);
+      }
+      int next = at < end && text[at] < 0 ? of.endOfMember(text, at, end) : -1;
+      if (next < 0) {
+        return at;
+      }
+      at = next;
+    }
+  }
+
+  private int endOfAsciiBefore(long stop, int start) {
+    for (int at = start; at < to; at += Long.BYTES) {
+      long word = ByteScans.word(bytes, at);
+      long found = ByteScans.zeros(word ^ stop) | word & ByteScans.HIGH_BITS;
+      if (found != 0) {
+        return Math.min(to, at + ByteScans.first(found));
+      }
+    }
+    return to;
+  }
+
+  private boolean holds(Anchor anchor, int at) {
+    return switch (anchor) {
+      case TEXT_START -> at == from;
+      case TEXT_END -> at == to;
+      case LINE_START -> at == from || bytes[at - 1] == '\n';
+      case LINE_END -> at == to || bytes[at] == '\n';
+      case BOUNDARY -> isWord(at - 1) != isWord(at);
+      case NO_BOUNDARY -> isWord(at - 1) == isWord(at);
+    };
+  }
+
+  private boolean isWord(int at) {
+    return at >= from
+        && at < to
+        && (ByteScans.isLetter(bytes[at]) || ByteScans.isDigit(bytes[at]) || bytes[at] == '_');
+  }
+
+  private void push(Step step, int first, int second) {
+    if (top == stack.length) {
+      if (top >= MOST_STACK) {
+        throw new TooSlow();
+      }
+      stack = Arrays.copyOf(stack, 2 * top);
+    }
+    stack[top] = step.index;
+    stack[top + 1] = first;
+    stack[top + 2] = second;
+    top += FRAME;
+  }
+
+  /**
+   * Undoes steps up to the last one that has another way, and returns that way; null if none has.
+   */
+  private Step backtrack() {
+    while (top > 0) {
+      top -= FRAME;
+      Step step = program.steps[stack[top]];
+      int first = stack[top + 1];
+      int at = stack[top + 2];
+      if (step.kind == Kind.MARK) {
+        marks[step.mark] = first;
+      } else if (step.kind == Kind.CHOICE) {
+        resumed = at;
+        return step.other;
+      } else if (step.kind == Kind.GREEDY ? giveBack(step, first, at) : takeMore(step, first, at)) {
+        return step.next;
+      }
+    }
+    return null;
+  }
+
+  private boolean giveBack(Step step, int least, int end) {
+    boolean[] guard = step.next.guard;
+    for (int at = end - 1; at >= least; at--) {
+      if (guard[bytes[at] & 0xFF] && (program.bytewise || !Utf8.continues(bytes[at]))) {
+        push(step, least, at);
+        resumed = at;
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean takeMore(Step step, int most, int end) {
+    int at = end;
+    for (int left = most - 1; left >= 0; left--) {
+      stepsLeft--;
+      at = endOfMember(step, at);
+      if (at < 0) {
+        break;
+      }
+      if (step.next.guard[peek(at)]) {
+        push(step, left, at);
+        resumed = at;
+        return true;
+      }
+    }
+    return false;
+  }
+}

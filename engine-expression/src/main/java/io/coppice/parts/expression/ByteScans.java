@@ -1,0 +1,144 @@
+package io.coppice.parts.expression;
+
+import io.coppice.base.bytes.Digits;
+import io.coppice.base.bytes.Memory;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/**
+ * Looks at a range {@code [from, to)} of bytes, eight at a time. A word may reach beyond the range,
+ * but never beyond the array. A search that finds nothing gives {@code to}. Stateless.
+ */
+final class ByteScans {
+  static final long ONES = 0x0101010101010101L;
+  static final long HIGH_BITS = 0x8080808080808080L;
+
+  private ByteScans() {}
+
+  /** Eight bytes, the first lowest. Those outside the array are 0. */
+  static long word(byte[] bytes, int at) {
+    return at >= 0 && at <= bytes.length - Long.BYTES
+        ? Memory.getLong(bytes, at)
+        : partOfWord(bytes, at);
+  }
+
+  private static long partOfWord(byte[] bytes, int at) {
+    long word = 0;
+    for (int i = Math.max(0, at); i < bytes.length && i - at < Long.BYTES; i++) {
+      word |= (bytes[i] & 0xFFL) << 8 * (i - at);
+    }
+    return word;
+  }
+
+  /** The bits of the first bytes of a word; all from eight bytes on. */
+  static long mask(int count) {
+    int half = 4 * Math.min(count, Long.BYTES);
+    return ~(-1L << half << half);
+  }
+
+  /** Top bits, of which the lowest is that of the first byte that is 0. */
+  static long zeros(long word) {
+    return (word - ONES) & ~word & HIGH_BITS;
+  }
+
+  /** The number of the first byte that has a bit set. */
+  static int first(long bits) {
+    return Long.numberOfTrailingZeros(bits) >>> 3;
+  }
+
+  static int indexOf(byte[] bytes, int from, int to, char wanted) {
+    for (int at = from; at < to; at += Long.BYTES) {
+      long found = zeros(word(bytes, at) ^ wanted * ONES);
+      if (found != 0) {
+        return Math.min(to, at + first(found));
+      }
+    }
+    return to;
+  }
+
+  /** Where either of two bytes first is. */
+  static int indexOf(byte[] bytes, int from, int to, char one, char other) {
+    for (int at = from; at < to; at += Long.BYTES) {
+      long word = word(bytes, at);
+      long found = zeros(word ^ one * ONES) | zeros(word ^ other * ONES);
+      if (found != 0) {
+        return Math.min(to, at + first(found));
+      }
+    }
+    return to;
+  }
+
+  /** Where the first byte is that is not ASCII. */
+  static int endOfAscii(byte[] bytes, int from, int to) {
+    for (int at = from; at < to; at += Long.BYTES) {
+      long found = word(bytes, at) & HIGH_BITS;
+      if (found != 0) {
+        return Math.min(to, at + first(found));
+      }
+    }
+    return to;
+  }
+
+  /** Where the first byte is that is no decimal digit. */
+  static int endOfDigits(byte[] bytes, int from, int to) {
+    for (int at = from; at < to; at += Long.BYTES) {
+      long found = Digits.between(word(bytes, at), '0', '9') ^ HIGH_BITS;
+      if (found != 0) {
+        return Math.min(to, at + first(found));
+      }
+    }
+    return to;
+  }
+
+  /** Where the zero bytes begin that fill up a FixedString. */
+  static int startOfPadding(byte[] bytes, int from, int to) {
+    for (int end = to; end > from; end -= Long.BYTES) {
+      long word = word(bytes, end - Long.BYTES);
+      if (word != 0) {
+        return Math.max(from, end - (Long.numberOfLeadingZeros(word) >>> 3));
+      }
+    }
+    return from;
+  }
+
+  /** Whether two ranges of a length are equal. */
+  static boolean equal(byte[] a, int aFrom, byte[] b, int bFrom, int length) {
+    return ((word(a, aFrom) ^ word(b, bFrom)) & mask(length)) == 0
+        && (length <= Long.BYTES
+            || Arrays.equals(a, aFrom, aFrom + length, b, bFrom, bFrom + length));
+  }
+
+  static boolean startsWith(byte[] bytes, int from, int to, byte[] prefix) {
+    if (to - from < prefix.length) {
+      return false;
+    }
+    for (int i = 0; i < prefix.length; i++) {
+      if (bytes[from + i] != prefix[i]) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Whether there is a byte before {@code to} at a place, and it is this one. */
+  static boolean has(byte[] bytes, int at, int to, char wanted) {
+    return at < to && bytes[at] == wanted;
+  }
+
+  static boolean isDigit(int c) {
+    return c >= '0' && c <= '9';
+  }
+
+  static boolean isLetter(int c) {
+    return (c | ' ') >= 'a' && (c | ' ') <= 'z';
+  }
+
+  /** The value of a hexadecimal digit, or -1. */
+  static int hexDigit(byte c) {
+    return Character.digit(c & 0xFF, 16);
+  }
+
+  static byte[] ascii(String text) {
+    return text.getBytes(StandardCharsets.US_ASCII);
+  }
+}

@@ -1,0 +1,348 @@
+package io.coppice.parts.expression;
+
+import io.coppice.parts.value.TextBytes;
+import java.util.Arrays;
+
+/**
+ * Checks JSON texts where they lie and finds values in them, without making objects. As in
+ * ClickHouse, a text is invalid if it is not UTF-8, has half of a surrogate pair, or has a number
+ * beyond 64 bits. For one thread.
+ *
+ * <p>A <b>node</b> is the range of a valid value, with its start in the upper half of a long.
+ */
+final class JsonScanner {
+  /** What a path that leads nowhere gives, and any path in a text that is not JSON. */
+  static final long MISSING = 0;
+
+  private static final int INVALID = -1;
+  private static final int NO_PATH = -1;
+  private static final int MOST_DEPTH = 1024;
+  private static final long ONES = ByteScans.ONES;
+  private static final long TRUE = ByteScans.word(ByteScans.ascii("true"), 0);
+  private static final long FALSE = ByteScans.word(ByteScans.ascii("false"), 0);
+  private static final long NULL = ByteScans.word(ByteScans.ascii("null"), 0);
+
+  /** The kinds, with the numbers that {@code JSONType} gives them. */
+  enum Kind {
+    MISSING(0),
+    NULL(0),
+    STRING('"'),
+    ARRAY('['),
+    BOOL('b'),
+    DOUBLE('d'),
+    INT64('i'),
+    UINT64('u'),
+    OBJECT('{');
+
+    final int number;
+
+    Kind(int number) {
+      this.number = number;
+    }
+  }
+
+  final byte[] bytes;
+
+  /** Keys and positions, and the row of them that is followed. */
+  private final Values[] path;
+
+  private int row;
+  private int end;
+  private long found;
+
+  /** Whether the last string has an escape. */
+  private boolean escaped;
+
+  /** The size of the last array or object. */
+  private int memberCount;
+
+  private TextBytes unescaped;
+
+  JsonScanner(byte[] bytes, Values... path) {
+    this.bytes = bytes;
+    this.path = path;
+  }
+
+  static long node(int from, int to) {
+    return (long) from << 32 | to;
+  }
+
+  static int from(long node) {
+    return (int) (node >>> 32);
+  }
+
+  static int to(long node) {
+    return (int) node;
+  }
+
+  /** The value at a row's path in a text. All of the text must be valid. */
+  long find(int from, int to, int pathRow) {
+    row = pathRow;
+    end = to;
+    found = MISSING;
+    int at = follow(blanks(from), 0);
+    return at != INVALID && blanks(at) == to ? found : MISSING;
+  }
+
+  /** The value that a text begins with, whatever follows it. */
+  long first(int from, int to) {
+    end = to;
+    int at = value(from, 0);
+    return at == INVALID ? MISSING : node(from, at);
+  }
+
+  Kind kind(long node) {
+    if (node == MISSING) {
+      return Kind.MISSING;
+    }
+    return switch (bytes[from(node)]) {
+      case '"' -> Kind.STRING;
+      case '[' -> Kind.ARRAY;
+      case '{' -> Kind.OBJECT;
+      case 't', 'f' -> Kind.BOOL;
+      case 'n' -> Kind.NULL;
+      default -> kindOfNumber(from(node), to(node));
+    };
+  }
+
+  private Kind kindOfNumber(int from, int to) {
+    if (ByteScans.endOfDigits(bytes, from + 1, to) < to) {
+      return Kind.DOUBLE;
+    }
+    return to - from <= 18 || NumberReaders.fits(bytes, from, to, Long.MIN_VALUE, Long.MAX_VALUE)
+        ? Kind.INT64
+        : Kind.UINT64;
+  }
+
+  /** The members of an array or object; 0 for other values. */
+  int size(long node) {
+    memberCount = 0;
+    first(from(node), to(node));
+    return memberCount;
+  }
+
+  /** Adds the members of an array or object. Those of an array have missing keys. */
+  void members(long node, JsonNodes keys, JsonNodes values) {
+    end = to(node);
+    boolean object = bytes[from(node)] == '{';
+    int at = blanks(from(node) + 1);
+    while (at < end - 1) {
+      long key = object ? node(at, string(at)) : MISSING;
+      int start = object ? blanks(blanks(to(key)) + 1) : at;
+      at = value(start, 0);
+      keys.add(key);
+      values.add(node(start, at));
+      at = blanks(blanks(at) + 1);
+    }
+  }
+
+  /** Whether a string is these bytes once its escapes are resolved. */
+  boolean is(long string, byte[] text, int from, int to) {
+    escaped = ByteScans.indexOf(bytes, from(string), to(string), '\\') < to(string);
+    return isKey(from(string), to(string), text, from, to);
+  }
+
+  private boolean isKey(int start, int stop, byte[] text, int from, int to) {
+    if (!escaped) {
+      return stop - start - 2 == to - from
+          && ByteScans.equal(bytes, start + 1, text, from, to - from);
+    }
+    TextBytes key = unescaped(node(start, stop));
+    return Arrays.equals(key.array(), 0, key.size(), text, from, to);
+  }
+
+  /** A string without its quotes and escapes, until the next call. */
+  TextBytes unescaped(long string) {
+    unescaped = unescaped != null ? unescaped : new TextBytes();
+    unescaped.clear();
+    JsonText.appendString(bytes, string, unescaped);
+    return unescaped;
+  }
+
+  private int peek(int at) {
+    return at < end ? bytes[at] : 0;
+  }
+
+  private int blanks(int from) {
+    int at = from;
+    while (at < end && isBlank(bytes[at])) {
+      at++;
+    }
+    return at;
+  }
+
+  static boolean isBlank(byte c) {
+    return c <= ' ' && (c == ' ' || c == '\n' || c == '\t' || c == '\r');
+  }
+
+  /** The end of a value to which so many steps of the path have led. */
+  private int follow(int at, int steps) {
+    if (steps < path.length) {
+      return (peek(at) | ' ') == '{' ? container(at, steps, steps) : value(at, steps);
+    }
+    int stop = value(at, steps);
+    found = node(at, stop);
+    return stop;
+  }
+
+  /** The end of a value, or {@link #INVALID}. */
+  private int value(int at, int depth) {
+    int c = peek(at);
+    if (c == '"') {
+      return string(at);
+    }
+    if (c <= '9') {
+      return number(at);
+    }
+    if ((c | ' ') == '{') {
+      return container(at, depth, NO_PATH);
+    }
+    int length = c == 'f' ? 5 : 4;
+    long word = ByteScans.word(bytes, at) & ByteScans.mask(length);
+    return end - at >= length && word == (c == 'f' ? FALSE : c == 't' ? TRUE : NULL)
+        ? at + length
+        : INVALID;
+  }
+
+  /**
+   * The end of an array or object, in which a step of the path is taken unless it is {@link
+   * #NO_PATH}.
+   */
+  private int container(int start, int depth, int step) {
+    if (depth >= MOST_DEPTH) {
+      return INVALID;
+    }
+    Values.Strings key = step != NO_PATH && path[step] instanceof Values.Strings keys ? keys : null;
+    long wanted = step != NO_PATH && key == null ? index(start, depth, step) : -1;
+    int close = bytes[start] + 2;
+    int at = blanks(start + 1);
+    int count = 0;
+    while (count > 0 || peek(at) != close) {
+      boolean chosen = count++ == wanted;
+      if (close == '}') {
+        int stop = peek(at) == '"' ? string(at) : INVALID;
+        if (stop == INVALID) {
+          return INVALID;
+        }
+        if (key != null && isKey(at, stop, key.bytes, key.from(row), key.to(row))) {
+          chosen = true;
+          key = null;
+        }
+        at = behind(stop, ':');
+        if (at == INVALID) {
+          return INVALID;
+        }
+      }
+      at = chosen ? follow(at, step + 1) : value(at, depth + 1);
+      if (at == INVALID) {
+        return INVALID;
+      }
+      int next = behind(at, ',');
+      if (next == INVALID) {
+        at = blanks(at);
+        break;
+      }
+      at = next;
+    }
+    memberCount = count;
+    return peek(at) == close ? at + 1 : INVALID;
+  }
+
+  /** The place behind a delimiter and the blanks around it, or {@link #INVALID}. */
+  private int behind(int from, char delimiter) {
+    if (from + 1 < end && bytes[from] == delimiter && bytes[from + 1] > ' ') {
+      return from + 1;
+    }
+    int at = blanks(from);
+    return peek(at) == delimiter ? blanks(at + 1) : INVALID;
+  }
+
+  /** The index of a position that is counted from 1, or backwards from -1. */
+  private long index(int start, int depth, int step) {
+    long position = ((Values.Longs) path[step]).get(row);
+    if (position >= 0) {
+      return position - 1;
+    }
+    return container(start, depth, NO_PATH) == INVALID ? -1 : memberCount + position;
+  }
+
+  private int string(int quote) {
+    escaped = false;
+    int at = quote + 1;
+    while (at < end) {
+      long word = ByteScans.word(bytes, at);
+      // A quote, a backslash, a control character, or a byte that is not ASCII.
+      long special =
+          ((word ^ '"' * ONES) - ONES | (word ^ '\\' * ONES) - ONES | word - ' ' * ONES | word)
+              & ByteScans.HIGH_BITS;
+      if (special == 0) {
+        at += Long.BYTES;
+        continue;
+      }
+      at += ByteScans.first(special);
+      if (peek(at) == '"') {
+        return at + 1;
+      }
+      at = special(at);
+      if (at == INVALID) {
+        break;
+      }
+    }
+    return INVALID;
+  }
+
+  /** The end of an escape, or of characters that are not ASCII. */
+  private int special(int start) {
+    if (peek(start) == '\\') {
+      escaped = true;
+      return escape(start);
+    }
+    int at = start;
+    while (peek(at) < 0) {
+      int length = Utf8.length(bytes, at, end);
+      if (length == 0) {
+        return INVALID;
+      }
+      at += length;
+    }
+    return at > start ? at : INVALID;
+  }
+
+  private int escape(int at) {
+    if (peek(at + 1) != 'u') {
+      return JsonText.ESCAPES.indexOf(peek(at + 1)) >= 0 ? at + 2 : INVALID;
+    }
+    int unit = JsonText.codeUnit(bytes, at, end);
+    if (unit >= 0 && !Character.isSurrogate((char) unit)) {
+      return at + 6;
+    }
+    return Character.isSurrogatePair((char) unit, (char) JsonText.codeUnit(bytes, at + 6, end))
+        ? at + 12
+        : INVALID;
+  }
+
+  private int number(int from) {
+    int start = peek(from) == '-' ? from + 1 : from;
+    int point = ByteScans.endOfDigits(bytes, start, end);
+    if (point <= start || (bytes[start] == '0' && point > start + 1)) {
+      return INVALID;
+    }
+    int at = point;
+    if (peek(at) == '.') {
+      at = ByteScans.endOfDigits(bytes, point + 1, end);
+      if (at == point + 1) {
+        return INVALID;
+      }
+    }
+    return (peek(at) | ' ') == 'e' || point - start > 18 ? largeNumber(from, point) : at;
+  }
+
+  private int largeNumber(int from, int point) {
+    int stop = NumberReaders.endOfFloat(bytes, from, end);
+    boolean fits =
+        stop == point
+            ? NumberReaders.fits(bytes, from, stop, Long.MIN_VALUE, -1)
+            : Double.isFinite(NumberReaders.floating(bytes, from, stop, false));
+    return fits ? stop : INVALID;
+  }
+}

@@ -1,0 +1,157 @@
+package io.coppice.parts.expression;
+
+import static io.coppice.parts.expression.ByteScans.ONES;
+
+import io.coppice.base.bytes.Memory;
+import java.util.Arrays;
+import java.util.Objects;
+
+/**
+ * Finds bytes in strings. A needle that is the same for all rows searches a column as a whole and
+ * remembers the next occurrence, so a row without one costs a comparison. For one thread.
+ */
+final class Needle {
+  /** The needle of each row, or null if it is always the same. */
+  private final Values.Strings varying;
+
+  private byte[] wanted;
+  private int wantedFrom;
+  private int length;
+
+  /** The first and the last byte, each eight times. */
+  private long firsts;
+
+  private long lasts;
+
+  /** The first eight bytes, and the bits of them that the needle has. */
+  private long head;
+
+  private long headMask;
+
+  /** The bytes of the column that is searched as a whole, or null. */
+  private byte[] column;
+
+  private int columnEnd;
+
+  /** Where the last search of the column began, and what it found. */
+  private int searchedFrom;
+
+  private int found = -1;
+
+  Needle(byte[] wanted) {
+    this(wanted, 0, wanted.length);
+  }
+
+  Needle(byte[] bytes, int from, int to) {
+    varying = null;
+    set(bytes, from, to);
+  }
+
+  private Needle(Values.Strings varying) {
+    this.varying = varying;
+  }
+
+  /** The needles of a column, to be found in the rows of another; see {@link #ofRow}. */
+  static Needle of(Values needles, Values.Strings haystacks) {
+    Values.Strings strings = (Values.Strings) needles;
+    return strings.constant()
+        ? new Needle(strings.bytes, strings.from(0), strings.to(0)).within(haystacks)
+        : new Needle(strings);
+  }
+
+  /** Prepares this needle for searching the rows of a column in their order. */
+  Needle within(Values.Strings haystacks) {
+    column = haystacks.bytes;
+    columnEnd = haystacks.end();
+    found = -1;
+    return this;
+  }
+
+  /** Makes this the needle of a row. */
+  Needle ofRow(int row) {
+    if (varying != null) {
+      set(varying.bytes, varying.offsets[row], varying.offsets[row + 1]);
+    }
+    return this;
+  }
+
+  /** Makes this another needle, which is searched row by row. */
+  Needle set(byte[] bytes, int from, int to) {
+    wanted = bytes;
+    wantedFrom = from;
+    length = to - from;
+    column = null;
+    headMask = ByteScans.mask(length);
+    head = ByteScans.word(bytes, from) & headMask;
+    firsts = (head & 0xFF) * ONES;
+    lasts = length == 0 ? 0 : (bytes[to - 1] & 0xFFL) * ONES;
+    return this;
+  }
+
+  int length() {
+    return length;
+  }
+
+  /** Whether the needle lies at a place and ends before {@code to}. */
+  boolean isAt(byte[] bytes, int at, int to) {
+    return to - at >= length
+        && (ByteScans.word(bytes, at) & headMask) == head
+        && (length <= Long.BYTES
+            || Arrays.equals(bytes, at, at + length, wanted, wantedFrom, wantedFrom + length));
+  }
+
+  /** Where the needle first is in {@code bytes[from, to)}, or -1. */
+  int find(byte[] bytes, int from, int to) {
+    if (bytes != column) {
+      return scan(bytes, from, to);
+    }
+    if (from > found || from < searchedFrom) {
+      searchedFrom = from;
+      found = scan(bytes, from, columnEnd) & Integer.MAX_VALUE;
+    }
+    return found <= to - length ? found : -1;
+  }
+
+  /** Eight places at once: where the first and the last byte seem to be, all are compared. */
+  private int scan(byte[] bytes, int from, int to) {
+    int behind = length - 1;
+    int latest = to - length;
+    if (behind < 0) {
+      return from <= to ? from : -1;
+    }
+    long first = firsts;
+    long last = lasts;
+    int at = Objects.checkIndex(from, Integer.MAX_VALUE);
+    for (int safe = Math.min(latest, bytes.length - behind - Long.BYTES);
+        at <= safe;
+        at += Long.BYTES) {
+      long differences =
+          (Memory.getLong(bytes, at) ^ first) | (Memory.getLong(bytes, at + behind) ^ last);
+      long candidates = ByteScans.zeros(differences);
+      if (candidates != 0) {
+        int place = firstOf(bytes, at, to, candidates);
+        if (place >= 0) {
+          return place;
+        }
+      }
+    }
+    for (; at <= latest; at++) {
+      if (isAt(bytes, at, to)) {
+        return at;
+      }
+    }
+    return -1;
+  }
+
+  private int firstOf(byte[] bytes, int at, int to, long candidates) {
+    long rest = candidates;
+    do {
+      int place = at + ByteScans.first(rest);
+      if (isAt(bytes, place, to)) {
+        return place;
+      }
+      rest &= rest - 1;
+    } while (rest != 0);
+    return -1;
+  }
+}

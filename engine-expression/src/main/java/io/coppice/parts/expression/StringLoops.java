@@ -1,0 +1,60 @@
+package io.coppice.parts.expression;
+
+import io.coppice.parts.expression.Values.StringsBuilder;
+
+/** The loops behind {@link TextLoops}, which {@link LoopCopies} copies. Stateless. */
+final class StringLoops implements TextLoops.Bodies {
+  @Override
+  public void numbers(Values.Strings strings, NumberBuffer out, TextLoops.Measure function) {
+    byte[] bytes = strings.bytes;
+    int[] offsets = strings.offsets;
+    for (int i = 0, count = out.size; i < count; i++) {
+      put(out, i, function.of(bytes, offsets[i], offsets[i + 1]));
+    }
+  }
+
+  private static void put(NumberBuffer out, int i, long value) {
+    if (out.longs != null) {
+      out.longs[i] = value;
+    } else if (out.bytes != null) {
+      out.bytes[i] = (byte) value;
+    } else if (out.ints != null) {
+      out.ints[i] = (int) value;
+    } else if (out.shorts != null) {
+      out.shorts[i] = (short) value;
+    } else {
+      out.flags[i] = value != 0;
+    }
+  }
+
+  @Override
+  public void strings(Values.Strings strings, StringsBuilder out, TextLoops.Writer function) {
+    byte[] bytes = strings.bytes;
+    int[] offsets = strings.offsets;
+    for (int i = 0; i < offsets.length - 1; i++) {
+      function.write(bytes, offsets[i], offsets[i + 1], out);
+      out.end();
+    }
+  }
+
+  @Override
+  public void arrays(
+      Values.Strings strings, int[] ends, StringsBuilder out, TextLoops.Writer function) {
+    byte[] bytes = strings.bytes;
+    int[] offsets = strings.offsets;
+    for (int i = 0; i < offsets.length - 1; i++) {
+      function.write(bytes, offsets[i], offsets[i + 1], out);
+      ends[i + 1] = out.count();
+    }
+  }
+
+  @Override
+  public void rows(int count, boolean[] skipped, StringsBuilder out, TextLoops.RowWriter function) {
+    for (int i = 0; i < count; i++) {
+      if (skipped == null || !skipped[i]) {
+        function.write(i, out);
+      }
+      out.end();
+    }
+  }
+}

@@ -1,0 +1,83 @@
+package io.coppice.parts.expression;
+
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.Function.Call;
+import io.coppice.parts.expression.Function.Resolved;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Checks the arguments of functions of text, and makes the functions of one string. Stateless. */
+final class TextArguments {
+  private TextArguments() {}
+
+  /** Refuses an argument that is neither String nor FixedString. */
+  static void string(Call call, int index) {
+    if (!call.type(index).isStringOrFixedString()) {
+      throw Families.illegal(call, index);
+    }
+  }
+
+  /** Refuses an argument that is not String. */
+  static void plainString(Call call, int index) {
+    if (call.type(index) != PlainType.STRING) {
+      throw Families.illegal(call, index);
+    }
+  }
+
+  /** Refuses a call unless it has exactly so many arguments, all of them strings. */
+  static void strings(Call call, int count) {
+    Families.count(call, count, count);
+    for (int i = 0; i < count; i++) {
+      string(call, i);
+    }
+  }
+
+  /** Refuses an argument that is no integer of up to 64 bits. */
+  static void integer(Call call, int index) {
+    if (!call.type(index).isIntegerOrBool() || Types.big(call.type(index))) {
+      throw Families.illegal(call, index);
+    }
+  }
+
+  /** The integers of an optional argument. */
+  static Values.Longs integers(Values[] args, int index, long otherwise) {
+    return index < args.length ? (Values.Longs) args[index] : Values.Longs.constant(otherwise);
+  }
+
+  /** A function from one string to another. */
+  static Function toText(TextLoops.Writer function) {
+    return call -> {
+      strings(call, 1);
+      return new Resolved(PlainType.STRING, (args, rows) -> TextLoops.strings(args[0], function));
+    };
+  }
+
+  /** A function from one string to an integer. */
+  static Function toNumber(DataType type, TextLoops.Measure function) {
+    return call -> {
+      strings(call, 1);
+      return new Resolved(type, (args, rows) -> TextLoops.numbers(args[0], type, function));
+    };
+  }
+
+  /** A function whose first argument is a string, or an enum that stands for its name. */
+  static Function takingEnums(Function function) {
+    return call -> {
+      if (call.count() == 0 || !call.type(0).isEnum()) {
+        return function.resolve(call);
+      }
+      List<Function.Argument> arguments = new ArrayList<>(call.arguments());
+      arguments.set(0, new Function.Argument(PlainType.STRING, Optional.empty()));
+      Resolved ofText = function.resolve(call.withArguments(arguments));
+      return new Resolved(
+          ofText.type(),
+          (args, rows) -> {
+            Values[] named = args.clone();
+            named[0] = Conversions.toText(args[0], call.type(0), call.defaultZone());
+            return ofText.kernel().run(named, rows);
+          });
+    };
+  }
+}

@@ -1,0 +1,88 @@
+package io.coppice.parts.expression;
+
+import io.coppice.language.type.DataType;
+import io.coppice.parts.expression.Values.StringsBuilder;
+
+/**
+ * Applies a function of one row to columns of strings, or makes strings. As in {@link Loops}, each
+ * lambda of the source code gets a loop of its own. A string is the range {@code [from, to)} of an
+ * array that holds the whole column. The result has no NULLs, and is a constant if the argument is.
+ * Stateless.
+ */
+final class TextLoops {
+  private static final LoopCopies<Bodies> COPIES =
+      new LoopCopies<>(Bodies.class, new StringLoops());
+
+  private TextLoops() {}
+
+  /** An integer of a string. */
+  interface Measure {
+    long of(byte[] bytes, int from, int to);
+  }
+
+  /** Appends the result for a string. */
+  interface Writer {
+    void write(byte[] bytes, int from, int to, StringsBuilder out);
+  }
+
+  /** Appends the result for a row, and reads the arguments itself. */
+  interface RowWriter {
+    void write(int row, StringsBuilder out);
+  }
+
+  /** The loops, each of which fills {@code out}. */
+  interface Bodies {
+    void numbers(Values.Strings strings, NumberBuffer out, Measure function);
+
+    void strings(Values.Strings strings, StringsBuilder out, Writer function);
+
+    void arrays(Values.Strings strings, int[] offsets, StringsBuilder out, Writer function);
+
+    void rows(int count, boolean[] skipped, StringsBuilder out, RowWriter function);
+  }
+
+  /** An integer for each string. It has the width of its type, and wraps round. */
+  static Values.Longs numbers(Values strings, DataType type, Measure function) {
+    NumberBuffer out = NumberBuffer.allocate(NumberBuffer.layoutOf(type), strings.size());
+    COPIES.of(function, out.size).numbers((Values.Strings) strings, out, function);
+    Values.Longs numbers = new Values.Longs(out, null);
+    return strings.constant() ? numbers.asConstant() : numbers;
+  }
+
+  /** A string for each string. */
+  static Values.Strings strings(Values strings, Writer function) {
+    StringsBuilder out = new StringsBuilder(strings.size());
+    COPIES.of(function, strings.size()).strings((Values.Strings) strings, out, function);
+    return built(out, strings.constant(), null);
+  }
+
+  /** An array of strings for each string. The function ends each element. */
+  static Values.Lists arrays(Values strings, Writer function) {
+    Values.Strings texts = (Values.Strings) strings;
+    int[] offsets = new int[texts.size() + 1];
+    StringsBuilder out = new StringsBuilder(texts.size(), texts.end());
+    COPIES.of(function, texts.size()).arrays(texts, offsets, out, function);
+    return new Values.Lists(offsets, out.build(null), texts.constant(), null);
+  }
+
+  /** A string for each row of some arguments. */
+  static Values.Strings rows(Values[] args, int rows, RowWriter function) {
+    return rows(Families.rows(args, rows), Families.allConstant(args), null, function);
+  }
+
+  /** A string for each row of a column. A NULL stays NULL, with an empty string under it. */
+  static Values.Strings rows(Values values, RowWriter function) {
+    return rows(values.size(), values.constant(), values.nulls(), function);
+  }
+
+  /** So many strings, of which those that {@code nulls} marks, if it is not null, are NULL. */
+  static Values.Strings rows(int count, boolean constant, boolean[] nulls, RowWriter function) {
+    StringsBuilder out = new StringsBuilder(count);
+    COPIES.of(function, count).rows(count, nulls, out, function);
+    return built(out, constant, nulls);
+  }
+
+  private static Values.Strings built(StringsBuilder out, boolean constant, boolean[] nulls) {
+    return constant ? out.build(nulls).asConstant() : out.build(nulls);
+  }
+}

@@ -1,0 +1,140 @@
+package io.coppice.parts.expression;
+
+import static io.coppice.parts.expression.ByteScans.HIGH_BITS;
+
+import io.coppice.base.bytes.Digits;
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.bytes.Memory;
+import io.coppice.parts.value.TextBytes;
+import java.util.function.IntUnaryOperator;
+
+/** Characters in bytes that need not be valid UTF-8, and their case. Stateless. */
+final class Utf8 {
+  private Utf8() {}
+
+  static boolean continues(byte b) {
+    return (b & 0xC0) == 0x80;
+  }
+
+  /** The bytes of the valid character that begins before {@code to}, or 0 if there is none. */
+  static int length(byte[] bytes, int at, int to) {
+    int lead = bytes[at] & 0xFF;
+    if (lead < 0xE0) {
+      return lead < 0x80 ? 1 : lead >= 0xC2 && to - at > 1 && continues(bytes[at + 1]) ? 2 : 0;
+    }
+    int length = lead < 0xF0 ? 3 : 4;
+    if (lead > 0xF4
+        || to - at < length
+        || !continues(bytes[at + 2])
+        || !continues(bytes[at + length - 1])) {
+      return 0;
+    }
+    // The second byte rules out overlong forms, surrogates and what is beyond U+10FFFF.
+    int second = bytes[at + 1] & 0xFF;
+    int least = lead == 0xE0 ? 0xA0 : lead == 0xF0 ? 0x90 : 0x80;
+    int most = lead == 0xED ? 0x9F : lead == 0xF4 ? 0x8F : 0xBF;
+    return second >= least && second <= most ? length : 0;
+  }
+
+  /** The place behind a character, or behind a byte that begins none. */
+  static int next(byte[] bytes, int at, int to) {
+    return at + Math.max(1, length(bytes, at, to));
+  }
+
+  /** The code point of a valid character of that length. */
+  static int codePoint(byte[] bytes, int at, int length) {
+    int point = length == 1 ? bytes[at] : bytes[at] & 0xFF >> length + 1;
+    for (int i = 1; i < length; i++) {
+      point = point << 6 | bytes[at + i] & 0x3F;
+    }
+    return point;
+  }
+
+  static void append(int point, TextBytes out) {
+    int length = lengthOf(point);
+    int at = out.reserve(length);
+    put(point, length, out.array(), at);
+    out.truncate(at + length);
+  }
+
+  private static int lengthOf(int point) {
+    return point < 0x80 ? 1 : point < 0x800 ? 2 : point < 0x10000 ? 3 : 4;
+  }
+
+  private static void put(int point, int length, byte[] to, int at) {
+    to[at] = (byte) (length == 1 ? point : 0xFF00 >> length | point >> 6 * (length - 1));
+    for (int i = 1; i < length; i++) {
+      to[at + i] = (byte) (0x80 | point >> 6 * (length - 1 - i) & 0x3F);
+    }
+  }
+
+  /** The number of bytes that do not continue a character. */
+  static long count(byte[] bytes, int from, int to) {
+    int count = to - from;
+    for (int at = from; at < to; at += Long.BYTES) {
+      long word = ByteScans.word(bytes, at);
+      count -= Long.bitCount(word & ~(word << 1) & HIGH_BITS & ByteScans.mask(to - at));
+    }
+    return count;
+  }
+
+  /** The strings with their ASCII letters in lower case. */
+  static Values.Strings lowerAscii(Values strings) {
+    return flipCase((Values.Strings) strings, 'A');
+  }
+
+  /** The strings with their ASCII letters in upper case. */
+  static Values.Strings upperAscii(Values strings) {
+    return flipCase((Values.Strings) strings, 'a');
+  }
+
+  /** Gives the 26 letters from {@code first} on the other case. */
+  private static Values.Strings flipCase(Values.Strings strings, char first) {
+    byte[] bytes = Heap.copyOf(strings.bytes, strings.end() + Long.BYTES);
+    for (int at = 0; at < bytes.length - Long.BYTES; at += Long.BYTES) {
+      long word = Memory.getLong(bytes, at);
+      Memory.putLong(bytes, at, word ^ Digits.between(word, first, first + 25) >>> 2);
+    }
+    return strings.withBytes(bytes);
+  }
+
+  /** The strings with ASCII letters in lower case, and other valid characters mapped. */
+  static Values.Strings folded(Values strings, IntUnaryOperator fold) {
+    Values.Strings lower = lowerAscii(strings);
+    byte[] bytes = lower.bytes;
+    int end = lower.end();
+    int row = 0;
+    int at = ByteScans.endOfAscii(bytes, lower.offsets[0], end);
+    while (at < end) {
+      while (lower.offsets[row + 1] <= at) {
+        row++;
+      }
+      int length = length(bytes, at, lower.offsets[row + 1]);
+      if (length > 0) {
+        int point = fold.applyAsInt(codePoint(bytes, at, length));
+        if (lengthOf(point) != length) {
+          return resized(lowerAscii(strings), fold);
+        }
+        put(point, length, bytes, at);
+      }
+      at = ByteScans.endOfAscii(bytes, at + Math.max(1, length), end);
+    }
+    return lower;
+  }
+
+  /** A few characters have another length in lower case. */
+  private static Values.Strings resized(Values.Strings lower, IntUnaryOperator fold) {
+    return TextLoops.strings(
+        lower,
+        (bytes, from, to, out) -> {
+          for (int at = from; at < to; at = next(bytes, at, to)) {
+            int length = length(bytes, at, to);
+            if (length > 1) {
+              append(fold.applyAsInt(codePoint(bytes, at, length)), out);
+            } else {
+              out.put(bytes[at]);
+            }
+          }
+        });
+  }
+}
