@@ -41,16 +41,15 @@ final class Bools extends Encoding {
       int n = Math.min(rows - done, chunk.length);
       source.read(chunk, 0, n);
       Vectors.reserve(vector, at + done + n);
-      putBits(chunk, n, Vectors.data(vector), at + done);
+      putBits(chunk, n, Vectors.data(vector), at + done, false);
       done += n;
     }
   }
 
-  /** Writes bits [at, at + n): set where the byte is not 0. */
-  static void putBits(byte[] bytes, int n, long bits, int at) {
-    int i = 0;
+  /** Writes bits [at, at + n): set where the byte is not 0, or if inverted where it is. */
+  static void putBits(byte[] bytes, int n, long bits, int at, boolean inverted) { int flip = inverted ? -1 : 0; int i = 0;
     for (; i < n && (at + i & 7) != 0; i++) {
-      putBit(bits, at + i, bytes[i] != 0);
+      putBit(bits, at + i, (bytes[i] != 0) != inverted);
     }
     for (; i + 8 <= n; i += 8) {
       // Each byte becomes 0 or 1 in its lowest bit; a multiplication gathers the eight bits.
@@ -59,10 +58,10 @@ final class Bools extends Encoding {
       eight |= eight >>> 2 & 0x3333333333333333L;
       eight |= eight >>> 1 & 0x5555555555555555L;
       eight &= 0x0101010101010101L;
-      Memory.putByte(bits + (at + i >>> 3), (byte) (eight * 0x0102040810204080L >>> 56));
+      Memory.putByte(bits + (at + i >>> 3), (byte) (eight * 0x0102040810204080L >>> 56 ^ flip));
     }
     for (; i < n; i++) {
-      putBit(bits, at + i, bytes[i] != 0);
+      putBit(bits, at + i, (bytes[i] != 0) != inverted);
     }
   }
 

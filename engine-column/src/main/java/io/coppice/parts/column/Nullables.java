@@ -55,11 +55,9 @@ final class Nullables extends Encoding {
     for (int done = 0; done < rows; ) {
       int n = Math.min(CHUNK, rows - done);
       source.read(chunk, 0, n);
-      for (int i = 0; i < n; i++) {
-        chunk[i] = (byte) (((chunk[i] & 0xFF) - 1) >>> 31); // 1 where the flag is 0
-      }
+      
       Vectors.reserve(vector, at + done + n);
-      Bools.putBits(chunk, n, vector.getValidityBuffer().memoryAddress(), at + done);
+      Bools.putBits(chunk, n, vector.getValidityBuffer().memoryAddress(), at + done, true);
       done += n;
     }
     inner.read(sources, rows, vector, at);

@@ -65,6 +65,7 @@ final class Bitmaps extends Aggregator {
   private final int width;
   private final ByteWriter bytes = new ByteWriter();
   private Numbered[] numbers = new Numbered[0];
+  private final RowsByGroup order = new RowsByGroup();
   private long[] longs = new long[0];
 
   Bitmaps(DataType argument) {
@@ -93,10 +94,9 @@ final class Bitmaps extends Aggregator {
       longs = Heap.longs(rows);
     }
     Numbers.longs(arguments.get(0), argument, rows, longs);
-    for (int row = 0; row < rows; row++) {
-      if (groups[row] >= 0) {
-        numbers(groups[row]).add(width == 8 ? longs[row] : longs[row] & 0xFFFFFFFFL);
-      }
+    for (int i = 0, taken = order.sort(groups, rows, numbers.length); i < taken; i++) {
+      int row = order.row(i);
+      numbers(groups[row]).add(width == 8 ? longs[row] : longs[row] & 0xFFFFFFFFL);
     }
   }
 

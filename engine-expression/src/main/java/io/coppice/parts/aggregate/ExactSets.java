@@ -25,6 +25,7 @@ final class ExactSets extends Aggregator {
   private final Hash128Slot hash = new Hash128Slot();
   private NumberSet[] sets = new NumberSet[0];
   private long[] longs = new long[0];
+  private final RowsByGroup order = new RowsByGroup();
   private long setBytes;
 
   ExactSets(List<DataType> arguments) {
@@ -62,10 +63,9 @@ final class ExactSets extends Aggregator {
         longs = Heap.longs(rows);
       }
       Numbers.bits(first, arguments.get(0), rows, longs);
-      for (int row = 0; row < rows; row++) {
-        if (groups[row] >= 0) {
-          set(groups[row]).add(longs[row]);
-        }
+      for (int i = 0, taken = order.sort(groups, rows, sets.length); i < taken; i++) {
+        int row = order.row(i);
+        set(groups[row]).add(longs[row]);
       }
     } else {
       for (int row = 0; row < rows; row++) {

@@ -63,8 +63,14 @@ final class HashCounter {
     this.form = form;
   }
 
-  void add(long key) {
-    if (ranks != null) {
+  /** Adds the first keys, cut by a mask. */
+void addAll(long[] keys, int size, long mask) {
+ int i = 0;
+ while (i < size && ranks == null) { add(keys[i++] & mask); }
+ for (; i < size; i++) { ranks.add(form.hash(keys[i] & mask)); }
+}
+
+void add(long key) { if (ranks != null) {
       ranks.add(form.hash(key));
       return;
     }

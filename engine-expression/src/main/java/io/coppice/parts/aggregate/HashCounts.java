@@ -17,6 +17,7 @@ final class HashCounts extends Aggregator {
   private final RowHashes hashes;
   private HashCounter[] counters = new HashCounter[0];
   private long[] longs = new long[0];
+  private final RowsByGroup order = new RowsByGroup();
   private long counterBytes;
 
   private HashCounts(List<DataType> arguments, HashCounter.Form form, boolean values) {
@@ -72,8 +73,11 @@ final class HashCounts extends Aggregator {
       }
     }
     long mask = form.keyBytes() >= 8 ? -1 : (1L << form.keyBytes() * 8) - 1;
-    for (int row = 0; row < count; row++) {
-      if (groups[row] >= 0) {
+    if (groups == ALL_OF_ONE && count > 0) {
+      counter(0).addAll(longs, count, mask);
+    } else {
+      for (int i = 0, taken = order.sort(groups, count, counters.length); i < taken; i++) {
+        int row = order.row(i);
         counter(groups[row]).add(longs[row] & mask);
       }
     }

@@ -6,6 +6,7 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.Crc32c;
+import io.coppice.base.hash.IntHash;
 
 /**
  * A set of 32-bit hashes that stands for a larger one: once there are more than 65,536, only those
@@ -51,6 +52,22 @@ final class HashSample extends PlacedSet {
     added();
   }
 
+  /** Adds the hashes of the first values, which are overwritten. */
+  void addAll(long[] values, int count) {
+    for (int first = 0; first < count; first += KeyColumns.BLOCK) {
+      long dropped = (1L << zeroBits) - 1;
+      int end = first;
+      for (int i = first; i < Math.min(count, first + KeyColumns.BLOCK); i++) { // without a branch
+        long hash = IntHash.murmurFinalizer(values[i]);
+        values[end] = hash;
+        end += (int) ((hash & dropped) - 1 >>> 63);
+      }
+      for (int i = first; i < end; i++) {
+        add((int) values[i]);
+      }
+    }
+  }
+
   private static int place(int hash) {
     return hash >>> 32 - LAST_DEGREE;
   }
@@ -72,12 +89,12 @@ final class HashSample extends PlacedSet {
 
   private void thin(int bits) {
     zeroBits = bits;
+    int dropped = (int) ((1L << Math.min(bits, 31)) - 1);
     int gone = 0;
     for (int slot = 0; slot < cells.length; slot++) {
-      if (cells[slot] != 0 && !kept(cells[slot])) {
-        cells[slot] = 0;
-        gone++;
-      }
+      int goes = -(cells[slot] & dropped) >> 31; // all ones or 0, without a branch
+      cells[slot] &= ~goes;
+      gone -= goes;
     }
     removed(gone);
   }

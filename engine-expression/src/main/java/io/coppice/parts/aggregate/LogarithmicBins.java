@@ -1,5 +1,6 @@
 package io.coppice.parts.aggregate;
 
+import java.util.Arrays;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
@@ -30,10 +31,10 @@ final class LogarithmicBins implements Sketch {
   private static final int ZEROS = 4;
   private static final int DENSE = 12;
   private static final int SPARSE = 4;
-  private static final int BIN_BYTES = 80;
+  
 
-  private final TreeMap<Integer, Double> positive = new TreeMap<>();
-  private final TreeMap<Integer, Double> negative = new TreeMap<>();
+  private final Bins positive = new Bins();
+  private final Bins negative = new Bins();
   private double accuracy;
   private double gamma;
   private double binsPerLog;
@@ -58,26 +59,31 @@ final class LogarithmicBins implements Sketch {
     if (size > Double.MIN_NORMAL * gamma) {
       count(
           value > 0 ? positive : negative,
-          (int) (StrictMath.log(size) * binsPerLog),
+          bin(size),
           (double) weight);
     } else {
       zeros += weight;
     }
   }
 
-  private static void count(TreeMap<Integer, Double> bins, int bin, double weight) {
-    if (weight != 0 && bins.merge(bin, weight, Double::sum) == weight) {
-      Heap.taking(BIN_BYTES);
-    }
-  }
+/** The fast logarithm may differ in its last bit, which matters only at the edge of a bin. */
+private int bin(double size) {
+ double place = Math.log(size) * binsPerLog;
+ boolean atEdge = Math.abs(place - Math.rint(place)) <= Math.abs(place) * 0x1p-45;
+ return (int) (atEdge ? StrictMath.log(size) * binsPerLog : place);
+}
+
+private static void count(Bins bins, int bin, double weight) { if (weight != 0) { bins.addWeight(bin, weight); } }
+
+private static void addAll(Bins from, Bins to) { for (int bin : from.numbers()) { to.addWeight(bin, from.weight(bin)); } }
 
   @Override
   public void merge(Sketch sketch) {
     LogarithmicBins other = (LogarithmicBins) sketch;
-    if (other.total() == 0) {
+    if (other.isEmpty()) {
       return;
     }
-    if (total() == 0) {
+    if (isEmpty()) {
       accuracy = (other.gamma - 1) / (other.gamma + 1);
       setGamma((1 + accuracy) / (1 - accuracy));
     } else if (Math.abs(gamma - other.gamma) > 1e-12 * gamma) {
@@ -85,23 +91,18 @@ final class LogarithmicBins implements Sketch {
           ErrorCode.NOT_IMPLEMENTED,
           "states of quantileDD with different accuracies are not merged");
     }
-    other.positive.forEach((bin, weight) -> count(positive, bin, weight));
-    other.negative.forEach((bin, weight) -> count(negative, bin, weight));
+    addAll(other.positive, positive); addAll(other.negative, negative);
     zeros += other.zeros;
   }
 
-  private double total() {
-    return sum(negative) + zeros + sum(positive);
-  }
+private boolean isEmpty() { return positive.size() == 0 && negative.size() == 0 && zeros == 0; }
 
-  private static double sum(Map<Integer, Double> bins) {
-    return bins.values().stream().mapToDouble(Double::doubleValue).sum();
-  }
+private static double sum(Bins bins) { return Arrays.stream(bins.numbers()).mapToDouble(bins::weight).sum(); }
 
   @Override
   public double quantile(double level) {
     double below = sum(negative);
-    double total = total();
+    double total = below + zeros + sum(positive);
     if (total == 0) {
       return Double.NaN;
     }
@@ -113,12 +114,10 @@ final class LogarithmicBins implements Sketch {
   }
 
   /** The value of the first bin up to which there are more values than the rank. */
-  private double valueAt(TreeMap<Integer, Double> bins, double rank) {
+  private double valueAt(Bins bins, double rank) {
     double seen = 0;
     int found = 0;
-    for (Map.Entry<Integer, Double> bin : bins.entrySet()) {
-      seen += bin.getValue();
-      found = bin.getKey();
+    for (int bin : bins.numbers()) { seen += bins.weight(bin); found = bin;
       if (seen > rank) {
         break;
       }
@@ -134,21 +133,18 @@ final class LogarithmicBins implements Sketch {
     to.u8(ZEROS).u64(Double.doubleToRawLongBits(zeros));
   }
 
-  private static void save(TreeMap<Integer, Double> bins, ByteWriter to) {
-    long first = bins.isEmpty() ? Integer.MAX_VALUE : bins.firstKey();
-    long range = bins.isEmpty() ? 0 : bins.lastKey() - first + 1;
+  private static void save(Bins bins, ByteWriter to) {
+    int[] numbers = bins.numbers(); long first = numbers.length == 0 ? Integer.MAX_VALUE : numbers[0]; long range = numbers.length == 0 ? 0 : numbers[numbers.length - 1] - first + 1;
     if ((range - bins.size()) * 8 <= 2L * bins.size()) {
       to.u8(DENSE).varUInt(range).varUInt(zigzag(first)).varUInt(zigzag(1));
       for (long bin = first; bin < first + range; bin++) {
-        to.u64(Double.doubleToRawLongBits(bins.getOrDefault((int) bin, 0.0)));
+        to.u64(Double.doubleToRawLongBits(bins.weight((int) bin)));
       }
       return;
     }
     to.u8(SPARSE).varUInt(bins.size());
     long last = 0;
-    for (Map.Entry<Integer, Double> bin : bins.entrySet()) {
-      to.varUInt(zigzag(bin.getKey() - last)).u64(Double.doubleToRawLongBits(bin.getValue()));
-      last = bin.getKey();
+    for (int bin : numbers) { to.varUInt(zigzag(bin - last)).u64(Double.doubleToRawLongBits(bins.weight(bin))); last = bin;
     }
   }
 
@@ -173,7 +169,7 @@ final class LogarithmicBins implements Sketch {
     zeros = weight(from);
   }
 
-  private static void read(ByteReader from, TreeMap<Integer, Double> bins) {
+  private static void read(ByteReader from, Bins bins) {
     boolean dense = from.u8() == DENSE;
     int count = from.count("bins of a DDSketch", from.remaining() / 8);
     int first = dense ? signed(from) : 0;
@@ -199,6 +195,6 @@ final class LogarithmicBins implements Sketch {
 
   @Override
   public long heapBytes() {
-    return 160 + (long) BIN_BYTES * (positive.size() + negative.size());
+    return 64 + positive.heapBytes() + negative.heapBytes();
   }
 }

@@ -45,9 +45,13 @@ final class NumberSet extends PlacedSet {
 
   /** Adds a key of one word. */
   boolean add(long value) {
-    key[0] = value;
-    return add();
-  }
+ if (value == 0) { return addZero(); }
+ long[] table = cells;
+ int slot = hashOfWord(value) & table.length - 1;
+ while (table[slot] != 0) { if (table[slot] == value) { return false; } slot = slot + 1 & table.length - 1; }
+ table[slot] = value; added(); return true; }
+
+private int hashOfWord(long word) { return hashing == Hashing.OWN ? (int) word : hashing == Hashing.CHECKSUM ? Crc32c.update(-1, word) : (int) IntHash.murmurFinalizer(word); }
 
   /** Where a key is put for {@link #add()}. */
   long[] key() {
@@ -55,8 +59,8 @@ final class NumberSet extends PlacedSet {
   }
 
   /** Adds the key that was put; whether it is new. */
-  boolean add() {
-    boolean zeros = true;
+  boolean add() { if (words == 1) { return add(key[0]); }
+boolean zeros = true;
     for (long word : key) {
       zeros &= word == 0;
     }
@@ -102,7 +106,7 @@ final class NumberSet extends PlacedSet {
   }
 
   @Override
-  boolean free(int slot) {
+  boolean free(int slot) { if (words == 1) { return cells[slot] == 0; }
     for (int word = slot * words; word < (slot + 1) * words; word++) {
       if (cells[word] != 0) {
         return false;
@@ -118,8 +122,7 @@ final class NumberSet extends PlacedSet {
 
   @Override
   void move(int from, int to) {
-    System.arraycopy(cells, from * words, cells, to * words, words);
-    Arrays.fill(cells, from * words, (from + 1) * words, 0);
+    for (int word = 0; word < words; word++) { cells[to * words + word] = cells[from * words + word]; cells[from * words + word] = 0; }
   }
 
   @Override
@@ -138,11 +141,7 @@ final class NumberSet extends PlacedSet {
       return;
     }
     if (other.slots() > slots()) {
-      reserve(size() + other.size());
-    }
-    if (other.hasZero()) {
-      addZero();
-    }
+      reserve(size() + other.size()); } if (other.hasZero()) { addZero(); }
     for (int slot = 0; slot < other.slots(); slot++) {
       if (!other.free(slot)) {
         System.arraycopy(other.cells, slot * words, key, 0, words);

@@ -100,6 +100,7 @@ final class Reservoirs extends Aggregator {
   private final QuantileLevels levels;
   private final OrderedValues incoming;
   private Sample[] samples = new Sample[0];
+  private final RowsByGroup order = new RowsByGroup();
   private long valueBytes;
 
   Reservoirs(QuantileLevels levels) {
@@ -125,8 +126,9 @@ final class Reservoirs extends Aggregator {
   @Override
   void take(List<FieldVector> arguments, int[] groups, int rows) {
     incoming.read(arguments.get(0), rows);
-    for (int row = 0; row < rows; row++) {
-      if (groups[row] >= 0 && !incoming.isNaN(row)) {
+    for (int i = 0, taken = order.sort(groups, rows, samples.length); i < taken; i++) {
+      int row = order.row(i);
+      if (!incoming.isNaN(row)) {
         sample(groups[row]).add(incoming.get(row));
       }
     }

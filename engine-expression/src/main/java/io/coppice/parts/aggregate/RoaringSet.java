@@ -1,11 +1,12 @@
 package io.coppice.parts.aggregate;
 
+import java.util.Arrays;
+import java.util.HashMap;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import java.util.BitSet;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.SortedMap;
@@ -32,62 +33,58 @@ import java.util.function.IntUnaryOperator;
 final class RoaringSet {
   private static final int COOKIE = 12346;
   private static final int COOKIE_RUNS = 12347;
-  private static final int MOST_LISTED = 4096;
+  private static final int MOST_LISTED = RoaringContainer.MOST_LISTED;
+private static final int ENTRY_BYTES = 64;
   private static final int BITS_BYTES = 8192;
   private static final int FEWEST_WITH_OFFSETS = 4;
   private static final int CONTAINERS = 1 << 16;
 
-  private final TreeMap<Long, BitSet> containers = new TreeMap<>();
+  private final Map<Long, RoaringContainer> containers = new HashMap<>();
+private long heapBytes;
 
-  void add(long value) {
-    container(value >>> 16).set((int) value & 0xFFFF);
-  }
+void add(long value) {
+ RoaringContainer container = container(value >>> 16);
+ long before = container.heapBytes();
+ container.add((char) value);
+ grown(container.heapBytes() - before);
+}
 
-  private BitSet container(long upperBits) {
-    return containers.computeIfAbsent(
-        upperBits,
-        key -> {
-          Heap.taking(BITS_BYTES);
-          return new BitSet();
-        });
-  }
+private RoaringContainer container(long upperBits) {
+ RoaringContainer container = containers.get(upperBits);
+ if (container == null) { container = new RoaringContainer(); containers.put(upperBits, container); grown(ENTRY_BYTES + container.heapBytes()); }
+ return container;
+}
 
-  void merge(RoaringSet other) {
-    other.containers.forEach((key, bits) -> container(key).or(bits));
-  }
+private void grown(long sizeBytes) { if (sizeBytes != 0) { Heap.taking(sizeBytes); heapBytes += sizeBytes; } }
 
-  long size() {
-    return containers.values().stream().mapToLong(BitSet::cardinality).sum();
-  }
+void merge(RoaringSet other) { other.containers.forEach(this::merge); }
 
-  long heapBytes() {
-    return containers.values().stream().mapToLong(bits -> 96 + bits.size() / 8).sum();
-  }
+private void merge(long upperBits, RoaringContainer other) {
+ RoaringContainer container = container(upperBits);
+ long before = container.heapBytes();
+ container.merge(other);
+ grown(container.heapBytes() - before);
+}
 
-  /** Appends the set; {@code wide} for numbers of 64 bits. */
-  void save(boolean wide, ByteWriter to) {
-    if (!wide) {
-      save(containers, to);
+long size() { return containers.values().stream().mapToLong(RoaringContainer::size).sum(); }
+
+long heapBytes() { return heapBytes; }
+
+/** Appends the set; {@code wide} for numbers of 64 bits. */
+  void save(boolean wide, ByteWriter to) { TreeMap<Long, RoaringContainer> sorted = new TreeMap<>(containers); if (!wide) { save(sorted, to);
       return;
     }
     long halves = containers.keySet().stream().map(key -> key >>> 16).distinct().count();
     to.u64(halves);
-    for (Long key = containers.isEmpty() ? null : containers.firstKey(); key != null; ) {
+    for (Long key = containers.isEmpty() ? null : sorted.firstKey(); key != null; ) {
       long next = (key >>> 16) + 1 << 16;
       to.u32((int) (key >>> 16));
-      save(containers.subMap(key, next), to);
-      key = containers.ceilingKey(next);
+      save(sorted.subMap(key, next), to);
+      key = sorted.ceilingKey(next);
     }
   }
 
-  private static int runs(BitSet bits) {
-    int runs = 0;
-    for (int start = bits.nextSetBit(0); start >= 0; start = bits.nextSetBit(start)) {
-      runs++;
-      start = bits.nextClearBit(start);
-    }
-    return runs;
-  }
+
 
   private static int plainBytes(int count) {
     return count <= MOST_LISTED ? 2 * count : BITS_BYTES;
@@ -97,18 +94,18 @@ final class RoaringSet {
     return 2 + 4 * runs;
   }
 
-  private static boolean asRuns(BitSet bits) {
-    int count = bits.cardinality();
-    return runBytes(runs(bits)) < (count <= MOST_LISTED ? 2 + 2 * count : BITS_BYTES);
+  private static boolean asRuns(RoaringContainer numbers) {
+    int count = numbers.size();
+    return runBytes(numbers.runCount()) < (count <= MOST_LISTED ? 2 + 2 * count : BITS_BYTES);
   }
 
-  private static void save(SortedMap<Long, BitSet> some, ByteWriter to) {
+  private static void save(SortedMap<Long, RoaringContainer> some, ByteWriter to) {
     int count = some.size();
     boolean[] asRuns = new boolean[count];
     boolean any = false;
     int i = 0;
-    for (BitSet bits : some.values()) {
-      asRuns[i] = asRuns(bits);
+    for (RoaringContainer numbers : some.values()) {
+      asRuns[i] = asRuns(numbers);
       any |= asRuns[i++];
     }
     int start = to.size();
@@ -124,40 +121,31 @@ final class RoaringSet {
     } else {
       to.u32(COOKIE).u32(count);
     }
-    some.forEach((key, bits) -> to.u16((int) (key & 0xFFFF)).u16(bits.cardinality() - 1));
+    some.forEach((key, numbers) -> to.u16((int) (key & 0xFFFF)).u16(numbers.size() - 1));
     i = 0;
     if (!any || count >= FEWEST_WITH_OFFSETS) {
       int offset = to.size() - start + 4 * count;
-      for (BitSet bits : some.values()) {
+      for (RoaringContainer numbers : some.values()) {
         to.u32(offset);
-        offset += asRuns[i++] ? runBytes(runs(bits)) : plainBytes(bits.cardinality());
+        offset += asRuns[i++] ? runBytes(numbers.runCount()) : plainBytes(numbers.size());
       }
     }
     i = 0;
-    for (BitSet bits : some.values()) {
-      save(bits, asRuns[i++], to);
+    for (RoaringContainer numbers : some.values()) {
+      save(numbers, asRuns[i++], to);
     }
   }
 
-  private static void save(BitSet bits, boolean asRuns, ByteWriter to) {
-    if (asRuns) {
-      to.u16(runs(bits));
-      for (int start = bits.nextSetBit(0); start >= 0; ) {
-        int end = bits.nextClearBit(start);
-        to.u16(start).u16(end - start - 1);
-        start = bits.nextSetBit(end);
-      }
-    } else if (bits.cardinality() <= MOST_LISTED) {
-      for (int bit = bits.nextSetBit(0); bit >= 0; bit = bits.nextSetBit(bit + 1)) {
-        to.u16(bit);
-      }
-    } else {
-      long[] words = bits.toLongArray();
-      for (int word = 0; word < BITS_BYTES / 8; word++) {
-        to.u64(word < words.length ? words[word] : 0);
-      }
-    }
+private static void save(RoaringContainer numbers, boolean asRuns, ByteWriter to) {
+ if (asRuns) {
+  to.u16(numbers.runCount());
+  char[] values = numbers.values();
+  for (int start = 0, end = 1; start < values.length; start = end++) {
+   while (end < values.length && values[end] == values[end - 1] + 1) { end++; }
+   to.u16(values[start]).u16(end - start - 1);
   }
+ } else if (numbers.size() <= MOST_LISTED) { for (char value : numbers.values()) { to.u16(value); } }
+ else { for (long word : numbers.words()) { to.u64(word); } } }
 
   static RoaringSet read(boolean wide, ByteReader from) {
     RoaringSet read = new RoaringSet();
@@ -192,31 +180,29 @@ final class RoaringSet {
     Iterator<Map.Entry<Long, Integer>> each = sizes.entrySet().iterator();
     for (int i = 0; i < count; i++) {
       Map.Entry<Long, Integer> container = each.next();
-      containers.put(container.getKey(), read(container.getValue(), flag.applyAsInt(i) == 1, from));
+      merge(container.getKey(), read(container.getValue(), flag.applyAsInt(i) == 1, from));
     }
   }
 
-  private static BitSet read(int size, boolean asRuns, ByteReader from) {
-    BitSet bits = new BitSet();
-    if (asRuns) {
-      for (int runs = from.u16(); runs > 0; runs--) {
-        int start = from.u16();
-        bits.set(start, start + from.u16() + 1);
-      }
-    } else if (size <= MOST_LISTED) {
-      for (int i = 0; i < size; i++) {
-        bits.set(from.u16());
-      }
-    } else {
-      long[] words = Heap.longs(BITS_BYTES / 8);
-      for (int word = 0; word < words.length; word++) {
-        words[word] = from.u64();
-      }
-      bits = BitSet.valueOf(words);
-    }
-    check(bits.cardinality() == size && bits.length() <= CONTAINERS, "count of numbers", size);
-    return bits;
+private static RoaringContainer read(int size, boolean asRuns, ByteReader from) {
+ RoaringContainer numbers = new RoaringContainer();
+ if (asRuns) {
+  long listed = 0;
+  for (int runs = from.u16(); runs > 0; runs--) {
+   int start = from.u16();
+   int end = start + from.u16() + 1;
+   listed += end - start;
+   check(end <= CONTAINERS && listed <= size, "count of numbers", size);
+   for (int value = start; value < end; value++) { numbers.add((char) value); }
   }
+ } else if (size <= MOST_LISTED) { for (int i = 0; i < size; i++) { numbers.add((char) from.u16()); } }
+ else {
+  long[] words = Heap.longs(BITS_BYTES / 8);
+  Arrays.setAll(words, word -> from.u64());
+  numbers = RoaringContainer.of(words);
+ }
+ check(numbers.size() == size, "count of numbers", size);
+ return numbers; }
 
   private static void check(boolean right, String what, long number) {
     if (!right) {

@@ -1,5 +1,6 @@
 package io.coppice.parts.aggregate;
 
+import java.util.Arrays;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
@@ -18,44 +19,41 @@ import java.util.TreeMap;
  * </pre>
  */
 final class RoundedCounts implements Sketch {
-  private static final int ENTRY_BYTES = 80;
 
-  private final TreeMap<Float, long[]> counts = new TreeMap<>(Comparator.naturalOrder());
+  /** The bins are numbered in the order of their values. */
+  private final Bins counts = new Bins();
+
+  /** From the 16 bits of a value to the number of its bin, and back. */
+  private static int ordered(int bits) { return bits ^ (bits >> 31 & 0x7FFF); }
+
+  private static float value(int bin) { return Float.intBitsToFloat(ordered(bin) << 16); }
 
   @Override
-  public void add(double value, long weight) {
-    float cut = Float.intBitsToFloat(Float.floatToRawIntBits((float) value) & 0xFFFF0000);
-    counts.computeIfAbsent(cut, RoundedCounts::newCount)[0] += weight;
-  }
-
-  private static long[] newCount(Float unused) {
-    Heap.taking(ENTRY_BYTES);
-    return new long[1];
-  }
+  public void add(double value, long weight) { counts.add(ordered(Float.floatToIntBits((float) value) >> 16), weight); }
 
   @Override
   public void merge(Sketch other) {
-    ((RoundedCounts) other).counts.forEach((value, count) -> add(value, count[0]));
+    Bins theirs = ((RoundedCounts) other).counts;
+    for (int bin : theirs.numbers()) { counts.add(bin, theirs.count(bin)); }
   }
 
   @Override
   public double quantile(double level) {
-    double total = counts.values().stream().mapToDouble(c -> DoubleSums.unsigned(c[0])).sum();
+    int[] bins = counts.numbers();
+    double total = Arrays.stream(bins).mapToDouble(bin -> DoubleSums.unsigned(counts.count(bin))).sum();
     double wanted = Math.ceil(total * level);
     double seen = 0;
-    for (Map.Entry<Float, long[]> entry : counts.entrySet()) {
-      seen += DoubleSums.unsigned(entry.getValue()[0]);
-      if (seen >= wanted) {
-        return entry.getKey();
-      }
+    for (int bin : bins) {
+      seen += DoubleSums.unsigned(counts.count(bin));
+      if (seen >= wanted) { return value(bin); }
     }
-    return counts.isEmpty() ? Double.NaN : counts.lastKey();
+    return bins.length == 0 ? Double.NaN : value(bins[bins.length - 1]);
   }
 
   @Override
   public void save(ByteWriter to) {
     to.varUInt(counts.size());
-    counts.forEach((value, count) -> to.u16(Float.floatToRawIntBits(value) >>> 16).u64(count[0]));
+    for (int bin : counts.numbers()) { to.u16(ordered(bin) & 0xFFFF).u64(counts.count(bin)); }
   }
 
   @Override
@@ -66,7 +64,5 @@ final class RoundedCounts implements Sketch {
   }
 
   @Override
-  public long heapBytes() {
-    return 64 + (long) ENTRY_BYTES * counts.size();
-  }
+  public long heapBytes() { return 24 + counts.heapBytes(); }
 }

@@ -17,6 +17,7 @@ final class Sketches extends Aggregator {
   private final Supplier<Sketch> empty;
   private final OrderedValues incoming;
   private final List<Sketch> sketches = new ArrayList<>();
+  private final RowsByGroup order = new RowsByGroup();
   private long sketchBytes;
 
   /** With a weight, the function has a second argument of that type. */
@@ -48,8 +49,9 @@ final class Sketches extends Aggregator {
     incoming.read(arguments.get(0), rows);
     long[] weights = weight.isPresent() ? Heap.longs(rows) : null;
     weight.ifPresent(type -> Numbers.longs(arguments.get(1), type, rows, weights));
-    for (int row = 0; row < rows; row++) {
-      if (groups[row] >= 0 && !incoming.isNaN(row)) {
+    for (int i = 0, taken = order.sort(groups, rows, sketches.size()); i < taken; i++) {
+      int row = order.row(i);
+      if (!incoming.isNaN(row)) {
         sketch(groups[row])
             .add(incoming.number(incoming.get(row)), weights == null ? 1 : weights[row]);
       }

@@ -19,6 +19,7 @@ final class Uniques extends Aggregator {
   private final boolean combined;
   private final RowHashes hashes;
   private HashSample[] samples = new HashSample[0];
+  private final RowsByGroup order = new RowsByGroup();
   private long slotBytes;
   private long[] longs = new long[0];
 
@@ -47,12 +48,14 @@ final class Uniques extends Aggregator {
           sample(groups[row]).add((int) hashes.of(vectors, row));
         }
       }
+    } else if (groups == ALL_OF_ONE && rows > 0) {
+      ValueHashes.of(vectors.get(0), arguments.get(0), rows, longs);
+      sample(0).addAll(longs, rows);
     } else {
       ValueHashes.of(vectors.get(0), arguments.get(0), rows, longs);
-      for (int row = 0; row < rows; row++) {
-        if (groups[row] >= 0) {
-          sample(groups[row]).add((int) IntHash.murmurFinalizer(longs[row]));
-        }
+      for (int i = 0, taken = order.sort(groups, rows, samples.length); i < taken; i++) {
+        int row = order.row(i);
+        sample(groups[row]).add((int) IntHash.murmurFinalizer(longs[row]));
       }
     }
     count();
@@ -102,8 +105,8 @@ final class Uniques extends Aggregator {
   }
 
   @Override
-  public boolean commutative() {
-    return true;
+  public boolean ordered() {
+    return false;
   }
 
   @Override

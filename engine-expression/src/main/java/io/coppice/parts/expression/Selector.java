@@ -206,6 +206,13 @@ public final class Selector {
     return test.exact() || kept == 0 ? kept : evaluate(batch, rows, kept, allocator);
   }
 
+  /** As {@link #select} given the one column, where its values alone decide; else -1. */
+  public int selectInPlace(FieldVector vector, int[] rows, int count) {
+    return test != null && test.exact() && test.takes(vector)
+        ? test.select(vector, rows, withoutNulls(vector, rows, count))
+        : -1;
+  }
+
   private static int withoutNulls(FieldVector vector, int[] rows, int count) {
     return vector.getNullCount() == 0
         ? count

@@ -257,18 +257,21 @@ final class GranuleReader implements AutoCloseable {
   private int select(Selector selector, GranuleColumns batch, int count, VectorSchemaRoot wanted)
       throws IOException {
     if (selector.columns().size() == 1 && selector.repeatable()) {
-      int left = selectAsStored(selector, batch, count, wanted);
-      if (left >= 0) {
-        return left;
+      int passing = selectAsStored(selector, batch, count, wanted);
+      if (passing >= 0) {
+        return passing;
       }
     }
     List<FieldVector> vectors = new ArrayList<>();
     for (String column : selector.columns()) {
       vectors.add(batch.vector(plans.get(column)));
     }
-    return filter
-        .get()
-        .select(selector, GranuleColumns.view(vectors, batch.rows), selected, count, allocator);
+    int left = vectors.size() == 1 ? selector.selectInPlace(vectors.get(0), selected, count) : -1;
+    return left >= 0
+        ? left
+        : filter
+            .get()
+            .select(selector, GranuleColumns.view(vectors, batch.rows), selected, count, allocator);
   }
 
   /** Asks a condition of a column's dictionary, sparse values or sizes; -1 if that cannot be. */

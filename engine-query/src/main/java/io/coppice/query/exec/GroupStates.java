@@ -36,8 +36,10 @@ public final class GroupStates implements BatchSink {
   /** The vectors of a batch of this size stay in a core's cache from the scan to the states. */
   private static final int CACHED_ROWS = 1 << 14;
 
-  /** More groups push a batch out of the cache anyway. */
-  private static final int CACHED_GROUPS = 1 << 14;
+  /** More groups, or larger states, push a batch out of the cache anyway. */
+  private static final int CACHED_GROUPS = 1 << 12;
+
+  private static final long CACHED_BYTES = 1 << 20;
 
   private final Grouping grouping;
   private final BufferAllocator allocator;
@@ -119,7 +121,9 @@ public final class GroupStates implements BatchSink {
   /** The trial counts the groups of whole batches. */
   @Override
   public int batchRows() {
-    return trialBatch < TRIAL_GROUPS.length || count() > CACHED_GROUPS
+    return trialBatch < TRIAL_GROUPS.length
+            || count() > CACHED_GROUPS
+            || (count() > 1 && heapBytes > CACHED_BYTES)
         ? Integer.MAX_VALUE
         : CACHED_ROWS;
   }
