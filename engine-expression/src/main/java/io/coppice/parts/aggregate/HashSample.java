@@ -22,7 +22,8 @@ final class HashSample extends PlacedSet {
   private static final int MOST = 1 << 16;
   private static final int FIRST_DEGREE = 4;
   private static final int LAST_DEGREE = 17;
-  private static final double HASHES = 1L << 32;
+  private static final int AHEAD = 128;
+private static final double HASHES = 1L << 32;
 
   private int[] cells = Heap.ints(1 << FIRST_DEGREE);
   private int zeroBits;
@@ -52,21 +53,29 @@ final class HashSample extends PlacedSet {
     added();
   }
 
-  /** Adds the hashes of the first values, which are overwritten. */
-  void addAll(long[] values, int count) {
-    for (int first = 0; first < count; first += KeyColumns.BLOCK) {
-      long dropped = (1L << zeroBits) - 1;
-      int end = first;
-      for (int i = first; i < Math.min(count, first + KeyColumns.BLOCK); i++) { // without a branch
-        long hash = IntHash.murmurFinalizer(values[i]);
-        values[end] = hash;
-        end += (int) ((hash & dropped) - 1 >>> 63);
-      }
-      for (int i = first; i < end; i++) {
-        add((int) values[i]);
-      }
-    }
-  }
+/** Adds the hashes of the values [from, to), which are overwritten. */
+void addAll(long[] values, int from, int to) {
+ for (int first = from; first < to; first += AHEAD) {
+  int end = keepUnknown(values, first, Math.min(to, first + AHEAD));
+  for (int i = first; i < end; i++) { add((int) values[i]); }
+ }
+}
+
+/** Hashes values, and drops without a branch those that are not kept or are found in their first slot. Returns where the rest end. */
+private int keepUnknown(long[] values, int from, int to) {
+ int[] table = cells;
+ long dropped = (1L << zeroBits) - 1;
+ int end = from;
+ for (int i = from; i < to; i++) {
+  int hash = (int) IntHash.murmurFinalizer(values[i]);
+  long kept = (hash & dropped) - 1 >> 63;
+  long differs = (table[place(hash) & table.length - 1 & (int) kept] ^ hash) & 0xFFFFFFFFL;
+  long zero = (hash & 0xFFFFFFFFL) - 1;
+  values[end] = hash;
+  end += (int) (((-differs | zero) & kept) >>> 63);
+ }
+ return end;
+}
 
   private static int place(int hash) {
     return hash >>> 32 - LAST_DEGREE;

@@ -15,7 +15,9 @@ import org.apache.arrow.vector.FieldVector;
  * end in so and so many zero bits; the number kept stands for all.
  */
 final class Uniques extends Aggregator {
-  private final List<DataType> arguments;
+  private static final int LEAST_MEAN_RUN = 16;
+
+private final List<DataType> arguments;
   private final boolean combined;
   private final RowHashes hashes;
   private HashSample[] samples = new HashSample[0];
@@ -48,18 +50,23 @@ final class Uniques extends Aggregator {
           sample(groups[row]).add((int) hashes.of(vectors, row));
         }
       }
-    } else if (groups == ALL_OF_ONE && rows > 0) {
-      ValueHashes.of(vectors.get(0), arguments.get(0), rows, longs);
-      sample(0).addAll(longs, rows);
     } else {
-      ValueHashes.of(vectors.get(0), arguments.get(0), rows, longs);
-      for (int i = 0, taken = order.sort(groups, rows, samples.length); i < taken; i++) {
-        int row = order.row(i);
-        sample(groups[row]).add((int) IntHash.murmurFinalizer(longs[row]));
-      }
-    }
-    count();
-  }
+ ValueHashes.of(vectors.get(0), arguments.get(0), rows, longs);
+ int first = addRuns(groups, rows);
+ for (int i = 0, taken = first == rows ? 0 : order.sort(groups, rows, samples.length); i < taken; i++) { int row = order.row(i);
+  if (row >= first) { sample(groups[row]).add((int) IntHash.murmurFinalizer(longs[row])); } }
+} count(); }
+
+/** Adds the rows for as long as they come in runs of one group, and tells how many those were. */
+private int addRuns(int[] groups, int rows) {
+ int from = 0;
+ for (int runs = 0; from < rows && runs <= 1 + from / LEAST_MEAN_RUN; runs++) {
+  int to = BlockAggregator.endOfRun(groups, from, rows);
+  if (groups[from] >= 0) { sample(groups[from]).addAll(longs, from, to); }
+  from = to;
+ }
+ return from;
+}
 
   private HashSample sample(int group) {
     if (samples[group] == null) {

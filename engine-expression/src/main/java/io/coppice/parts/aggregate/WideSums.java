@@ -144,21 +144,17 @@ final class WideSums extends BlockAggregator {
     return (a & b | (a | b) & ~(a + b)) >>> 63;
   }
 
-  private long add(int place, long value, long carry) {
-    long once = sums[place] + value;
-    long over = Long.compareUnsigned(once, value) < 0 ? 1 : 0;
-    long twice = once + carry;
-    over += Long.compareUnsigned(twice, carry) < 0 ? 1 : 0;
-    sums[place] = twice;
-    return over;
-  }
+private long add(int place, long value, long carry) {
+ long before = sums[place];
+ sums[place] = before + value + carry;
+ return carry(before, value) + carry(before + value, carry); }
 
   @Override
   void absorb(Aggregator other, int[] groups) {
     WideSums theirs = (WideSums) other;
     for (int i = 0; i < groups.length; i++) {
       if (groups[i] >= 0) {
-        counts[groups[i]] += theirs.counts[i];
+        if (average) { counts[groups[i]] += theirs.counts[i]; }
         long carry = 0;
         for (int word = 0; word < words; word++) {
           carry = add(groups[i] * words + word, theirs.sums[i * words + word], carry);

@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.parts.scan.DictionaryRows;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
@@ -43,7 +44,9 @@ final class DictionaryKey implements AutoCloseable {
     this.numbers = ArrowMapping.field("key", TYPE).createVector(allocator);
   }
 
-  /** Whether {@link #ofCodes} serves the column's present rows. */
+  DictionaryRows rows() { return column.rows(); }
+
+/** Whether {@link #ofCodes} serves the column's present rows. */
   boolean translates() {
     if (!column.dictionary().equals(dictionary)) {
       dictionary = column.dictionary();

@@ -41,6 +41,8 @@ public final class GroupStates implements BatchSink {
 
   private static final long CACHED_BYTES = 1 << 20;
 
+private static final int FEW_GROUPS = 64;
+
   private final Grouping grouping;
   private final BufferAllocator allocator;
   private final GroupKeys groups;
@@ -123,7 +125,7 @@ public final class GroupStates implements BatchSink {
   public int batchRows() {
     return trialBatch < TRIAL_GROUPS.length
             || count() > CACHED_GROUPS
-            || (count() > 1 && heapBytes > CACHED_BYTES)
+            || (count() > FEW_GROUPS && heapBytes > CACHED_BYTES)
         ? Integer.MAX_VALUE
         : CACHED_ROWS;
   }
