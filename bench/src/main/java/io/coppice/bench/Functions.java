@@ -13,6 +13,7 @@ import java.io.PrintStream;
 import java.io.Reader;
 import java.io.UncheckedIOException;
 import java.io.Writer;
+import java.lang.management.CompilationMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.nio.file.Files;
@@ -34,15 +35,16 @@ import java.util.stream.Collectors;
  * of results. The answers for the first rows must equal chDB's.
  *
  * <pre>
- * bench/run Functions [--rows 2000000] [--threads 2] [--warm-up 0.15] [--rounds 2]
+ * bench/run Functions [--rows 2000000] [--threads 2] [--warm-up 0.06] [--rounds 2]
  *     [--only REGEX] [--forms plain,nullable] [--no-chdb] [--no-answers] [--reuse-chdb] [--cpu]
  * </pre>
  *
- * <p>{@code --only} is searched in "family: signature". Coppice runs each query for the seconds of
- * the warm-up; the first of these runs is reported too. Then the engines take turns, and the least
- * time of each counts. The tables are kept for the next run. {@code --reuse-chdb} keeps chDB's
- * times as well, and {@code --cpu} counts the CPU time of Coppice's threads, which a busy machine
- * changes less. These two serve the work on one function, and give no figure to publish.
+ * <p>{@code --only} is searched in "family: signature". Coppice runs each query until the JIT has
+ * been almost idle for the seconds of the warm-up; the first of these runs is reported too. Then
+ * the engines take turns, and the least time of each counts. The tables are kept for the next run.
+ * {@code --reuse-chdb} keeps chDB's times as well, and {@code --cpu} counts the CPU time of
+ * Coppice's threads, which a busy machine changes less. These two serve the work on one function,
+ * and give no figure to publish.
  */
 public final class Functions {
   private static final String COMPARED_ROWS = " WHERE id < 3000";
@@ -53,7 +55,7 @@ public final class Functions {
   private final PrintStream out;
   private long rows = 2_000_000;
   private int threads = 2;
-  private double warmUpSeconds = 0.15;
+  private double warmUpSeconds = 0.06;
   private int rounds = 2;
   private Pattern only = Pattern.compile("");
   private String forms = "";
@@ -179,9 +181,7 @@ public final class Functions {
       refused.add(one.label() + " (Coppice: " + e.code() + ")");
       return;
     }
-    for (double spent = first; spent < warmUpSeconds * 1000; ) {
-      spent += millis(sql, session);
-    }
+    warmUp(sql, session);
     double ours = first;
     double theirs = Double.parseDouble(chdbMillis.getProperty(sql, "NaN"));
     boolean asked = peer != null && Double.isNaN(theirs);
@@ -206,6 +206,21 @@ public final class Functions {
         && !Answers.equal(few, session, engine.allocator(), peer, out)) {
       out.println("  in " + few);
       unequal.add(one.label());
+    }
+  }
+
+  /**
+   * Runs a query until the JIT has been almost idle for the seconds of the warm-up, or ten times as
+   * long.
+   */
+  private void warmUp(String sql, Session session) throws IOException {
+    CompilationMXBean jit = ManagementFactory.getCompilationMXBean();
+    double limit = warmUpSeconds * 1000;
+    for (double spent = 0, quiet = 0; quiet < limit && spent < 10 * limit; ) {
+      long compiled = jit.getTotalCompilationTime();
+      double millis = millis(sql, session);
+      spent += millis;
+      quiet = jit.getTotalCompilationTime() - compiled > millis / 10 ? 0 : quiet + millis;
     }
   }
 

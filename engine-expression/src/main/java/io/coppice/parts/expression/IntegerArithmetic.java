@@ -152,8 +152,16 @@ final class IntegerArithmetic {
     return unsigned ? x : Bits.abs(x);
   }
 
-  /** The binary algorithm, on unsigned numbers that are not 0. */
+  /** Of unsigned numbers that are not 0. */
   private static long gcd(long x, long y) {
+    long smaller = Bits.select(Bits.lessUnsigned(x, y), x, y);
+    long rest =
+        Long.remainderUnsigned(x ^ y ^ smaller, smaller); // spares many steps beside a small number
+    return binaryGcd(smaller, Bits.select(Bits.nonZero(rest), rest, smaller));
+  }
+
+  /** The binary algorithm. */
+  private static long binaryGcd(long x, long y) {
     long a = x >>> Long.numberOfTrailingZeros(x);
     long b = y >>> Long.numberOfTrailingZeros(y);
     while (a != b) {

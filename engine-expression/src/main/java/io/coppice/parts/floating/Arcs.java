@@ -17,6 +17,11 @@ public final class Arcs {
   private static final Twofold PI = HALF_PI.scaled(2);
   private static final Twofold THIRD = Series.quotient(-1, 3);
 
+  /** The octants above the x axis: flat and steep, then the same on the negative side. */
+  private static final Twofold[] AXES = {Twofold.ZERO, HALF_PI, PI, HALF_PI};
+
+  private static final double[] DIRECTIONS = {1, -1, -1, 1};
+
   private Arcs() {}
 
   /** Arc tangents of multiples of 1/64, each from the one before. */
@@ -95,21 +100,19 @@ public final class Arcs {
       return Math.copySign(special(up, along, back), y);
     }
     boolean steep = up > along;
-    double small = steep ? along : up;
-    double large = steep ? up : along;
-    if (!steep && !back && Math.getExponent(large) - Math.getExponent(small) > 60) {
+    double small = Math.min(along, up);
+    double large = Math.max(along, up);
+    if (Math.getExponent(large) - Math.getExponent(small) > 60 && !steep && !back) {
       return Math.copySign(up / along, y);
     }
     int exponent = Math.getExponent(large);
-    Twofold arc = arc(scaled(small, -exponent), scaled(large, -exponent));
-    arc = steep ? HALF_PI.minus(arc) : arc;
-    arc = back ? PI.minus(arc) : arc;
-    return Math.copySign(arc.rounded(), y);
+    int octant = (steep ? 1 : 0) + (back ? 2 : 0);
+    return Math.copySign(arc(scaled(small, -exponent), scaled(large, -exponent), octant), y);
   }
 
   private static double scaled(double value, int exponent) {
     int half = exponent / 2;
-    return Math.scalb(Math.scalb(value, half), exponent - half);
+    return value * Twofold.power2(half) * Twofold.power2(exponent - half);
   }
 
   private static double special(double up, double along, boolean back) {
@@ -126,8 +129,8 @@ public final class Arcs {
     return back ? PI.high() : 0;
   }
 
-  /** The arc tangent of a quotient up to 1. */
-  private static Twofold arc(double numerator, double denominator) {
+  /** The arc tangent of a quotient up to 1, added to or taken from the axis of its octant. */
+  private static double arc(double numerator, double denominator, int octant) {
     Twofold ratio = new Twofold(numerator, 0).over(new Twofold(denominator, 0));
     double steps = Math.rint(ratio.high() * STEPS);
     double near = steps / STEPS;
@@ -141,7 +144,7 @@ public final class Arcs {
                 Math.fma(s, Math.fma(s, Math.fma(s, 1 / 13.0, -1 / 11.0), 1 / 9.0), -1 / 7.0),
                 1 / 5.0);
     Twofold arc = rest.plus(rest.times(square).times(THIRD.plus(tail)));
-    return ARCS[(int) steps].plus(arc);
+    return AXES[octant].plus(ARCS[(int) steps].plus(arc).scaled(DIRECTIONS[octant])).rounded();
   }
 
   public static double asin(double x) {

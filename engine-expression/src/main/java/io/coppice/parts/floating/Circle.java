@@ -12,7 +12,7 @@ import java.math.BigDecimal;
  */
 public final class Circle {
   private static final int STEPS = 128;
-  private static final Twofold[] SINES = sines();
+  private static final Twofold[] SINES = wholeCircle(sines());
   private static final Twofold SIXTH = Series.quotient(-1, 6);
   private static final Twofold THIRD = Series.quotient(1, 3);
 
@@ -31,10 +31,17 @@ public final class Circle {
     return out;
   }
 
+  private static Twofold[] wholeCircle(Twofold[] quarter) {
+    Twofold[] out = new Twofold[2 * STEPS];
+    for (int i = 0; i < STEPS; i++) {
+      out[i] = quarter[Math.min(i, STEPS - i)];
+      out[STEPS + i] = out[i].negated();
+    }
+    return out;
+  }
+
   private static Twofold sine(int steps) {
-    int within = steps & (STEPS - 1);
-    Twofold sine = SINES[within <= STEPS / 2 ? within : STEPS - within];
-    return (steps & STEPS) == 0 ? sine : sine.negated();
+    return SINES[steps & (2 * STEPS - 1)];
   }
 
   private static Twofold cosine(int steps) {
@@ -63,7 +70,7 @@ public final class Circle {
       Angle angle = angle(magnitude);
       sine = turned(angle, sine(angle.steps), cosine(angle.steps)).rounded();
     }
-    return x < 0 ? -sine : sine;
+    return sine * Math.copySign(1, x);
   }
 
   public static double cos(double x) {
@@ -105,10 +112,7 @@ public final class Circle {
     double cosine = z * Math.fma(z, cosineTail, -0.5) - y * low;
     double product = slope.high() * y;
     double high = level.high() + product;
-    double rest =
-        Math.abs(level.high()) >= Math.abs(product)
-            ? product - (high - level.high())
-            : level.high() - (high - product);
+    double rest = product - (high - level.high()); // the level is 0, or larger than the product
     rest += Math.fma(slope.high(), y, -product) + level.low();
     rest += level.high() * cosine + slope.high() * sine + slope.low() * y;
     double doubt = Math.abs(high) * 0x1p-62;
@@ -124,13 +128,28 @@ public final class Circle {
     if (magnitude < 0x1p-27) {
       return x;
     }
-    Angle angle = angle(magnitude);
-    Twofold rest = tangent(angle.rest);
-    Twofold sine = sine(angle.steps);
-    Twofold cosine = cosine(angle.steps);
-    double quotient =
-        sine.plus(cosine.times(rest)).rounded() / cosine.minus(sine.times(rest)).rounded();
-    return x < 0 ? -quotient : quotient;
+    if (magnitude >= Reduction.LARGE) {
+      Angle angle = angle(magnitude);
+      return tan(angle.steps, angle.rest.high(), angle.rest.low()) * Math.copySign(1, x);
+    }
+    double steps = Math.rint(magnitude * Reduction.STEPS_PER_RADIAN);
+    Twofold rest = Reduction.rest(magnitude, steps);
+    return tan((int) steps, rest.high(), rest.low()) * Math.copySign(1, x);
+  }
+
+  /** It takes and gives doubles, so that no object is made where the JIT does not inline it. */
+  private static double tan(int steps, double high, double low) {
+    Twofold angle = new Twofold(high, low);
+    Twofold square = angle.times(angle);
+    double s = square.high();
+    double tail =
+        s
+            * Math.fma(
+                s, Math.fma(s, Math.fma(s, 1382 / 155925.0, 62 / 2835.0), 17 / 315.0), 2 / 15.0);
+    Twofold rest = angle.plus(angle.times(square).times(THIRD.plus(tail)));
+    Twofold sine = sine(steps);
+    Twofold cosine = cosine(steps);
+    return sine.plus(cosine.times(rest)).rounded() / cosine.minus(sine.times(rest)).rounded();
   }
 
   /** {@code level} * cos rest + {@code slope} * sin rest. */
@@ -143,15 +162,5 @@ public final class Circle {
     double cosineTail = s * s * Math.fma(s, Math.fma(s, 1 / 40320.0, -1 / 720.0), 1 / 24.0);
     Twofold below = square.scaled(-0.5).plus(cosineTail);
     return level.plus(level.times(below)).plus(slope.times(sine));
-  }
-
-  private static Twofold tangent(Twofold rest) {
-    Twofold square = rest.times(rest);
-    double s = square.high();
-    double tail =
-        s
-            * Math.fma(
-                s, Math.fma(s, Math.fma(s, 1382 / 155925.0, 62 / 2835.0), 17 / 315.0), 2 / 15.0);
-    return rest.plus(rest.times(square).times(THIRD.plus(tail)));
   }
 }

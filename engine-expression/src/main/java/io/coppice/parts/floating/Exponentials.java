@@ -80,7 +80,7 @@ public final class Exponentials {
    */
   private static double quick(int steps, double rest, double low) {
     int exponent = steps >> 7;
-    if (exponent <= Double.MIN_EXPONENT) {
+    if (exponent <= Double.MIN_EXPONENT || exponent > Double.MAX_EXPONENT) {
       return Double.NaN;
     }
     Twofold power = power(steps);
@@ -93,7 +93,7 @@ public final class Exponentials {
     lower += Math.fma(power.high(), more, Math.fma(power.low(), rest, power.low()));
     double doubt = high * 0x1p-62;
     double rounded = high + (lower - doubt);
-    return rounded == high + (lower + doubt) ? Math.scalb(rounded, exponent) : Double.NaN;
+    return rounded == high + (lower + doubt) ? rounded * Twofold.power2(exponent) : Double.NaN;
   }
 
   private static Scaled natural(double x) {
@@ -168,6 +168,10 @@ public final class Exponentials {
     if (!(magnitude < 711)) {
       return magnitude * Double.POSITIVE_INFINITY;
     }
+    double quick = hyperbolic(magnitude, 1);
+    if (!Double.isNaN(quick)) {
+      return quick;
+    }
     Scaled power = natural(magnitude);
     if (magnitude > 60) {
       return power.value.rounded(power.exponent - 1);
@@ -184,6 +188,10 @@ public final class Exponentials {
     if (magnitude >= 711) {
       return x * Double.POSITIVE_INFINITY;
     }
+    double quick = hyperbolic(magnitude, -1);
+    if (!Double.isNaN(quick)) {
+      return Math.copySign(quick, x);
+    }
     if (magnitude < 0.3) {
       return Math.copySign(small(magnitude), x);
     }
@@ -195,8 +203,40 @@ public final class Exponentials {
     return Math.copySign(grown.minus(new Twofold(1, 0).over(grown)).scaled(0.5).rounded(), x);
   }
 
+  /**
+   * Half of e^x + {@code sign} * e^-x, or NaN where some 64 bits of the powers are not enough to
+   * know how it rounds.
+   */
+  private static double hyperbolic(double x, double sign) {
+    if (x > 600) {
+      return Double.NaN;
+    }
+    double steps = Math.rint(x * STEPS_PER_UNIT);
+    Twofold rest = Twofold.sum(Math.fma(-steps, STEP, x), -steps * STEP_REST.high());
+    double r = rest.high();
+    double square = r * r;
+    double even =
+        square * Math.fma(square, Math.fma(square, 1 / 720.0, 1 / 24.0), 0.5) + r * rest.low();
+    double odd =
+        Math.fma(
+            r * square,
+            Math.fma(square, Math.fma(square, 1 / 5040.0, 1 / 120.0), 1 / 6.0),
+            rest.low());
+    Twofold up = power((int) steps).scaled(Twofold.power2(((int) steps >> 7) - 1));
+    Twofold down = power(-(int) steps).scaled(sign * Twofold.power2((-(int) steps >> 7) - 1));
+    Twofold level = up.plus(down);
+    Twofold slope = up.minus(down);
+    double product = slope.high() * r;
+    Twofold sum = Twofold.sum(level.high(), product);
+    double lower = sum.low() + level.low() + Math.fma(slope.high(), r, -product) + slope.low() * r;
+    lower += level.high() * even + slope.high() * odd;
+    double doubt = sum.high() * 0x1p-62;
+    double rounded = sum.high() + (lower - doubt);
+    return rounded == sum.high() + (lower + doubt) ? rounded : Double.NaN;
+  }
+
   private static Twofold grown(Scaled power) {
-    return power.value.scaled(Math.scalb(1.0, power.exponent));
+    return power.value.scaled(Twofold.power2(power.exponent));
   }
 
   private static double small(double x) {

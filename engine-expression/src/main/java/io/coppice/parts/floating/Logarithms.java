@@ -66,6 +66,11 @@ public final class Logarithms {
     if (special(x)) {
       return atSpecial(x);
     }
+    double quick = quick(x, 0, true);
+    return Double.isNaN(quick) ? preciseLog2(x) : quick;
+  }
+
+  private static double preciseLog2(double x) {
     Natural natural = natural(new Twofold(x, 0));
     return natural.rest.times(PER_LN2).plus(new Twofold(natural.exponent, 0)).rounded();
   }
@@ -77,7 +82,54 @@ public final class Logarithms {
     if (special(1 + x)) {
       return atSpecial(1 + x);
     }
-    return natural(Twofold.sum(1, x)).sum().rounded();
+    Twofold sum = Twofold.sum(1, x);
+    double quick = quick(sum.high(), sum.low(), false);
+    return Double.isNaN(quick) ? natural(Twofold.sum(1, x)).sum().rounded() : quick;
+  }
+
+  /** The logarithm of a sum, or NaN where some 64 bits are not enough to know how it rounds. */
+  private static double quick(double x, double low, boolean binary) {
+    int exponent =
+        (int) ((Double.doubleToRawLongBits(x) - Double.doubleToRawLongBits(HALVED / 2)) >> 52);
+    if (Math.abs(exponent) > 900) {
+      return Double.NaN;
+    }
+    double scale = Twofold.power2(-exponent);
+    double mantissa = x * scale;
+    int index = (int) Math.rint(mantissa * STEPS) - FIRST;
+    double product = mantissa * INVERSES[index];
+    Twofold rest =
+        Twofold.sum(
+            product - 1,
+            Math.fma(low * scale, INVERSES[index], Math.fma(mantissa, INVERSES[index], -product)));
+    double r = rest.high();
+    double half = -0.5 * r * r;
+    double upper = Math.fma(r, Math.fma(r, Math.fma(r, -1 / 10.0, 1 / 9.0), -1 / 8.0), 1 / 7.0);
+    double cubes =
+        Math.fma(
+            r, Math.fma(r, Math.fma(r, Math.fma(r, upper, -1 / 6.0), 1 / 5.0), -1 / 4.0), 1 / 3.0);
+    Twofold near = Twofold.ordered(r, half);
+    double small =
+        Math.fma(
+            -2 * half * r, cubes, Math.fma(-0.5 * r, r, -half) + rest.low() * (1 - r - 2 * half));
+    Twofold sum = Twofold.sum(LOGARITHMS[index].high(), near.high());
+    return roundedIfSure(
+        sum.high(), sum.low() + (LOGARITHMS[index].low() + near.low() + small), exponent, binary);
+  }
+
+  /** Adds the exponent to the natural logarithm of the mantissa. */
+  private static double roundedIfSure(double high, double low, int exponent, boolean binary) {
+    Twofold factor = binary ? PER_LN2 : LN2;
+    double scaled = binary ? high : exponent;
+    double product = scaled * factor.high();
+    double lower =
+        Math.fma(scaled, factor.high(), -product)
+            + scaled * factor.low()
+            + (binary ? low * factor.high() : low);
+    Twofold sum = Twofold.sum(product, binary ? exponent : high);
+    double doubt = Math.abs(sum.high()) * 0x1p-61;
+    double rounded = sum.high() + (sum.low() + lower - doubt);
+    return rounded == sum.high() + (sum.low() + lower + doubt) ? rounded : Double.NaN;
   }
 
   private static Natural natural(Twofold x) {

@@ -30,6 +30,11 @@ record Twofold(double high, double low) {
     return new Twofold(product, Math.fma(a, b, -product));
   }
 
+  /** A power of two that is a normal number. {@link Math#scalb} has a loop. */
+  static double power2(int exponent) {
+    return Double.longBitsToDouble((long) (exponent + Double.MAX_EXPONENT) << 52);
+  }
+
   static Twofold of(BigDecimal value) {
     double high = value.doubleValue();
     return new Twofold(high, value.subtract(new BigDecimal(high)).doubleValue());
