@@ -5,6 +5,7 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.statement.Select;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.aggregate.RewrittenStates;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.write.Workers;
@@ -19,6 +20,7 @@ import io.coppice.query.exec.LimitRows;
 import io.coppice.query.exec.NamedRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.ProjectRows;
+import io.coppice.query.exec.ProjectedScanRows;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.exec.SortRows;
 import io.coppice.query.exec.TiesRows;
@@ -149,8 +151,32 @@ final class PhysicalPlanner {
     if (node instanceof PlanNode.Union union) {
       return union(union);
     }
+    Optional<Rows> projected =
+        node instanceof PlanNode.Project project ? projectedScan(project) : Optional.empty();
     PlanNode.Unary unary = (PlanNode.Unary) node;
-    return over(rows(unary.input()), input -> operator(unary, input));
+    return projected.isPresent()
+        ? projected.get()
+        : over(rows(unary.input()), input -> operator(unary, input));
+  }
+
+  /** Lets the threads that read a table compute the functions of a projection. */
+  private Optional<Rows> projectedScan(PlanNode.Project project) throws IOException {
+    List<TypedExpression> compiled =
+        project.items().stream().map(PlanNode.Project.Item::compiled).toList();
+    if (project.input() instanceof PlanNode.Read read
+        && read.order().isEmpty()
+        && read.source() instanceof TableSource table
+        && compiled.stream().anyMatch(TypedExpression.FunctionResult.class::isInstance)
+        && project.expressions().stream().allMatch(Expressions::deterministic)
+        && read.columns().stream().noneMatch(column -> RewrittenStates.differ(column.type()))) {
+      return ProjectedScanRows.open(
+          sinks -> table.openRuns(read.names(), read.condition(), false, sinks),
+          project.columns(),
+          compiled,
+          context.read(),
+          allocator);
+    }
+    return Optional.empty();
   }
 
   /** An operator over an input, which is closed if the operator can't be made. */

@@ -55,7 +55,7 @@ final class Grouping {
     return columns;
   }
 
-  private static void addDictionaryColumns(TypedExpression expression, Map<String, DataType> to) {
+  static void addDictionaryColumns(TypedExpression expression, Map<String, DataType> to) {
     if (expression instanceof TypedExpression.FunctionResult call) {
       call.arguments().forEach(argument -> addDictionaryColumns(argument, to));
     } else if (expression instanceof TypedExpression.ColumnReference column
