@@ -54,6 +54,8 @@
     <!-- The one that ZooKeeper brings. -->
     <netty.version>4.1.130.Final</netty.version>
     <calcite.version>1.42.0</calcite.version>
+    <!-- The one that Calcite was built with; PushdownTest checks it. -->
+    <janino.version>3.1.12</janino.version>
     <curator.version>5.9.0</curator.version>
     <errorprone.version>2.42.0</errorprone.version>
     <gjf.version>1.28.0</gjf.version>

@@ -12,8 +12,6 @@
 
   <properties>
     <module.name>io.coppice.calcite</module.name>
-    <!-- The one that Calcite was built with; PushdownTest checks it. -->
-    <janino.version>3.1.12</janino.version>
   </properties>
 
   <dependencies>

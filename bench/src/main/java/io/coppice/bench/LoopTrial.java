@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.IntFunction;
 import java.util.function.LongBinaryOperator;
@@ -25,10 +26,9 @@ import org.codehaus.commons.compiler.CompileException;
 import org.codehaus.janino.SimpleCompiler;
 
 /**
- * Compares four ways to evaluate {@code (a + b) * a - b} on Int32 columns, each in new JVMs. A JVM
- * first evaluates another expression in its way, as a running server has. The first run then
- * includes all that the new expression needs: generating code, interpreting it, and waiting for the
- * JIT.
+ * Compares ways to evaluate {@code (a + b) * a - b} on Int32 columns, each in new JVMs. A JVM first
+ * evaluates another expression in its way, as a running server has. The first run then includes all
+ * that the new expression needs: generating code, interpreting it, and waiting for the JIT.
  *
  * <pre>
  * bench/run LoopTrial
@@ -38,13 +38,15 @@ public final class LoopTrial {
   private static final int BATCH_ROWS = 16_384;
   private static final int BATCHES = 512;
   private static final int PROCESSES = 5;
+  private static final String TIMED = "(a + b) * a - b";
 
   private static final List<String> WAYS =
       List.of(
           "one loop for all functions",
           "a loop written for each function and width",
           "code generated for the expression",
-          "Coppice");
+          "Coppice",
+          "Coppice, if the functions have run before");
 
   private final IntVector a;
   private final IntVector b;
@@ -75,7 +77,7 @@ public final class LoopTrial {
     }
     System.out.printf(
         "%,d rows%n| | first run, ms | warm, ms |%n|---|---|---|%n", BATCH_ROWS * BATCHES);
-    HashSet<String> answers = new HashSet<>();
+    Set<String> answers = new HashSet<>();
     for (int way = 0; way < WAYS.size(); way++) {
       double[][] times = new double[2][PROCESSES];
       for (int i = 0; i < PROCESSES; i++) {
@@ -112,7 +114,12 @@ public final class LoopTrial {
 
   private void measure(int way) {
     List<IntFunction<LongSupplier>> ways =
-        List.of(this::shared, this::written, this::generated, this::coppice);
+        List.of(
+            this::shared,
+            this::written,
+            this::generated,
+            this::coppice,
+            which -> coppice(which == 0 ? "(b - a) * b + a" : TIMED));
     IntFunction<LongSupplier> expressions = ways.get(way);
     for (int round = 0; round < 10; round++) {
       run(expressions.apply(0));
@@ -142,13 +149,13 @@ public final class LoopTrial {
   // result.
 
   private LongSupplier coppice(int expression) {
+    return coppice(expression == 0 ? "bitAnd(bitOr(bitXor(a, toInt64(b)), a), b)" : TIMED);
+  }
+
+  private LongSupplier coppice(String expression) {
     TypedExpression compiled =
         ExpressionCompiler.of(Map.of("a", PlainType.INT32, "b", PlainType.INT32))
-            .compile(
-                Parser.expression(
-                    expression == 0
-                        ? "bitAnd(bitOr(bitXor(a, toInt64(b)), a), b)"
-                        : "(a + b) * a - b"));
+            .compile(Parser.expression(expression));
     VectorSchemaRoot batch = VectorSchemaRoot.of(a, b);
     return () -> {
       try (FieldVector result = compiled.evaluate(batch, allocator)) {
@@ -229,7 +236,7 @@ public final class LoopTrial {
             return out[0];
           }
         }"""
-            .formatted(BATCH_ROWS, expression == 0 ? "((a ^ b) | a) & b" : "(a + b) * a - b");
+            .formatted(BATCH_ROWS, expression == 0 ? "((a ^ b) | a) & b" : TIMED);
     try {
       SimpleCompiler compiler = new SimpleCompiler();
       compiler.cook(source);
