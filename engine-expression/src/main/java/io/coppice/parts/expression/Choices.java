@@ -97,12 +97,7 @@ final class Choices {
     for (int i = 0; i < count; i++) {
       rows[i] = at[i] & ~(at[i] >> 31);
     }
-    boolean[] missing =
-        Loops.fill(
-                NumberBuffer.allocate(NumberBuffer.FLAGS, count),
-                NumberBuffer.of(at),
-                x -> x >>> 63)
-            .flags;
+    boolean[] missing = Loops.rows(count, false, PlainType.BOOL, i -> at[i] >>> 31).buffer().flags;
     return choose(missing, filler, values.pick(rows, count), count);
   }
 

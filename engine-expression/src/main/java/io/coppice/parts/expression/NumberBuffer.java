@@ -8,8 +8,6 @@ import java.util.Objects;
 /**
  * Numbers at their own width: in one array, or in the memory of a vector that is borrowed. The
  * layout says which field holds them and how wide they are.
- *
- * <p>Layouts are integers and not an enum, because the JIT folds a switch only on those.
  */
 final class NumberBuffer {
   static final int INT8 = 0;
@@ -36,8 +34,6 @@ final class NumberBuffer {
 
   /** Added to a layout whose numbers are at {@link #address}. */
   static final int NATIVE = 16;
-
-  static final int LAYOUT_BITS = 5;
 
   final int layout;
   final int size;

@@ -144,7 +144,7 @@ public abstract sealed class Values {
 
     @Override
     Longs pick(int[] rows, int count) {
-      return new Longs(Loops.pick(buffer, rows, count), pickNulls(rows, count));
+      return new Longs(NumberPicks.of(buffer, rows, count), pickNulls(rows, count));
     }
 
     @Override
@@ -198,7 +198,7 @@ public abstract sealed class Values {
 
     @Override
     Doubles pick(int[] rows, int count) {
-      return new Doubles(Loops.pick(buffer, rows, count), pickNulls(rows, count));
+      return new Doubles(NumberPicks.of(buffer, rows, count), pickNulls(rows, count));
     }
 
     @Override
