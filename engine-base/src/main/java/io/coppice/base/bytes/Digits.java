@@ -1,6 +1,7 @@
 package io.coppice.base.bytes;
 
 import java.util.Objects;
+
 /** Decimal and hexadecimal digits, eight at a time. A word has the first byte lowest. Stateless. */
 public final class Digits {
   /** The room that {@link #putUnsigned} needs, whatever the number. */
@@ -11,11 +12,25 @@ public final class Digits {
   private static final long ZEROS = '0' * ONES;
   private static final int EIGHT_DIGITS = 100_000_000;
 
+  private static final char[] PAIRS = new char[100];
+
+  static {
+    for (int i = 0; i < PAIRS.length; i++) {
+      PAIRS[i] = (char) ('0' + i / 10 | '0' + i % 10 << 8);
+    }
+  }
+
   private Digits() {}
+
+  /** The two digits of a number below 100. */
+  public static long two(int value) {
+    return PAIRS[value];
+  }
 
   /** The eight digits of a number below 10^8, with leading zeros. */
   public static long eight(int value) {
-    long fours = value / 10_000 | (long) (value % 10_000) << 32;
+    long upper = value * 109_951_163L >>> 40;
+    long fours = upper | value - 10_000 * upper << 32;
     long hundreds = fours * 10_486 >>> 20 & 0x0000007F0000007FL;
     long twos = (fours - 100 * hundreds) << 16 | hundreds;
     long tens = twos * 103 >>> 10 & 0x000F000F000F000FL;
@@ -58,7 +73,10 @@ public final class Digits {
     return fours * 10_000 + (fours >>> 32) & 0xFFFFFFFFL;
   }
 
-  /** The hexadecimal digits of four bytes, the lowest first. The digit for ten is {@code a} or {@code A}. */
+  /**
+   * The hexadecimal digits of four bytes, the lowest first. The digit for ten is {@code a} or
+   * {@code A}.
+   */
   public static long hex(int bytes, char ten) {
     long spread = bytes & 0xFFFFFFFFL;
     spread = (spread | spread << 16) & 0x0000FFFF0000FFFFL;

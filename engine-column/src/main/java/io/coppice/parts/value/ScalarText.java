@@ -1,8 +1,9 @@
 package io.coppice.parts.value;
 
-import java.util.Arrays;
 import io.coppice.base.bytes.Digits;
 import io.coppice.base.bytes.Memory;
+import java.util.Arrays;
+
 /**
  * Appends decimals, dates, times and addresses as ClickHouse prints them. {@link ValuePrinter} and
  * the functions share it. Stateless.
@@ -91,24 +92,37 @@ public final class ScalarText {
 
   /** The date and the time of a second since 1970, with a character between them. */
   public static void dateTime(long second, ZoneOffsets zone, char between, TextBytes to) {
+    long local = second >>> 33 == 0 ? second + zone.at(second) : localWithinYears(second, zone);
+    long since = local - FIRST_DAY * DAY_SECONDS;
+    long days = since / DAY_SECONDS;
+    to.putDate((int) (days + FIRST_DAY));
+    to.put(between);
+    timeOfDay((int) (since - days * DAY_SECONDS), to);
+  }
+
+  private static long localWithinYears(long second, ZoneOffsets zone) {
     long within =
         Math.max((FIRST_DAY - 2) * DAY_SECONDS, Math.min((LAST_DAY + 2) * DAY_SECONDS, second));
-    long local = within + zone.at(within) - FIRST_DAY * DAY_SECONDS;
-    local = Math.max(0, Math.min((LAST_DAY + 1 - FIRST_DAY) * DAY_SECONDS - 1, local));
-    to.putDate((int) (local / DAY_SECONDS + FIRST_DAY));
-    to.putWord(between, 1);
-    timeOfDay((int) (local % DAY_SECONDS), to);
+    return Math.max(
+        FIRST_DAY * DAY_SECONDS,
+        Math.min((LAST_DAY + 1) * DAY_SECONDS - 1, within + zone.at(within)));
   }
 
   /** Hours, minutes and seconds of less than 1000 hours. */
   public static void timeOfDay(int seconds, TextBytes to) {
     int hours = seconds / 3600;
+    int rest = seconds - 3600 * hours;
+    int minutes = rest * 4370 >>> 18;
     if (hours >= 100) {
       to.put('0' + hours / 100);
       hours %= 100;
     }
-    long digits = Digits.eight(hours * 1_000_000 + seconds / 60 % 60 * 1000 + seconds % 60);
-    to.putWord(digits + (':' - '0') * 0x0000010000010000L, 8);
+    to.putWord(
+        Digits.two(hours)
+            | Digits.two(minutes) << 24
+            | Digits.two(rest - 60 * minutes) << 48
+            | ':' * 0x0000010000010000L,
+        8);
   }
 
   /** A UUID of its two halves. */
@@ -152,7 +166,9 @@ public final class ScalarText {
     }
   }
 
-  /** An IPv6 address of its first and its last 64 bits. The first longest run of zeros is left out. */
+  /**
+   * An IPv6 address of its first and its last 64 bits. The first longest run of zeros is left out.
+   */
   public static void ipv6(long high, long low, TextBytes to) {
     if (high == 0 && (low >>> 32 == 0xFFFF || (low >>> 32 == 0 && low >>> 16 != 0))) {
       to.put(low >>> 32 == 0 ? "::" : "::ffff:");
@@ -184,7 +200,8 @@ public final class ScalarText {
     for (int i = from; i < end; i++) {
       int group = group(high, low, i);
       int count = 8 - (Integer.numberOfLeadingZeros(group | 1) >>> 2);
-      to.putWord(hex(group) >>> 64 - 8 * count | (long) ':' << 8 * count, i + 1 < end ? count + 1 : count);
+      to.putWord(
+          hex(group) >>> 64 - 8 * count | (long) ':' << 8 * count, i + 1 < end ? count + 1 : count);
     }
   }
 }

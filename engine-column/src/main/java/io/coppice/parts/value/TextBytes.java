@@ -1,15 +1,15 @@
 package io.coppice.parts.value;
 
-import java.util.Objects;
-import io.coppice.language.text.FloatText;
-import io.coppice.base.error.ErrorCode;
-import io.coppice.base.error.EngineException;
 import io.coppice.base.bytes.Digits;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.text.FloatText;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Arrays;
+import java.util.Objects;
 
 /** Growing bytes of text. Confined to one thread. */
 public class TextBytes {
@@ -51,7 +51,8 @@ public class TextBytes {
   private void grow(long neededBytes) {
     if (neededBytes > MOST_BYTES) {
       throw EngineException.of(
-          ErrorCode.TOO_LARGE_STRING_SIZE, "strings of one batch exceed 2 GiB; use smaller batches");
+          ErrorCode.TOO_LARGE_STRING_SIZE,
+          "strings of one batch exceed 2 GiB; use smaller batches");
     }
     bytes = Heap.copyOf(bytes, (int) Math.min(MOST_BYTES, grownBytes(neededBytes)));
   }
@@ -144,11 +145,13 @@ public class TextBytes {
   public void putPadded(long value, int width) {
     if (value < 100_000_000 && width > 0 && width <= 8) {
       long digits = Digits.eight((int) value);
-      int zeros = Math.min(8 - width, Long.numberOfTrailingZeros(digits ^ 0x3030303030303030L) >>> 3);
+      int zeros =
+          Math.min(8 - width, Long.numberOfTrailingZeros(digits ^ 0x3030303030303030L) >>> 3);
       putWord(digits >>> 8 * zeros, 8 - zeros);
       return;
     }
-    long bound = 1; for (int i = 1; i < width; i++) {
+    long bound = 1;
+    for (int i = 1; i < width; i++) {
       bound *= 10;
       if (value < bound) {
         put('0');
@@ -163,18 +166,21 @@ public class TextBytes {
    */
   public void putDate(int day) {
     int quarters = 4 * (day + DAYS_BEFORE_1970) + 3;
-    int ofCentury = quarters % 146_097 | 3;
-    int ofYear = ofCentury % 1461 / 4;
+    int century = quarters / 146_097;
+    long product = 2_939_745L * (quarters - century * 146_097 | 3);
+    int ofYear = (int) ((product & 0xFFFFFFFFL) / 11_758_980);
     int late = (305 - ofYear) >>> 31;
-    int year = quarters / 146_097 * 100 + ofCentury / 1461 - 400 + late;
+    int year = (int) (product >>> 32) + late;
+    int carry = (99 - year) >>> 31;
     int monthAndDay = 2141 * ofYear + 197_913;
-    int month = (monthAndDay >> 16) - 12 * late;
-    long digits = Digits.eight(year * 10_000 + month * 100 + (monthAndDay & 0xFFFF) / 2141 + 1);
-    putWord(digits & 0xFFFFFFFFL | digits << 8 & 0xFFFFL << 40 | 0x2D00002DL << 32, 8);
-    putWord(digits >>> 48, 2);
+    room(10);
+    long years = Digits.two(century - 4 + carry) | Digits.two(year - 100 * carry) << 16;
+    long month = Digits.two((monthAndDay >> 16) - 12 * late);
+    Memory.putLong(bytes, size, years | month << 40 | 0x2D00002DL << 32);
+    Memory.putShort(
+        bytes, size + 8, (short) Digits.two(((monthAndDay & 0xFFFF) * 31_345 >>> 26) + 1));
+    size += 10;
   }
-
-
 
   /**
    * Appends a number of up to nine digits and six behind the point, else nothing. No two such texts
@@ -189,7 +195,8 @@ public class TextBytes {
     if (Double.doubleToRawLongBits(value) < 0) {
       put('-');
     }
-    putDouble(magnitude); return true;
+    putDouble(magnitude);
+    return true;
   }
 
   /** False only if nothing from a place on is escaped in TSV. */
@@ -205,7 +212,9 @@ public class TextBytes {
     return false;
   }
 
-  /** Ends the text after so many bytes of its array. */ public void truncate(int length) { size = Objects.checkIndex(length, bytes.length + 1);
+  /** Ends the text after so many bytes of its array. */
+  public void truncate(int length) {
+    size = Objects.checkIndex(length, bytes.length + 1);
   }
 
   public byte[] toByteArray() {

@@ -18,6 +18,11 @@ final class LikePattern {
   /** The pieces before the first {@code %}, between two, and behind the last. */
   private final Piece[][] segments;
 
+  /** Whether the first and the last segment are empty. */
+  private final boolean openStart;
+
+  private final boolean openEnd;
+
   private byte[] required = new byte[0];
 
   LikePattern(byte[] pattern) {
@@ -48,6 +53,12 @@ final class LikePattern {
       }
     }
     segments = all.toArray(Piece[][]::new);
+    openStart = isEmpty(segments[0]);
+    openEnd = isEmpty(segments[segments.length - 1]);
+  }
+
+  private static boolean isEmpty(Piece[] segment) {
+    return segment[0].skipped == 0 && segment[0].literal.length() == 0;
   }
 
   /** Texts or patterns in the case in which ILIKE compares them. */
@@ -71,7 +82,7 @@ final class LikePattern {
 
   /** Whether the string {@code bytes[from, to)} matches. */
   boolean matches(byte[] bytes, int from, int to) {
-    int at = endOf(segments[0], 0, bytes, from, to);
+    int at = openStart ? from : endOf(segments[0], 0, bytes, from, to);
     int last = segments.length - 1;
     if (last == 0) {
       return at == to;
@@ -79,8 +90,8 @@ final class LikePattern {
     for (int i = 1; i < last && at >= 0; i++) {
       at = find(segments[i], bytes, at, to, false);
     }
-    if (at < 0) {
-      return false;
+    if (at < 0 || openEnd) {
+      return at >= 0;
     }
     Piece[] ending = segments[last];
     if (ending.length == 1 && ending[0].skipped == 0) {

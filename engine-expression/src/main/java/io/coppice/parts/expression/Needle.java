@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import static io.coppice.parts.expression.ByteScans.HIGH_BITS;
 import static io.coppice.parts.expression.ByteScans.ONES;
 
 import io.coppice.base.bytes.Memory;
@@ -38,6 +39,11 @@ final class Needle {
 
   private int found = -1;
 
+  /** For a needle of one byte, a bit for each of its places in 64 bytes from {@code block} on. */
+  private long places;
+
+  private int block;
+
   Needle(byte[] wanted) {
     this(wanted, 0, wanted.length);
   }
@@ -61,9 +67,10 @@ final class Needle {
 
   /** Prepares this needle for searching the rows of a column in their order. */
   Needle within(Values.Strings haystacks) {
-    column = haystacks.bytes;
+    column = haystacks.constant() ? null : haystacks.bytes;
     columnEnd = haystacks.end();
     found = -1;
+    block = -Long.SIZE;
     return this;
   }
 
@@ -107,9 +114,35 @@ final class Needle {
     }
     if (from > found || from < searchedFrom) {
       searchedFrom = from;
-      found = scan(bytes, from, columnEnd) & Integer.MAX_VALUE;
+      found = length == 1 ? nextByte(from) : scan(bytes, from, columnEnd) & Integer.MAX_VALUE;
     }
     return found <= to - length ? found : -1;
+  }
+
+  /**
+   * A single byte tends to occur often. Taking its places from bits spares mispredicted branches.
+   */
+  private int nextByte(int from) {
+    int skipped = from - block;
+    long rest = places >>> skipped << skipped;
+    if (skipped >>> 6 != 0) {
+      block = from - Long.SIZE;
+      rest = 0;
+    }
+    while (rest == 0) {
+      if (block >= columnEnd - Long.SIZE) {
+        block = -Long.SIZE;
+        return Integer.MAX_VALUE;
+      }
+      block += Long.SIZE;
+      for (int i = 0; i < Long.SIZE; i += Long.BYTES) {
+        long differences = ByteScans.word(column, block + i) ^ firsts;
+        long equal = ~((differences & ~HIGH_BITS) + ~HIGH_BITS | differences) & HIGH_BITS;
+        rest = rest >>> 8 | equal * 0x0002040810204081L & 0xFFL << 56;
+      }
+      places = rest;
+    }
+    return block + Long.numberOfTrailingZeros(rest);
   }
 
   /** Eight places at once: where the first and the last byte seem to be, all are compared. */

@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.bytes.Memory;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.util.SplittableRandom;
@@ -25,50 +26,34 @@ final class RandomDraws {
         : shared;
   }
 
-  /** A generator for one thread that is as unpredictable as the shared one. */
-  static RandomGenerator unpredictable(RandomGenerator shared, int rows) {
-    return shared instanceof SecureRandom && rows >= LEAST_ROWS ? new KeyStream(shared) : shared;
-  }
-
-  /** AES in counter mode with a random key. */
-  private static final class KeyStream implements RandomGenerator {
-    private final byte[] zeros = new byte[512];
-    private final byte[] drawn = new byte[zeros.length];
-    private final Cipher cipher;
-    private int at = drawn.length;
-
-    KeyStream(RandomGenerator seeds) {
-      byte[] seed = new byte[32];
-      seeds.nextBytes(seed);
-      try {
-        cipher = Cipher.getInstance("AES/CTR/NoPadding");
-        cipher.init(
-            Cipher.ENCRYPT_MODE,
-            new SecretKeySpec(seed, 0, 16, "AES"),
-            new IvParameterSpec(seed, 16, 16));
-      } catch (GeneralSecurityException e) {
-        throw new IllegalStateException("this JRE lacks AES", e);
+  /**
+   * Two random words for each row, with a word to spare. They are as unpredictable as the
+   * generator: it gives the key of AES in counter mode.
+   */
+  static byte[] pairs(RandomGenerator shared, int rows) {
+    byte[] bytes = RawBytes.allocate(rows, 16);
+    if (!(shared instanceof SecureRandom) || rows < LEAST_ROWS) {
+      for (int i = 0; i < 2 * rows; i++) {
+        Memory.putLong(bytes, Long.BYTES * i, shared.nextLong());
       }
+      return bytes;
     }
-
-    @Override
-    public long nextLong() {
-      if (at == drawn.length) {
-        refill();
+    byte[] seed = new byte[32];
+    shared.nextBytes(seed);
+    try {
+      Cipher cipher = Cipher.getInstance("AES/CTR/NoPadding");
+      cipher.init(
+          Cipher.ENCRYPT_MODE,
+          new SecretKeySpec(seed, 0, 16, "AES"),
+          new IvParameterSpec(seed, 16, 16));
+      // The JIT uses the processor's AES only in a method that has been called often.
+      byte[] zeros = new byte[512];
+      for (int at = 0; at < 16 * rows; ) {
+        at += cipher.update(zeros, 0, Math.min(zeros.length, 16 * rows - at), bytes, at);
       }
-      at += Long.BYTES;
-      return ByteScans.word(drawn, at - Long.BYTES);
-    }
-
-    private void refill() {
-      try {
-        at = drawn.length - cipher.update(zeros, 0, zeros.length, drawn);
-      } catch (GeneralSecurityException e) {
-        throw new IllegalStateException("AES has failed", e);
-      }
-      if (at != 0) {
-        throw new IllegalStateException("AES has held bytes back");
-      }
+      return bytes;
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("this JRE lacks AES", e);
     }
   }
 }

@@ -232,14 +232,11 @@ final class SurroundingFunctions {
     return new Resolved(
         PlainType.UUID,
         (args, rows) -> {
-          RandomGenerator random = RandomDraws.unpredictable(call.surroundings().random(), rows);
-          byte[] bytes = RawBytes.allocate(rows, 16);
-          Loops.each(
-              rows,
-              row -> {
-                Memory.putLong(bytes, 16 * row, random.nextLong() & randomBits | givenBits);
-                Memory.putLong(bytes, 16 * row + 8, random.nextLong() & ~(3L << 62) | 1L << 63);
-              });
+          byte[] bytes = RandomDraws.pairs(call.surroundings().random(), rows);
+          for (int at = 0; at < 16 * rows; at += 16) {
+            Memory.putLong(bytes, at, Memory.getLong(bytes, at) & randomBits | givenBits);
+            Memory.putLong(bytes, at + 8, Memory.getLong(bytes, at + 8) & ~(3L << 62) | 1L << 63);
+          }
           return Values.Strings.ofWidth(bytes, 16, rows, false);
         });
   }

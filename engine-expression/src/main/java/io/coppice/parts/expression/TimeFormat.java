@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.bytes.Digits;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
@@ -42,15 +43,6 @@ final class TimeFormat {
               .split(" "));
   private static final List<String> WEEKDAYS =
       List.of("Monday Tuesday Wednesday Thursday Friday Saturday Sunday".split(" "));
-
-  /** The two digits of each number below 100. */
-  private static final char[] PAIRS = new char[100];
-
-  static {
-    for (int i = 0; i < PAIRS.length; i++) {
-      PAIRS[i] = (char) ('0' + i / 10 | '0' + i % 10 << 8);
-    }
-  }
 
   /** A specifier, and up to four bytes that follow it. */
   private record Field(char specifier, long literal, int literalBytes) {}
@@ -136,10 +128,10 @@ final class TimeFormat {
           };
       if (field.specifier == 'Y') {
         out.putWord(
-            PAIRS[number / 100] | (long) PAIRS[number % 100] << 16 | field.literal << 32,
+            Digits.two(number / 100) | Digits.two(number % 100) << 16 | field.literal << 32,
             4 + field.literalBytes);
       } else if (number >= 0) {
-        out.putWord(PAIRS[number] | field.literal << 16, 2 + field.literalBytes);
+        out.putWord(Digits.two(number) | field.literal << 16, 2 + field.literalBytes);
       } else {
         out.putWord(field.literal, field.literalBytes);
       }

@@ -480,11 +480,14 @@ public abstract sealed class Values {
     /** The most that the array grows beyond the need on an estimate alone. */
     private static final long MOST_GUESSED_BYTES = 16 << 20;
 
+    /** The first array. The strings that fill it tell the size of the next. */
+    private static final long SAMPLE_BYTES = 1 << 13;
+
     private int[] offsets;
     private int rows;
 
     StringsBuilder(int rows) {
-      this(rows, rows * 4L);
+      this(rows, Math.min(rows * 16L, SAMPLE_BYTES));
     }
 
     /** A builder with room for so many strings and bytes. It grows beyond both. */

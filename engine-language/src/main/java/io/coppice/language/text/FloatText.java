@@ -1,11 +1,11 @@
 package io.coppice.language.text;
 
-import java.nio.charset.StandardCharsets;
-import java.math.BigInteger;
-import java.util.Objects;
-import java.util.Arrays;
 import io.coppice.base.bytes.Digits;
 import io.coppice.base.bytes.Memory;
+import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
+import java.util.Objects;
+
 /**
  * Floating point numbers as ClickHouse prints them: the fewest digits that read back as the same
  * number; an exponent from 1e21 on and below 1e-6; {@code nan}, {@code inf}, {@code -inf}.
@@ -21,6 +21,15 @@ public final class FloatText {
   public static final int ROOM_BYTES = 56;
 
   private static final int LEAST_POWER = -292;
+  private static final int MOST_DIGITS = 17;
+  private static final long ZEROS = 0x3030303030303030L;
+  private static final long[] TENS = new long[MOST_DIGITS + 1];
+
+  static {
+    for (int i = 0; i < TENS.length; i++) {
+      TENS[i] = i == 0 ? 1 : 10 * TENS[i - 1];
+    }
+  }
 
   /** The powers of ten that have been needed. Threads may compute one twice. */
   private static final Power[] POWERS = new Power[617];
@@ -132,46 +141,55 @@ public final class FloatText {
     return (int) (exponent * 913_124_641_741L >> 38);
   }
 
-  /** Writes {@code digits * 10^power}. */
+  /** Writes {@code digits * 10^power}. Nothing is read back, which would stall the processor. */
   private static int layOut(byte[] to, int at, long digits, int power) {
     Objects.checkIndex(at, to.length - ROOM_BYTES + 2);
-    int end = Digits.putUnsigned(to, at, digits);
-    int whole = end - at + power;
-    while (end - at > 8 && Memory.getInt(to, end - 4) == 0x30303030) {
-      end -= 4;
+    int fewer = (Long.SIZE - Long.numberOfLeadingZeros(digits)) * 1233 >>> 12;
+    int given = fewer + (int) (TENS[fewer] - 1 - digits >>> 63);
+    long all = digits * TENS[MOST_DIGITS - given];
+    long first = Digits.eight((int) (all / 1_000_000_000));
+    int rest = (int) (all % 1_000_000_000);
+    long second = Digits.eight(rest / 10);
+    long third = rest % 10 | ZEROS;
+    int count =
+        third != ZEROS
+            ? MOST_DIGITS
+            : second != ZEROS ? 8 + significant(second) : significant(first);
+    int whole = given + power;
+    boolean scientific = whole > 21 || whole < -5;
+    int point = scientific ? 1 : whole;
+    int start = at;
+    if (point <= 0) {
+      Memory.putLong(to, at, ZEROS ^ ('0' ^ '.') << 8);
+      start += 2 - point;
     }
-    while (to[end - 1] == '0') {
-      end--;
+    Memory.putLong(to, start, first);
+    Memory.putLong(to, start + 8, second);
+    Memory.putLong(to, start + 16, third);
+    int end = start + Math.max(count, point);
+    if (point > 0 && point < count) {
+      Memory.putLong(to, at + 17, third);
+      if (point < 8) {
+        Memory.putLong(to, at + point + 1, first >>> 8 * point);
+        Memory.putLong(to, at + 9, second);
+      } else if (point < 16) {
+        Memory.putLong(to, at + point + 1, second >>> 8 * point - 64);
+        to[at + 17] = (byte) third;
+      }
+      to[at + point] = '.';
+      end++;
     }
-    if (whole > 21 || whole < -5) {
-      end = end - at > 1 ? insertPoint(to, at + 1, end) : end;
-      to[end] = 'e';
-      to[end + 1] = '-';
-      return Digits.putUnsigned(to, end + (whole < 1 ? 2 : 1), Math.abs(whole - 1));
-    }
-    if (whole <= 0) {
-      move(to, at, 2 - whole);
-      Arrays.fill(to, at, at + 2 - whole, (byte) '0');
-      to[at + 1] = '.';
-      return end + 2 - whole;
-    }
-    if (at + whole < end) {
-      return insertPoint(to, at + whole, end);
-    }
-    Arrays.fill(to, end, at + whole, (byte) '0');
-    return at + whole;
+    return scientific ? putExponent(to, end, whole - 1) : end;
   }
 
-  private static int insertPoint(byte[] text, int at, int end) {
-    move(text, at, 1);
-    text[at] = '.';
-    return end + 1;
+  /** How many of eight digits come before the zeros at their end. */
+  private static int significant(long digits) {
+    return 8 - (Long.numberOfLeadingZeros(digits ^ ZEROS) >>> 3);
   }
 
-  /** Moves 24 bytes towards the end. */
-  private static void move(byte[] text, int from, int distance) {
-    for (int at = from + 16; at >= from; at -= 8) {
-      Memory.putLong(text, at + distance, Memory.getLong(text, at));
-    }
+  private static int putExponent(byte[] to, int at, int exponent) {
+    to[at] = 'e';
+    to[at + 1] = '-';
+    return Digits.putUnsigned(to, at + (exponent < 0 ? 2 : 1), Math.abs(exponent));
   }
 }
