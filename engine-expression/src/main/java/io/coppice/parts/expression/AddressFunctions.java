@@ -4,6 +4,7 @@ import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.PASSES_NULLS;
 
+import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.text.ByteText;
@@ -225,9 +226,9 @@ final class AddressFunctions {
 
     boolean has(Values.Strings texts, int row, IpText address) {
       read(texts.bytes, texts.from(row), texts.to(row), address);
-      return ((address.high ^ high) & ~hostBits(bits) | (address.low ^ low) & ~hostBits(bits - 64L))
-              == 0
-          && hasColon(texts.bytes, texts.from(row), texts.to(row)) == six;
+      long differences =
+          (address.high ^ high) & ~hostBits(bits) | (address.low ^ low) & ~hostBits(bits - 64L);
+      return hasColon(texts.bytes, texts.from(row), texts.to(row)) == six && differences == 0;
     }
   }
 
@@ -277,16 +278,14 @@ final class AddressFunctions {
   private static Values bounds(Values[] args, int rows, long host) {
     Values.Strings addresses = (Values.Strings) args[0];
     Values.Longs prefixes = (Values.Longs) args[1];
-    return TextLoops.rows(
-        args,
-        rows,
-        (row, out) -> {
-          for (int half = 0; half < 2; half++) {
-            long mask = Long.reverseBytes(hostBits(prefixes.get(row) - 64L * half));
-            long word = ByteScans.word(addresses.bytes, addresses.from(row) + Long.BYTES * half);
-            out.putWord(word & ~mask | host & mask, Long.BYTES);
-          }
-        });
+    int count = Families.rows(args, rows);
+    byte[] out = RawBytes.allocate(count, 16);
+    for (int i = 0; i < 2 * count; i++) {
+      long mask = Long.reverseBytes(hostBits(prefixes.get(i >> 1) - 64L * (i & 1)));
+      long word = ByteScans.word(addresses.bytes, addresses.from(i >> 1) + Long.BYTES * (i & 1));
+      Memory.putLong(out, Long.BYTES * i, word & ~mask | host & mask);
+    }
+    return Values.Strings.ofWidth(out, 16, count, Families.allConstant(args));
   }
 
   private static Resolved range(

@@ -116,8 +116,9 @@ final class ArrowValues {
     for (int i = 0; first != 0 && i <= rows; i++) {
       offsets[i] -= first;
     }
-    byte[] bytes = Heap.bytes(offsets[rows]);
-    vector.getDataBuffer().getBytes(first, bytes);
+    // With room behind them, the last strings too are read as whole words.
+    byte[] bytes = Heap.bytes(Math.max(offsets[rows], offsets[rows] + Slices.SHORT_BYTES));
+    vector.getDataBuffer().getBytes(first, bytes, 0, offsets[rows]);
     return new Values.Strings(bytes, offsets, false, nulls);
   }
 

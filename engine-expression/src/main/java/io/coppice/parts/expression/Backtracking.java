@@ -50,7 +50,7 @@ final class Backtracking {
     int least;
     int most;
 
-    /** Whether the next step can succeed only where the repeat cannot go on. */
+    /** Whether the repeat never has to give a character back. */
     boolean possessive;
 
     /** Twice the number of a group for its start, and one more for its end. */
@@ -82,7 +82,8 @@ final class Backtracking {
     for (Step step : steps) {
       guard(step);
       step.possessive =
-          step.kind == Kind.GREEDY && disjoint(starts(step.members), guard(step.next));
+          step.kind == Kind.GREEDY
+              && (accepts(step.next) || disjoint(starts(step.members), guard(step.next)));
     }
   }
 
@@ -236,6 +237,11 @@ final class Backtracking {
       step.guard = guard;
     }
     return step.guard;
+  }
+
+  /** Whether only marks lie between a step and the match. */
+  private static boolean accepts(Step step) {
+    return step.kind == Kind.MATCH || (step.kind == Kind.MARK && accepts(step.next));
   }
 
   /** The bytes that a member can begin with. */

@@ -35,6 +35,9 @@ final class BacktrackingCursor {
   /** The literal that every match begins with, or null. */
   private final Needle prefix;
 
+  /** The bytes that every match begins with, if they are a range; else null. */
+  private final AsciiRange starts;
+
   private final int[] marks;
   private int[] stack = new int[FRAME * 16];
   private int top;
@@ -55,6 +58,7 @@ final class BacktrackingCursor {
     }
     head = step;
     prefix = head.kind == Kind.LITERAL ? new Needle(head.literal) : null;
+    starts = head.guard[END] ? null : AsciiRange.of(head.guard);
     marks = new int[2 * program.groupCount + 2];
   }
 
@@ -110,6 +114,10 @@ final class BacktrackingCursor {
     if (prefix != null) {
       return prefix.find(bytes, position, to);
     }
+    if (starts != null) {
+      int at = starts.find(bytes, position, to, true);
+      return at < to ? at : -1;
+    }
     boolean[] guard = head.guard;
     byte[] text = bytes;
     for (int at = position, end = to; at < end; at++) {
@@ -143,7 +151,9 @@ final class BacktrackingCursor {
       }
       Kind kind = step.kind;
       Step next = step.next;
-      if (kind == Kind.GREEDY || kind == Kind.LAZY) {
+      if (kind == Kind.GREEDY && step.least <= 1 && step.most == RegexTree.UNBOUNDED) {
+        at = run(step, at);
+      } else if (kind == Kind.GREEDY || kind == Kind.LAZY) {
         at = repeat(step, at);
       } else if (kind == Kind.LITERAL) {
         at = follows(step, at) ? at + step.literal.length : -1;
@@ -217,6 +227,17 @@ final class BacktrackingCursor {
     return end;
   }
 
+  /** The same for {@code *} and {@code +}. */
+  private int run(Step step, int start) {
+    int end = span(step.members, start);
+    int least = start + step.least;
+    stepsLeft -= end - start;
+    if (!step.possessive && end > least) {
+      push(step, least, end);
+    }
+    return end < least ? -1 : end;
+  }
+
   private int endOfMember(Step step, int at) {
     return at < to ? step.members.endOfMember(bytes, at, to) : -1;
   }
@@ -240,7 +261,9 @@ final class BacktrackingCursor {
     int end = to;
     int at = start;
     while (true) {
-      if (of.stop == -1) {
+      if (of.range != null) {
+        at = of.range.find(text, at, end, false);
+      } else if (of.stop == -1) {
         while (at < end && members[text[at] & 0xFF]) {
           at++;
         }

@@ -13,6 +13,14 @@ final class ByteScans {
   static final long ONES = 0x0101010101010101L;
   static final long HIGH_BITS = 0x8080808080808080L;
 
+  private static final byte[] HEX_DIGITS = new byte[256];
+
+  static {
+    for (int c = 0; c < HEX_DIGITS.length; c++) {
+      HEX_DIGITS[c] = (byte) Character.digit(c, 16);
+    }
+  }
+
   private ByteScans() {}
 
   /** Eight bytes, the first lowest. Those outside the array are 0. */
@@ -39,6 +47,11 @@ final class ByteScans {
   /** Top bits, of which the lowest is that of the first byte that is 0. */
   static long zeros(long word) {
     return (word - ONES) & ~word & HIGH_BITS;
+  }
+
+  /** The top bits of the eight bytes, as one byte. */
+  static int packed(long topBits) {
+    return (int) (topBits * 0x0002040810204081L >>> 56);
   }
 
   /** The number of the first byte that has a bit set. */
@@ -135,7 +148,7 @@ final class ByteScans {
 
   /** The value of a hexadecimal digit, or -1. */
   static int hexDigit(byte c) {
-    return Character.digit(c & 0xFF, 16);
+    return HEX_DIGITS[c & 0xFF];
   }
 
   static byte[] ascii(String text) {

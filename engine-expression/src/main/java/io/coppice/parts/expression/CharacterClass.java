@@ -22,6 +22,9 @@ final class CharacterClass {
    */
   final long stop;
 
+  /** The members of one byte, if they are one range of ASCII; else null. */
+  final AsciiRange range;
+
   /** Whether a character of several bytes can be a member. */
   final boolean wide;
 
@@ -41,6 +44,7 @@ final class CharacterClass {
         other = c;
       }
     }
+    range = AsciiRange.of(members);
     stop = others <= 1 ? other * ByteScans.ONES : -1;
     // Only the Kelvin sign and the long s have an ASCII letter as their other case.
     boolean usual = ask('é');

@@ -52,14 +52,7 @@ final class ConcatFunctions {
             .filter(part -> part.end() > 0)
             .map(Values.Strings::padded)
             .toArray(Values.Strings[]::new);
-    return TextLoops.rows(
-        args,
-        rows,
-        (row, out) -> {
-          for (Values.Strings part : parts) {
-            out.append(part, row);
-          }
-        });
+    return Slices.joined(parts, Families.rows(args, rows), Families.allConstant(args));
   }
 
   private static Resolved concat(Call call) {

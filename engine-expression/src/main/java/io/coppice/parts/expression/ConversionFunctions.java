@@ -602,10 +602,10 @@ final class ConversionFunctions {
     return new Resolved(
         PlainType.STRING,
         (args, rows) ->
-            TextLoops.strings(
+            TextLoops.slices(
                 RawBytes.of(args[0], from),
-                (bytes, start, end, out) ->
-                    out.append(bytes, start, ByteScans.startOfPadding(bytes, start, end))));
+                (bytes, start, end) ->
+                    Slices.of(start, ByteScans.startOfPadding(bytes, start, end))));
   }
 
   private static Resolved interval(Call call, IntervalType.Unit unit) {

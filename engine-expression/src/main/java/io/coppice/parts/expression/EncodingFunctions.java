@@ -147,18 +147,24 @@ final class EncodingFunctions {
   }
 
   private static void toBase64(byte[] bytes, int from, int to, StringsBuilder out) {
-    char[] pairs = Base64.PAIRS;
-    for (int at = from; at < to; at += 6) {
-      int count = Math.min(6, to - at);
-      long bits = Long.reverseBytes(ByteScans.word(bytes, at) & ByteScans.mask(count));
-      long text =
-          pairs[(int) (bits >>> 52)]
-              | (long) pairs[(int) (bits >>> 40) & 0xFFF] << 16
-              | (long) pairs[(int) (bits >>> 28) & 0xFFF] << 32
-              | (long) pairs[(int) (bits >>> 16) & 0xFFF] << 48;
-      long used = ByteScans.mask((4 * count + 2) / 3);
-      out.putWord(text & used | '=' * ByteScans.ONES & ~used, (count + 2) / 3 * 4);
+    int at = from;
+    for (; to - at > 6; at += 6) {
+      out.putWord(base64(ByteScans.word(bytes, at)), Long.BYTES);
     }
+    int count = to - at;
+    long used = ByteScans.mask((4 * count + 2) / 3);
+    long text = base64(ByteScans.word(bytes, at) & ByteScans.mask(count));
+    out.putWord(text & used | '=' * ByteScans.ONES & ~used, (count + 2) / 3 * 4);
+  }
+
+  /** The characters of the first six bytes of a word. */
+  private static long base64(long word) {
+    char[] pairs = Base64.PAIRS;
+    long bits = Long.reverseBytes(word);
+    return pairs[(int) (bits >>> 52)]
+        | (long) pairs[(int) (bits >>> 40) & 0xFFF] << 16
+        | (long) pairs[(int) (bits >>> 28) & 0xFFF] << 32
+        | (long) pairs[(int) (bits >>> 16) & 0xFFF] << 48;
   }
 
   private static void fromBase64(byte[] bytes, int from, int to, StringsBuilder out) {

@@ -1,7 +1,7 @@
 package io.coppice.parts.expression;
 
 import io.coppice.base.bytes.Digits;
-import io.coppice.parts.expression.Values.StringsBuilder;
+import io.coppice.base.bytes.Memory;
 
 /**
  * Reads addresses of the Internet. An instance holds the last IPv6 address, and is for one thread.
@@ -16,28 +16,52 @@ final class IpText {
 
   /** The address as a number, or -1. */
   static long readIpv4(byte[] text, int from, int to) {
-    long address = 0;
-    int at = from;
-    for (int i = 0; i < 4; i++) {
-      long word = ByteScans.word(text, at);
-      int count =
-          Math.min(to - at, ByteScans.first(Digits.between(word, '0', '9') ^ ByteScans.HIGH_BITS));
-      if (count < 1 || count > 3) {
-        return -1;
-      }
-      int digits = ((int) word & 0x0F0F0F) << 24 - 8 * count;
-      int octet = (digits & 0xFF) * 100 + (digits >>> 8 & 0xFF) * 10 + (digits >>> 16 & 0xFF);
-      at += count;
-      if (octet > 255 || (i < 3 ? !ByteScans.has(text, at++, to, '.') : at != to)) {
-        return -1;
-      }
-      address = address << 8 | octet;
+    if (to - from < 7 || to - from > 15) {
+      return -1;
     }
-    return address;
+    // A bit for each byte that is no digit, and one for the end.
+    int digits =
+        ByteScans.packed(Digits.between(ByteScans.word(text, from), '0', '9'))
+            | ByteScans.packed(Digits.between(ByteScans.word(text, from + Long.BYTES), '0', '9'))
+                << 8;
+    int ends = ~digits & (1 << to - from) - 1 | 1 << to - from;
+    if (Integer.bitCount(ends) != 4) {
+      return -1;
+    }
+    int first = from + Integer.numberOfTrailingZeros(ends);
+    int second = from + Integer.numberOfTrailingZeros(ends & ends - 1);
+    int third = from + 31 - Integer.numberOfLeadingZeros(ends ^ 1 << to - from);
+    if (text[first] != '.' || text[second] != '.' || text[third] != '.') {
+      return -1;
+    }
+    return Math.max(
+        -1,
+        octet(text, from, first) << 24
+            | octet(text, first + 1, second) << 16
+            | octet(text, second + 1, third) << 8
+            | octet(text, third + 1, to));
+  }
+
+  /** The number of some digits; negative unless they are one to three and below 256. */
+  private static long octet(byte[] text, int from, int to) {
+    int count = to - from;
+    long digits = ByteScans.word(text, from) << 24 - 8 * count & 0x0F0F0F;
+    int octet =
+        (int) (digits & 0xFF) * 100 + (int) (digits >>> 8 & 0xFF) * 10 + (int) (digits >>> 16);
+    return octet | (count - 1 | 3 - count | 255 - octet) >> 31;
   }
 
   /** Reads an IPv6 address, or maps an IPv4 address; false if the text is neither. */
   boolean read(byte[] text, int from, int to) {
+    long four =
+        ByteScans.zeros(ByteScans.word(text, from) ^ '.' * ByteScans.ONES) == 0
+            ? -1
+            : readIpv4(text, from, to);
+    if (four >= 0) {
+      high = 0;
+      low = MAPPED | four;
+      return true;
+    }
     boolean leadingGap = ByteScans.has(text, from + 1, to, ':') && text[from] == ':';
     int at = leadingGap ? from + 2 : from;
     int gap = leadingGap ? 0 : -1;
@@ -52,10 +76,7 @@ final class IpText {
       }
       if (ByteScans.has(text, at, to, '.')) {
         long last = readIpv4(text, start, to);
-        if (start == from) {
-          low = MAPPED | last;
-          return last >= 0;
-        }
+
         add(last >>> 16);
         add(last & 0xFFFF);
         return last >= 0 && widen(gap, count + 2);
@@ -96,19 +117,13 @@ final class IpText {
     return true;
   }
 
-  /** Appends the 16 bytes of an address. */
-  static void append(long high, long low, StringsBuilder out) {
-    out.putWord(Long.reverseBytes(high), Long.BYTES);
-    out.putWord(Long.reverseBytes(low), Long.BYTES);
-  }
-
   /** The IPv6 addresses that IPv4 addresses are mapped to. */
   static Values.Strings mapped(Values addresses) {
     long[] numbers = ((Values.Longs) addresses).values();
-    return TextLoops.rows(
-        numbers.length,
-        addresses.constant(),
-        null,
-        (row, out) -> append(0, MAPPED | numbers[row] & 0xFFFFFFFFL, out));
+    byte[] out = RawBytes.allocate(numbers.length, 16);
+    for (int i = 0; i < numbers.length; i++) {
+      Memory.putLong(out, 16 * i + 8, Long.reverseBytes(MAPPED | numbers[i] & 0xFFFFFFFFL));
+    }
+    return Values.Strings.ofWidth(out, 16, numbers.length, addresses.constant());
   }
 }

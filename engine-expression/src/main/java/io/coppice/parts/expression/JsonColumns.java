@@ -196,11 +196,11 @@ final class JsonColumns {
     if (kind == Kind.STRING) {
       JsonText.appendString(json.bytes, node, out);
     } else if (kind == Kind.BOOL) {
-      out.put(json.bytes[JsonScanner.from(node)] == 't' ? '1' : '0');
+      out.put(json.bytes[Slices.from(node)] == 't' ? '1' : '0');
     } else if (kind == Kind.ARRAY || kind == Kind.OBJECT) {
       return false;
     } else {
-      out.append(json.bytes, JsonScanner.from(node), JsonScanner.to(node));
+      out.append(json.bytes, Slices.from(node), Slices.to(node));
     }
     return true;
   }

@@ -115,11 +115,10 @@ final class JsonFunctions {
   }
 
   private static long truth(JsonScanner json, long node) {
-    int from = JsonScanner.from(node);
+    int from = Slices.from(node);
     return switch (json.kind(node)) {
       case BOOL -> json.bytes[from] == 't' ? 1 : 0;
-      case INT64, UINT64 ->
-          NumberReaders.integer(json.bytes, from, JsonScanner.to(node)) != 0 ? 1 : 0;
+      case INT64, UINT64 -> NumberReaders.integer(json.bytes, from, Slices.to(node)) != 0 ? 1 : 0;
       default -> 0;
     };
   }

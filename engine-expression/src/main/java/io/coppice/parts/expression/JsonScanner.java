@@ -8,11 +8,11 @@ import java.util.Arrays;
  * ClickHouse, a text is invalid if it is not UTF-8, has half of a surrogate pair, or has a number
  * beyond 64 bits. For one thread.
  *
- * <p>A <b>node</b> is the range of a valid value, with its start in the upper half of a long.
+ * <p>A <b>node</b> is one of the {@link Slices} that is a valid value.
  */
 final class JsonScanner {
   /** What a path that leads nowhere gives, and any path in a text that is not JSON. */
-  static final long MISSING = 0;
+  static final long MISSING = Slices.EMPTY;
 
   private static final int INVALID = -1;
   private static final int NO_PATH = -1;
@@ -63,18 +63,6 @@ final class JsonScanner {
     this.path = path;
   }
 
-  static long node(int from, int to) {
-    return (long) from << 32 | to;
-  }
-
-  static int from(long node) {
-    return (int) (node >>> 32);
-  }
-
-  static int to(long node) {
-    return (int) node;
-  }
-
   /** The value at a row's path in a text. All of the text must be valid. */
   long find(int from, int to, int pathRow) {
     row = pathRow;
@@ -88,20 +76,20 @@ final class JsonScanner {
   long first(int from, int to) {
     end = to;
     int at = value(from, 0);
-    return at == INVALID ? MISSING : node(from, at);
+    return at == INVALID ? MISSING : Slices.of(from, at);
   }
 
   Kind kind(long node) {
     if (node == MISSING) {
       return Kind.MISSING;
     }
-    return switch (bytes[from(node)]) {
+    return switch (bytes[Slices.from(node)]) {
       case '"' -> Kind.STRING;
       case '[' -> Kind.ARRAY;
       case '{' -> Kind.OBJECT;
       case 't', 'f' -> Kind.BOOL;
       case 'n' -> Kind.NULL;
-      default -> kindOfNumber(from(node), to(node));
+      default -> kindOfNumber(Slices.from(node), Slices.to(node));
     };
   }
 
@@ -117,29 +105,30 @@ final class JsonScanner {
   /** The members of an array or object; 0 for other values. */
   int size(long node) {
     memberCount = 0;
-    first(from(node), to(node));
+    first(Slices.from(node), Slices.to(node));
     return memberCount;
   }
 
   /** Adds the members of an array or object. Those of an array have missing keys. */
   void members(long node, JsonNodes keys, JsonNodes values) {
-    end = to(node);
-    boolean object = bytes[from(node)] == '{';
-    int at = blanks(from(node) + 1);
+    end = Slices.to(node);
+    boolean object = bytes[Slices.from(node)] == '{';
+    int at = blanks(Slices.from(node) + 1);
     while (at < end - 1) {
-      long key = object ? node(at, string(at)) : MISSING;
-      int start = object ? blanks(blanks(to(key)) + 1) : at;
+      long key = object ? Slices.of(at, string(at)) : MISSING;
+      int start = object ? blanks(blanks(Slices.to(key)) + 1) : at;
       at = value(start, 0);
       keys.add(key);
-      values.add(node(start, at));
+      values.add(Slices.of(start, at));
       at = blanks(blanks(at) + 1);
     }
   }
 
   /** Whether a string is these bytes once its escapes are resolved. */
   boolean is(long string, byte[] text, int from, int to) {
-    escaped = ByteScans.indexOf(bytes, from(string), to(string), '\\') < to(string);
-    return isKey(from(string), to(string), text, from, to);
+    escaped =
+        ByteScans.indexOf(bytes, Slices.from(string), Slices.to(string), '\\') < Slices.to(string);
+    return isKey(Slices.from(string), Slices.to(string), text, from, to);
   }
 
   private boolean isKey(int start, int stop, byte[] text, int from, int to) {
@@ -147,7 +136,7 @@ final class JsonScanner {
       return stop - start - 2 == to - from
           && ByteScans.equal(bytes, start + 1, text, from, to - from);
     }
-    TextBytes key = unescaped(node(start, stop));
+    TextBytes key = unescaped(Slices.of(start, stop));
     return Arrays.equals(key.array(), 0, key.size(), text, from, to);
   }
 
@@ -181,7 +170,7 @@ final class JsonScanner {
       return (peek(at) | ' ') == '{' ? container(at, steps, steps) : value(at, steps);
     }
     int stop = value(at, steps);
-    found = node(at, stop);
+    found = Slices.of(at, stop);
     return stop;
   }
 

@@ -26,8 +26,8 @@ final class JsonText {
 
   /** Appends a string without its quotes and escapes. */
   static void appendString(byte[] bytes, long node, TextBytes out) {
-    int at = JsonScanner.from(node) + 1;
-    int end = JsonScanner.to(node) - 1;
+    int at = Slices.from(node) + 1;
+    int end = Slices.to(node) - 1;
     while (true) {
       int escape = ByteScans.indexOf(bytes, at, end, '\\');
       out.put(bytes, at, escape - at);
@@ -55,8 +55,8 @@ final class JsonText {
    */
   static void appendJson(JsonScanner json, long node, TextBytes out) {
     byte[] bytes = json.bytes;
-    int end = JsonScanner.to(node);
-    int at = JsonScanner.from(node);
+    int end = Slices.to(node);
+    int at = Slices.from(node);
     while (at < end) {
       byte c = bytes[at];
       if (c == '"' || c == '-' || ByteScans.isDigit(c)) {
@@ -66,7 +66,7 @@ final class JsonText {
         } else {
           appendNumber(json, token, out);
         }
-        at = JsonScanner.to(token);
+        at = Slices.to(token);
       } else {
         out.putWord(c, JsonScanner.isBlank(c) ? 0 : 1);
         at++;
@@ -75,8 +75,8 @@ final class JsonText {
   }
 
   private static void appendNumber(JsonScanner json, long node, TextBytes out) {
-    int from = JsonScanner.from(node);
-    int to = JsonScanner.to(node);
+    int from = Slices.from(node);
+    int to = Slices.to(node);
     if (json.kind(node) == JsonScanner.Kind.DOUBLE) {
       out.putDouble(NumberReaders.floating(json.bytes, from, to, false));
     } else {
@@ -86,8 +86,8 @@ final class JsonText {
   }
 
   private static void appendQuoted(JsonScanner json, long node, TextBytes out) {
-    int from = JsonScanner.from(node);
-    int to = JsonScanner.to(node);
+    int from = Slices.from(node);
+    int to = Slices.to(node);
     // The line separators U+2028 and U+2029, which are escaped, begin with 0xE2.
     if (ByteScans.indexOf(json.bytes, from, to, '\\', (char) 0xE2) == to) {
       out.put(json.bytes, from, to - from);

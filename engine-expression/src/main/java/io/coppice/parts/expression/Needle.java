@@ -138,7 +138,7 @@ final class Needle {
       for (int i = 0; i < Long.SIZE; i += Long.BYTES) {
         long differences = ByteScans.word(column, block + i) ^ firsts;
         long equal = ~((differences & ~HIGH_BITS) + ~HIGH_BITS | differences) & HIGH_BITS;
-        rest = rest >>> 8 | equal * 0x0002040810204081L & 0xFFL << 56;
+        rest = rest >>> 8 | (long) ByteScans.packed(equal) << 56;
       }
       places = rest;
     }

@@ -175,13 +175,12 @@ final class PatternFunctions {
         PlainType.STRING,
         (args, rows) -> {
           Regex.Search search = regex.new Search().within((Values.Strings) args[0]);
-          return TextLoops.strings(
+          return TextLoops.slices(
               args[0],
-              (bytes, from, to, out) -> {
-                if (search.begin(bytes, from, to) && search.find(from)) {
-                  search.append(group, out);
-                }
-              });
+              (bytes, from, to) ->
+                  search.begin(bytes, from, to) && search.find(from) && search.start(group) >= 0
+                      ? Slices.of(search.start(group), search.end(group))
+                      : Slices.EMPTY);
         });
   }
 

@@ -41,10 +41,9 @@ final class PrintedValues {
 
   private static Values.Strings ofBytes(Values.Strings strings, DataType type) {
     if (type.isFixedString()) {
-      return TextLoops.strings(
+      return TextLoops.slices(
               strings,
-              (bytes, from, to, out) ->
-                  out.append(bytes, from, ByteScans.startOfPadding(bytes, from, to)))
+              (bytes, from, to) -> Slices.of(from, ByteScans.startOfPadding(bytes, from, to)))
           .withNulls(strings.nulls());
     }
     return type == PlainType.UUID

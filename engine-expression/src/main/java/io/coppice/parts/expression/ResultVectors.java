@@ -138,6 +138,15 @@ final class ResultVectors {
   }
 
   private static void writeFixedStrings(Values.Strings values, long address, int stride, int rows) {
+    int uneven = values.constant() ? 1 : 0;
+    for (int i = 0; i < rows && !values.constant(); i++) {
+      uneven |= values.offsets[i + 1] - values.offsets[i] - stride;
+    }
+    if (uneven == 0) {
+      Objects.checkFromIndexSize(values.offsets[0], rows * stride, values.bytes.length);
+      Memory.copy(values.bytes, values.offsets[0], address, rows * stride);
+      return;
+    }
     for (int i = 0; i < rows; i++) {
       long at = address + (long) stride * i;
       int length = Math.min(stride, values.length(i));

@@ -2,6 +2,7 @@ package io.coppice.parts.expression;
 
 import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
 
+import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
@@ -9,6 +10,7 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Call;
 import io.coppice.parts.expression.Function.Resolved;
 import io.coppice.parts.expression.Values.StringsBuilder;
+import java.util.Objects;
 
 /** The sizes, case and parts of strings, in bytes unless a name ends in UTF8. Stateless. */
 final class StringFunctions {
@@ -55,7 +57,7 @@ final class StringFunctions {
         "reverse(String)",
         "The bytes in reverse order.",
         "reverse('abc') => 'cba'",
-        call -> mapped(call, (args, rows) -> TextLoops.strings(args[0], StringFunctions::reverse)));
+        call -> mapped(call, (args, rows) -> reversed((Values.Strings) args[0])));
     family.add(
         "substring(String, 2, 5)",
         "The bytes from a position, of an optional length. Negative numbers count from the end.",
@@ -159,12 +161,21 @@ final class StringFunctions {
     return new Resolved(call.type(0), kernel);
   }
 
-  private static void reverse(byte[] bytes, int from, int to, StringsBuilder out) {
-    for (int end = to; end > from; end -= Long.BYTES) {
-      out.putWord(
-          Long.reverseBytes(ByteScans.word(bytes, end - Long.BYTES)),
-          Math.min(Long.BYTES, end - from));
+  /** Each string is written in whole words, whose excess the next one overwrites. */
+  private static Values reversed(Values.Strings strings) {
+    int[] offsets = strings.offsets;
+    byte[] out = RawBytes.allocate(strings.end());
+    for (int row = 0; row < strings.size(); row++) {
+      int end = offsets[row + 1];
+      for (int at = offsets[row]; at < offsets[row + 1]; at += Long.BYTES) {
+        end -= Long.BYTES;
+        Memory.putLong(
+            out,
+            Objects.checkIndex(at, out.length - 7),
+            Long.reverseBytes(ByteScans.word(strings.bytes, end)));
+      }
     }
+    return strings.withBytes(out);
   }
 
   private static Resolved substring(Call call) {
@@ -179,10 +190,10 @@ final class StringFunctions {
           Values.Strings strings = (Values.Strings) args[0];
           Values.Longs starts = (Values.Longs) args[1];
           Values.Longs lengths = TextArguments.integers(args, 2, Long.MAX_VALUE);
-          return TextLoops.rows(
+          return TextLoops.slices(
               args,
               rows,
-              (row, out) -> {
+              row -> {
                 int size = strings.length(row);
                 long start = starts.get(row);
                 long length = lengths.get(row);
@@ -193,7 +204,7 @@ final class StringFunctions {
                         : from + Math.min(length, Long.MAX_VALUE - Math.max(0, from));
                 int first = (int) Math.max(0, Math.min(size, from));
                 int end = (int) Math.max(first, Math.min(size, to));
-                out.put(strings.bytes, strings.from(row) + first, end - first);
+                return Slices.of(strings.from(row) + first, strings.from(row) + end);
               });
         });
   }
@@ -207,14 +218,15 @@ final class StringFunctions {
         (args, rows) -> {
           Values.Strings strings = (Values.Strings) args[0];
           Values.Longs lengths = (Values.Longs) args[1];
-          return TextLoops.rows(
+          return TextLoops.slices(
               args,
               rows,
-              (row, out) -> {
+              row -> {
                 int size = strings.length(row);
                 long wanted = lengths.get(row);
                 int length = (int) Math.max(0, Math.min(size, wanted < 0 ? size + wanted : wanted));
-                out.put(strings.bytes, left ? strings.from(row) : strings.to(row) - length, length);
+                int from = left ? strings.from(row) : strings.to(row) - length;
+                return Slices.of(from, from + length);
               });
         });
   }
@@ -226,8 +238,8 @@ final class StringFunctions {
     for (byte b : call.count() == 2 ? Families.constantBytes(call, 1) : new byte[] {' '}) {
       trimmed[b & 0xff] = true;
     }
-    TextLoops.Writer function =
-        (bytes, from, to, out) -> {
+    TextLoops.Measure function =
+        (bytes, from, to) -> {
           int start = from;
           int end = to;
           while (left && start < end && trimmed[bytes[start] & 0xff]) {
@@ -236,9 +248,9 @@ final class StringFunctions {
           while (right && end > start && trimmed[bytes[end - 1] & 0xff]) {
             end--;
           }
-          out.append(bytes, start, end);
+          return Slices.of(start, end);
         };
-    return new Resolved(PlainType.STRING, (args, rows) -> TextLoops.strings(args[0], function));
+    return new Resolved(PlainType.STRING, (args, rows) -> TextLoops.slices(args[0], function));
   }
 
   private static Resolved repeat(Call call) {
@@ -271,9 +283,11 @@ final class StringFunctions {
 
   /** Appends a piece again and again, up to so many bytes. */
   private static void cycle(byte[] bytes, int from, int length, int sizeBytes, StringsBuilder out) {
-    for (int left = sizeBytes; left > 0; left -= length) {
-      out.put(bytes, from, Math.min(left, length));
+    int left = sizeBytes;
+    for (; left > length; left -= length) {
+      out.put(bytes, from, length);
     }
+    out.put(bytes, from, left);
   }
 
   private static Resolved padded(Call call, boolean left) {
@@ -297,9 +311,13 @@ final class StringFunctions {
               (row, out) -> {
                 int wanted = paddedLength(call, lengths.get(row));
                 int kept = Math.min(strings.length(row), wanted);
-                cycle(filler, 0, filler.length, left ? wanted - kept : 0, out);
+                if (left) {
+                  cycle(filler, 0, filler.length, wanted - kept, out);
+                }
                 out.put(strings.bytes, strings.from(row), kept);
-                cycle(filler, 0, filler.length, left ? 0 : wanted - kept, out);
+                if (!left) {
+                  cycle(filler, 0, filler.length, wanted - kept, out);
+                }
               });
         });
   }

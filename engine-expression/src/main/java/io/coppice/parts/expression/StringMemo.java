@@ -25,9 +25,12 @@ final class StringMemo<T> {
     this.function = function;
   }
 
+  /** The result for a row. All calls name the same column. */
   T get(Values strings, int row) {
     Values.Strings values = (Values.Strings) strings;
-    return get(values.bytes, values.from(row), values.to(row));
+    return values.constant() && results.size() == 1
+        ? results.get(0)
+        : get(values.bytes, values.from(row), values.to(row));
   }
 
   T get(byte[] bytes, int from, int to) {

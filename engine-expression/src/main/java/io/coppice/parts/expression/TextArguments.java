@@ -54,6 +54,14 @@ final class TextArguments {
     };
   }
 
+  /** A function from one string to one of its {@link Slices}. */
+  static Function toSlice(TextLoops.Measure function) {
+    return call -> {
+      strings(call, 1);
+      return new Resolved(PlainType.STRING, (args, rows) -> TextLoops.slices(args[0], function));
+    };
+  }
+
   /** A function from one string to an integer. */
   static Function toNumber(DataType type, TextLoops.Measure function) {
     return call -> {

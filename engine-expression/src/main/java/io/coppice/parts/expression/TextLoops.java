@@ -1,7 +1,9 @@
 package io.coppice.parts.expression;
 
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values.StringsBuilder;
+import java.util.function.IntToLongFunction;
 
 /**
  * Applies a function of one row to columns of strings, or makes strings. As in {@link Loops}, each
@@ -47,6 +49,19 @@ final class TextLoops {
     COPIES.of(function, out.size).numbers((Values.Strings) strings, out, function);
     Values.Longs numbers = new Values.Longs(out, null);
     return strings.constant() ? numbers.asConstant() : numbers;
+  }
+
+  /** A part of each string. The function gives one of {@link Slices}. */
+  static Values.Strings slices(Values strings, Measure function) {
+    return Slices.cut((Values.Strings) strings, numbers(strings, PlainType.INT64, function));
+  }
+
+  /** A part of the first argument in each row, for a function that reads the arguments itself. */
+  static Values.Strings slices(Values[] args, int rows, IntToLongFunction function) {
+    return Slices.cut(
+        (Values.Strings) args[0],
+        Loops.rows(
+            Families.rows(args, rows), Families.allConstant(args), PlainType.INT64, function));
   }
 
   /** A string for each string. */

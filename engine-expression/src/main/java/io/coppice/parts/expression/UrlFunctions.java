@@ -55,12 +55,12 @@ final class UrlFunctions {
         "protocol(url)",
         "The scheme.",
         "protocol('https://a.org/') => 'https'",
-        part((url, from, to, out) -> out.append(url, from, endOfScheme(url, from, to))));
+        part((url, from, to) -> Slices.of(from, endOfScheme(url, from, to))));
     family.add(
         "domain(url)",
         "The host.",
         "domain('https://www.a.org/b') => 'www.a.org'",
-        part(UrlFunctions::domain));
+        part(UrlFunctions::host));
     family.add(
         "domainWithoutWWW(url)",
         "The host without a leading `www.`.",
@@ -82,7 +82,7 @@ final class UrlFunctions {
         "pathFull(url)",
         "The path with the query and fragment.",
         "pathFull('https://a.org/b?c=1') => '/b?c=1'",
-        part((url, from, to, out) -> out.append(url, startOfPath(url, from, to), to)));
+        part((url, from, to) -> Slices.of(startOfPath(url, from, to), to)));
     family.add(
         "queryString(url)",
         "The query.",
@@ -92,7 +92,7 @@ final class UrlFunctions {
         "fragment(url)",
         "The fragment.",
         "fragment('/b?c=1#d') => 'd'",
-        part((url, from, to, out) -> out.append(url, behind(url, from, to, '#'), to)));
+        part((url, from, to) -> Slices.of(behind(url, from, to, '#'), to)));
     family.add(
         "queryStringAndFragment(url)",
         "The query with the fragment.",
@@ -102,32 +102,32 @@ final class UrlFunctions {
         "cutQueryString(url)",
         "Removes the query.",
         "cutQueryString('/b?c=1#d') => '/b#d'",
-        part(UrlFunctions::cutQuery));
+        rewriting(UrlFunctions::cutQuery));
     family.add(
         "cutFragment(url)",
         "Removes the fragment.",
         "cutFragment('/b?c=1#d') => '/b?c=1'",
-        part((url, from, to, out) -> out.append(url, from, indexOf(url, from, to, '#'))));
+        part((url, from, to) -> Slices.of(from, indexOf(url, from, to, '#'))));
     family.add(
         "cutQueryStringAndFragment(url)",
         "Removes the query and the fragment.",
         "cutQueryStringAndFragment('/b?c=1#d') => '/b'",
-        part((url, from, to, out) -> out.append(url, from, startOfQuery(url, from, to))));
+        part((url, from, to) -> Slices.of(from, startOfQuery(url, from, to))));
     family.add(
         "cutWWW(url)",
         "Removes a leading `www.` from the host.",
         "cutWWW('https://www.a.org/') => 'https://a.org/'",
-        part(UrlFunctions::cutWww));
+        rewriting(UrlFunctions::cutWww));
     family.add(
         "decodeURLComponent(url)",
         "Decodes percent-encoding.",
         "decodeURLComponent('a%20b+c') => 'a b+c'",
-        part((url, from, to, out) -> decode(url, from, to, false, out)));
+        rewriting((url, from, to, out) -> decode(url, from, to, false, out)));
     family.add(
         "decodeURLFormComponent(url)",
         "Decodes percent-encoding, and `+` as a space.",
         "decodeURLFormComponent('a%20b+c') => 'a b c'",
-        part((url, from, to, out) -> decode(url, from, to, true, out)));
+        rewriting((url, from, to, out) -> decode(url, from, to, true, out)));
     family.add(
         "encodeURLComponent(String)",
         "Percent-encodes a string.",
@@ -160,9 +160,17 @@ final class UrlFunctions {
         allParameters(true));
   }
 
-  private static Function part(TextLoops.Writer function) {
+  private static Function part(TextLoops.Measure function) {
+    return searching(TextArguments.toSlice(function));
+  }
+
+  private static Function rewriting(TextLoops.Writer function) {
+    return searching(TextArguments.toText(function));
+  }
+
+  private static Function searching(Function function) {
     return call -> {
-      Resolved resolved = TextArguments.toText(function).resolve(call);
+      Resolved resolved = function.resolve(call);
       Families.searched(call, 0);
       return resolved;
     };
@@ -194,11 +202,10 @@ final class UrlFunctions {
                     (row, out) ->
                         cutParameter(
                             urls.bytes, urls.from(row), urls.to(row), names.ofRow(row), out))
-                : TextLoops.rows(
+                : TextLoops.slices(
                     args,
                     rows,
-                    (row, out) ->
-                        parameter(urls.bytes, urls.from(row), urls.to(row), names.ofRow(row), out));
+                    row -> parameter(urls.bytes, urls.from(row), urls.to(row), names.ofRow(row)));
           });
     };
   }
@@ -235,10 +242,7 @@ final class UrlFunctions {
     return to - at >= 4 && url[at] == ':' && ByteScans.isLetter(url[from]) ? at : from;
   }
 
-  /**
-   * The start of the host in the upper half, and its end. It is empty unless a dot has something
-   * behind it.
-   */
+  /** The slice of the host. It is empty unless a dot has something behind it. */
   private static long host(byte[] url, int from, int to) {
     int scheme = endOfScheme(url, from, to);
     int start =
@@ -259,29 +263,22 @@ final class UrlFunctions {
       }
     }
     boolean valid = (seen & (DOT | NOT_IN_HOST)) == DOT && url[end - 1] != '.';
-    return (long) (valid ? start : end) << 32 | end;
+    return Slices.of(valid ? start : end, end);
   }
 
-  private static int start(long range) {
-    return (int) (range >>> 32);
-  }
-
-  private static void domain(byte[] url, int from, int to, StringsBuilder out) {
+  private static long domainWithoutWww(byte[] url, int from, int to) {
     long host = host(url, from, to);
-    out.append(url, start(host), (int) host);
+    return Slices.of(
+        Slices.from(host) + (www(url, Slices.from(host), Slices.to(host)) ? 4 : 0),
+        Slices.to(host));
   }
 
-  private static void domainWithoutWww(byte[] url, int from, int to, StringsBuilder out) {
+  private static long topLevelDomain(byte[] url, int from, int to) {
     long host = host(url, from, to);
-    out.append(url, start(host) + (www(url, start(host), (int) host) ? 4 : 0), (int) host);
-  }
-
-  private static void topLevelDomain(byte[] url, int from, int to, StringsBuilder out) {
-    long host = host(url, from, to);
-    int label = behindLast(url, start(host), (int) host, '.');
-    if (label < (int) host && !ByteScans.isDigit(url[label])) {
-      out.append(url, label, (int) host);
-    }
+    int label = behindLast(url, Slices.from(host), Slices.to(host), '.');
+    return label < Slices.to(host) && !ByteScans.isDigit(url[label])
+        ? Slices.of(label, Slices.to(host))
+        : Slices.EMPTY;
   }
 
   private static Resolved port(Call call) {
@@ -297,8 +294,8 @@ final class UrlFunctions {
 
   private static long port(byte[] url, int from, int to, long otherwise) {
     long host = host(url, from, to);
-    int colon = (int) host;
-    if (start(host) == colon || !has(url, colon, to, ':')) {
+    int colon = Slices.to(host);
+    if (Slices.from(host) == colon || !has(url, colon, to, ':')) {
       return otherwise;
     }
     int end = ByteScans.endOfDigits(url, colon + 1, to);
@@ -314,18 +311,18 @@ final class UrlFunctions {
     return slashes(url, slash, to) ? indexOf(url, slash + 2, to, '/') : slash;
   }
 
-  private static void path(byte[] url, int from, int to, StringsBuilder out) {
+  private static long path(byte[] url, int from, int to) {
     int start = startOfPath(url, from, to);
-    out.append(url, start, indexOf(url, start, to, '?', '#'));
+    return Slices.of(start, indexOf(url, start, to, '?', '#'));
   }
 
   private static int behind(byte[] url, int from, int to, char delimiter) {
     return Math.min(to, indexOf(url, from, to, delimiter) + 1);
   }
 
-  private static void query(byte[] url, int from, int to, StringsBuilder out) {
+  private static long query(byte[] url, int from, int to) {
     int start = behind(url, from, to, '?');
-    out.append(url, start, indexOf(url, start, to, '#'));
+    return Slices.of(start, indexOf(url, start, to, '#'));
   }
 
   /** The question mark, or else the hash, or the end. */
@@ -335,9 +332,9 @@ final class UrlFunctions {
     return question < to ? question : first;
   }
 
-  private static void queryAndFragment(byte[] url, int from, int to, StringsBuilder out) {
+  private static long queryAndFragment(byte[] url, int from, int to) {
     int start = startOfQuery(url, from, to);
-    out.append(url, has(url, start, to, '?') ? start + 1 : start, to);
+    return Slices.of(has(url, start, to, '?') ? start + 1 : start, to);
   }
 
   private static void cutQuery(byte[] url, int from, int to, StringsBuilder out) {
@@ -376,12 +373,10 @@ final class UrlFunctions {
     return -1;
   }
 
-  private static void parameter(byte[] url, int from, int to, Needle name, StringsBuilder out) {
+  private static long parameter(byte[] url, int from, int to, Needle name) {
     int start = startOfParameter(url, from, to, name);
-    if (start >= 0) {
-      int value = start + name.length() + 1;
-      out.append(url, value, indexOf(url, value, to, '&', '#'));
-    }
+    int value = start < 0 ? to : start + name.length() + 1;
+    return Slices.of(value, indexOf(url, value, to, '&', '#'));
   }
 
   private static void cutParameter(byte[] url, int from, int to, Needle name, StringsBuilder out) {
@@ -446,19 +441,20 @@ final class UrlFunctions {
 
   private static Resolved encode(Call call, boolean form) {
     int[] encodings = encodings(form);
-    return part((text, from, to, out) -> {
-          for (int at = from; at < to; ) {
-            int end = at + Math.min(to - at, 1024);
-            int size = out.reserve(3 * (end - at) + 1);
-            byte[] target = out.array();
-            for (; at < end; at++) {
-              int encoding = encodings[text[at] & 0xFF];
-              Memory.putInt(target, size, encoding);
-              size += encoding >>> 24;
-            }
-            out.truncate(size);
-          }
-        })
+    return rewriting(
+            (text, from, to, out) -> {
+              for (int at = from; at < to; ) {
+                int end = at + Math.min(to - at, 1024);
+                int size = out.reserve(3 * (end - at) + 1);
+                byte[] target = out.array();
+                for (; at < end; at++) {
+                  int encoding = encodings[text[at] & 0xFF];
+                  Memory.putInt(target, size, encoding);
+                  size += encoding >>> 24;
+                }
+                out.truncate(size);
+              }
+            })
         .resolve(call);
   }
 }

@@ -314,7 +314,7 @@ public abstract sealed class Values {
 
     /** These strings. A constant gets room behind its bytes, so that they are copied as words. */
     Strings padded() {
-      return constant() ? withBytes(Heap.copyOf(bytes, end() + 32)) : this;
+      return constant() ? withBytes(Heap.copyOf(bytes, end() + Slices.SHORT_BYTES)) : this;
     }
 
     /** Where the last string ends. */
@@ -338,15 +338,7 @@ public abstract sealed class Values {
 
     @Override
     Strings pick(int[] rows, int count) {
-      long total = 0;
-      for (int i = 0; i < count; i++) {
-        total += length(rows[i]);
-      }
-      StringsBuilder out = new StringsBuilder(count, total);
-      for (int i = 0; i < count; i++) {
-        out.add(bytes, from(rows[i]), to(rows[i]));
-      }
-      return out.build(pickNulls(rows, count));
+      return Slices.picked(padded(), rows, count).withNulls(pickNulls(rows, count));
     }
 
     @Override

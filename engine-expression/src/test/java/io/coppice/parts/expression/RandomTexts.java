@@ -86,7 +86,7 @@ final class RandomTexts {
           StringsBuilder out = new StringsBuilder(to - from);
           values.subList(from, to).forEach(out::add);
           Values.Strings strings = out.build(null);
-          // Nothing lies behind the last string, as in a column that was read from a vector.
+          // Nothing lies behind the last string, so that a word read beyond it is noticed.
           byte[] exact = Arrays.copyOf(strings.bytes, strings.offsets[to - from]);
           batch.put(name, new Values.Strings(exact, strings.offsets, false, null));
         });
