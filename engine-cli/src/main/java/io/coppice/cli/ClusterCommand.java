@@ -1,6 +1,6 @@
 package io.coppice.cli;
 
-import io.coppice.base.disk.Temporary;
+import io.coppice.engine.runtime.Temporary;
 import io.coppice.server.CoppiceServer;
 import java.io.IOException;
 import java.nio.file.Path;

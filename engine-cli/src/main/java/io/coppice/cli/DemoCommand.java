@@ -1,8 +1,8 @@
 package io.coppice.cli;
 
-import io.coppice.base.disk.Temporary;
 import io.coppice.engine.Engine;
 import io.coppice.engine.Table;
+import io.coppice.engine.runtime.Temporary;
 import io.coppice.fixtures.ArrowBatches;
 import io.coppice.fixtures.Flights;
 import io.coppice.language.parse.Script;

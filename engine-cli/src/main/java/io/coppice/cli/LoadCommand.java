@@ -1,10 +1,10 @@
 package io.coppice.cli;
 
-import io.coppice.base.disk.Temporary;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.InsertResult;
+import io.coppice.engine.runtime.Temporary;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.parts.text.DataFormat;

@@ -1,11 +1,11 @@
 package io.coppice.cli;
 
-import io.coppice.base.disk.Temporary;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.DistributedTable;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.engine.runtime.Temporary;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.text.DecodedText;
 import io.coppice.parts.text.FileCompression;

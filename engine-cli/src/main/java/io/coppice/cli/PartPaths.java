@@ -2,9 +2,9 @@ package io.coppice.cli;
 
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.LocalDisk;
-import io.coppice.base.disk.Temporary;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.runtime.Temporary;
 import io.coppice.parts.compress.ZlibStreams;
 import io.coppice.parts.format.ChecksumsFile;
 import io.coppice.parts.format.ColumnsFile;

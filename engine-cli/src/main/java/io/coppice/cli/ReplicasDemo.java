@@ -3,7 +3,6 @@ package io.coppice.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.coppice.backup.BackupState;
-import io.coppice.base.disk.Temporary;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Ensemble;
@@ -13,6 +12,7 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.InsertResult;
 import io.coppice.engine.ReplicationConfig;
+import io.coppice.engine.runtime.Temporary;
 import io.coppice.fixtures.ArrowBatches;
 import io.coppice.fixtures.Flights;
 import io.coppice.keeper.Keeper;

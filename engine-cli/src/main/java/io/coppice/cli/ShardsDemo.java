@@ -1,6 +1,5 @@
 package io.coppice.cli;
 
-import io.coppice.base.disk.Temporary;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Ensemble;
@@ -14,6 +13,7 @@ import io.coppice.engine.EngineConfig;
 import io.coppice.engine.InsertSettings;
 import io.coppice.engine.ReplicationConfig;
 import io.coppice.engine.StorageInsert;
+import io.coppice.engine.runtime.Temporary;
 import io.coppice.fixtures.ArrowBatches;
 import io.coppice.fixtures.Flights;
 import io.coppice.keeper.Keeper;

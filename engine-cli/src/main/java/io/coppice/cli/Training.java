@@ -1,9 +1,9 @@
 package io.coppice.cli;
 
-import io.coppice.base.disk.Temporary;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.engine.runtime.Temporary;
 import io.coppice.query.WarmUp;
 import io.coppice.server.http.HttpWarmUp;
 import java.io.ByteArrayInputStream;

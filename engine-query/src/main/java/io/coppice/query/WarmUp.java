@@ -1,6 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.base.disk.Temporary;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.time.TimeSource;
@@ -8,6 +7,7 @@ import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.Event;
+import io.coppice.engine.runtime.Temporary;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.time.Duration;

@@ -1,5 +1,6 @@
-package io.coppice.base.disk;
+package io.coppice.engine.runtime;
 
+import io.coppice.base.disk.LocalDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
