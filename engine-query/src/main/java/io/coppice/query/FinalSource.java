@@ -67,8 +67,11 @@ final class FinalSource implements Source {
   /** Two granules of each part are in memory, and parts may be many. */
   private static final int BATCH_ROWS = 8192;
 
-  /** Each thread of a scan has the parts of a range open. With more, memory has to be planned. */
+  // Each thread of a scan has the parts of a range open, and may hold all its rows. Beyond these
+  // limits RangeRows plans the memory.
   private static final int MOST_PARTS_OF_RUN = 8;
+  private static final long MOST_ROWS_OF_RUN = 1 << 20;
+  private static final long LEAST_BYTES_FOR_RUNS = 128L << 20;
 
   /** A query that may end early checks so many keys at most before its first row. */
   private static final long MOST_ROWS_CHECKED_AHEAD = 1 << 21;
@@ -173,9 +176,7 @@ final class FinalSource implements Source {
       try (PartStreams parts = openParts(scan, context.allocator())) {
         pieces = pieces(parts, held.parts(), Long.MAX_VALUE);
       }
-      if (isOneMerge(pieces)
-          || pieces.stream()
-              .anyMatch(piece -> piece.range().granules().size() > MOST_PARTS_OF_RUN)) {
+      if (isOneMerge(pieces) || !fitRuns(pieces)) {
         return Optional.empty();
       }
       Map<String, List<GranuleRange>> lone = new HashMap<>();
@@ -204,6 +205,18 @@ final class FinalSource implements Source {
     } finally {
       Closing.all(owned);
     }
+  }
+
+  private boolean fitRuns(List<Piece> pieces) {
+    boolean ample = context.groupResources().threshold().bytes() >= LEAST_BYTES_FOR_RUNS;
+    return pieces.stream()
+        .filter(Piece::merged)
+        .map(Piece::range)
+        .allMatch(
+            range ->
+                ample
+                    && range.granules().size() <= MOST_PARTS_OF_RUN
+                    && range.rowCount() <= MOST_ROWS_OF_RUN);
   }
 
   /** How merged rows are read, and what is done with them. Any thread may use it. */

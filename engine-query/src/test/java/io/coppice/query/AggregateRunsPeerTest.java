@@ -20,7 +20,7 @@ class AggregateRunsPeerTest {
   /** The first of equal rows wins here. For 26.7 the id decides, beside what is in braces. */
   private static final List<String> CALLS =
       List.of(
-          "count(), sum(i), avg(u), sum(d), avg(d), sum(w), sum(f), avg(f), groupBitAnd(u), groupBitOr(i), groupBitXor(u), sumWithOverflow(i)",
+          "count(), sum(i), avg(u), sum(d), avg(d), sum(toDecimal32(i, 1)), avg(toInt128(i)), sum(toUInt128(u)), sum(w), sum(f), avg(f), groupBitAnd(u), groupBitOr(i), groupBitXor(u), sumWithOverflow(i)",
           "min(i), max(i), min(u), max(u), min(d), max(d), min(w), max(day), min(f), max(f), min(g), max(g), min(s), max(s)",
           "any(s), anyLast(s), any(d), anyLast(z), argMin(id, {i}), argMax(s, {-u}), argMax(id, {-day}), argMin(id, {s}), argMax([id], {-d}), argMax(id, {-w}), argMin(id, {f}), argMax(id, {-(i, s)}), argMin(toString(z), z)",
           "count(z), sum(z), min(z), avgIf(f, c), sumIf(d, c), maxIf(z, c), countIf(c), anyLastIf(id, toBool(c)), argMaxIf(id, {-i}, z > 0), uniqExactIf(i, c), sumCount(z)",

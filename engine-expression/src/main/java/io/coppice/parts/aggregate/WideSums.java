@@ -108,23 +108,20 @@ final class WideSums extends BlockAggregator {
     }
   }
 
-  /** The high word of a sum seldom changes. */
-  private void addPairs(int[] groups, int first, int from, int to) {
-    long[] all = sums;
-    long data = block;
-    for (int i = from; i < to; i++) {
-      int place = groups[first + i] * 2;
-      if (place >= 0) {
-        long low = Memory.getLong(data + i * 16L);
-        long before = all[place];
-        all[place] = before + low;
-        long high = Memory.getLong(data + i * 16L + 8) + carry(before, low);
-        if (high != 0) {
-          all[place + 1] += high;
-        }
-      }
-    }
-  }
+@Override
+boolean masksRows() { return words == 2; }
+
+/** Rows that are left out add 0 to group 0. The high word of a sum seldom changes. */
+private void addPairs(int[] groups, int first, int from, int to) {
+ long[] all = sums; long data = block;
+ for (int i = from; i < to; i++) {
+  int taken = ~groups[first + i] >> 31;
+  int place = (groups[first + i] & taken) * 2;
+  long low = Memory.getLong(data + i * 16L) & taken;
+  long before = all[place];
+  all[place] = before + low;
+  long high = (Memory.getLong(data + i * 16L + 8) & taken) + carry(before, low);
+  if (high != 0) { all[place + 1] += high; } } }
 
   /** Adds a value of the block. One of 64 bits has a sign. */
   private void addValue(int group, int i) {
