@@ -127,7 +127,7 @@ final class ArrowValues {
     int stride = vector.getTypeWidth();
     long address = address(vector.getDataBuffer(), (long) rows * stride);
     if (Types.big(type)) {
-      return bigs(address, stride, rows, Types.signed(type));
+      return bigs(address, stride, rows, type);
     }
     if (Types.bytes(type)) {
       byte[] bytes = Heap.bytes(Math.multiplyExact(rows, stride));
@@ -167,7 +167,7 @@ final class ArrowValues {
     return NumberBuffer.layoutOf(widthBytes, signed(type));
   }
 
-  private static Values bigs(long address, int stride, int rows, boolean signed) {
+  private static Values bigs(long address, int stride, int rows, DataType type) {
     long[] words = WideIntegers.allocate(rows);
     long beyond = 0;
     for (int i = 0; i < rows; i++) {
@@ -175,17 +175,17 @@ final class ArrowValues {
       long high = Memory.getLong(at + 8);
       words[2 * i] = Memory.getLong(at);
       words[2 * i + 1] = high;
-      beyond |= signed ? 0 : high >> 63;
+
       if (stride > 16) {
         beyond |= (Memory.getLong(at + 16) ^ high >> 63) | (Memory.getLong(at + 24) ^ high >> 63);
       }
     }
     if (beyond == 0) {
-      return Values.Bigs.ofWords(words, false);
+      return Values.Bigs.wrapped(words, type, false);
     }
     BigInteger[] values = new BigInteger[rows];
     for (int i = 0; i < rows; i++) {
-      values[i] = big(address + (long) stride * i, stride, signed);
+      values[i] = big(address + (long) stride * i, stride, Types.signed(type));
     }
     return new Values.Bigs(values, false, null);
   }

@@ -186,7 +186,7 @@ final class IntegerArithmetic {
         ? exact
         : Overflow.either(
             (args, rows) ->
-                WideIntegers.checked(
+                WideIntegers.wrapped(
                     WideIntegers.apply(
                         WideIntegers.of(args[0], a), WideIntegers.of(args[1], b), operator),
                     result),

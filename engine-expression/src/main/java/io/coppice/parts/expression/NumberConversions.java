@@ -43,12 +43,14 @@ final class NumberConversions {
     if (from.isFloat()) {
       Values whole = ofFloats(values, from, to);
       return Types.big(to)
-          ? WideIntegers.checked(WideIntegers.of(whole, PlainType.INT64), to)
+          ? WideIntegers.wrapped(WideIntegers.of(whole, PlainType.INT64), to)
           : whole;
     }
     int digits = to.scale() - from.scale();
     if (Types.big(to)) {
-      return WideIntegers.checked(WideIntegers.scaled(WideIntegers.of(values, from), digits), to);
+      Values.Bigs wide =
+          WideIntegers.wrapped(WideIntegers.scaled(WideIntegers.of(values, from), digits), to);
+      return from.isDecimal() ? WideIntegers.of(wide, to) : wide; // a decimal does not wrap round
     }
     if (digits == 0 && !to.isDecimal() && !from.isDecimal() && values instanceof Values.Longs) {
       boolean same = from.isInteger() && to.isInteger() && Conversions.widening(from, to);

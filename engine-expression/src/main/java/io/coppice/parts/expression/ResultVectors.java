@@ -107,7 +107,7 @@ final class ResultVectors {
   }
 
   private static void writeBigs(Values.Bigs values, long address, int stride, int rows) {
-    long[] words = stride < 16 ? null : values.words();
+    long[] words = stride < 16 ? null : values.storedWords();
     if (words != null && stride == 16 && !values.constant()) {
       Memory.copy(words, address, 2 * rows);
       return;

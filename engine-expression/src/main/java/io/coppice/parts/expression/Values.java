@@ -213,32 +213,54 @@ public abstract sealed class Values {
    */
   static final class Bigs extends Values {
     private final long[] words;
+
+    /**
+     * If not 0, negative words stand for what they wrap round to in so many bits without a sign.
+     */
+    private final int unsignedBits;
+
     private BigInteger[] objects;
 
-    private Bigs(long[] words, BigInteger[] objects, boolean constant, boolean[] nulls) {
+    private Bigs(
+        long[] words, int unsignedBits, BigInteger[] objects, boolean constant, boolean[] nulls) {
       super(words != null ? words.length / 2 : objects.length, constant, nulls);
       this.words = words;
+      this.unsignedBits = unsignedBits;
       this.objects = objects;
     }
 
     Bigs(BigInteger[] values, boolean constant, boolean[] nulls) {
-      this(values.length == 1 ? WideIntegers.words(values) : null, values, constant, nulls);
+      this(values.length == 1 ? WideIntegers.words(values) : null, 0, values, constant, nulls);
     }
 
     /** Numbers with a sign, each as its low and its high word. */
     static Bigs ofWords(long[] words, boolean constant) {
-      return new Bigs(words, null, constant, null);
+      return new Bigs(words, 0, null, constant, null);
+    }
+
+    /** The same as numbers of a type, round which negative ones wrap if it has no sign. */
+    static Bigs wrapped(long[] words, DataType type, boolean constant) {
+      long signs = 0;
+      for (int i = Types.signed(type) ? words.length : 1; i < words.length; i += 2) {
+        signs |= words[i];
+      }
+      return new Bigs(words, signs < 0 ? 8 * type.widthBytes() : 0, null, constant, null);
+    }
+
+    /** Words whose sign extension gives the bytes of each number, or null if there are none. */
+    long[] storedWords() {
+      return words != null ? words : WideIntegers.words(objects);
     }
 
     /** The low and the high word of each number, or null if one needs more. */
     long[] words() {
-      return words != null ? words : WideIntegers.words(objects);
+      return unsignedBits == 0 ? storedWords() : null;
     }
 
     BigInteger[] values() {
       BigInteger[] known = objects;
       if (known == null) {
-        known = WideIntegers.objects(words);
+        known = WideIntegers.objects(words, unsignedBits);
         VarHandle.releaseFence(); // another thread sees the array filled, or makes its own
         objects = known;
       }
@@ -247,7 +269,7 @@ public abstract sealed class Values {
 
     @Override
     Bigs withNulls(boolean[] nulls) {
-      return new Bigs(words, objects, constant(), nulls);
+      return new Bigs(words, unsignedBits, objects, constant(), nulls);
     }
 
     @Override
@@ -258,7 +280,7 @@ public abstract sealed class Values {
           picked[2 * i] = words[2 * at(rows[i])];
           picked[2 * i + 1] = words[2 * at(rows[i]) + 1];
         }
-        return new Bigs(picked, null, false, pickNulls(rows, count));
+        return new Bigs(picked, unsignedBits, null, false, pickNulls(rows, count));
       }
       BigInteger[] picked = new BigInteger[count];
       for (int i = 0; i < count; i++) {
@@ -269,7 +291,7 @@ public abstract sealed class Values {
 
     @Override
     Bigs asConstant() {
-      return new Bigs(words, objects, true, nulls());
+      return new Bigs(words, unsignedBits, objects, true, nulls());
     }
   }
 

@@ -34,10 +34,13 @@ final class WideIntegers {
     return Heap.longs(ValueSizes.elementCount(2L * count));
   }
 
-  static BigInteger[] objects(long[] words) {
+  static BigInteger[] objects(long[] words, int unsignedBits) {
+    BigInteger modulus =
+        unsignedBits == 0 ? BigInteger.ZERO : BigInteger.ONE.shiftLeft(unsignedBits);
     BigInteger[] values = ValueSizes.bigs(words.length / 2);
     for (int i = 0; i < values.length; i++) {
-      values[i] = object(words[2 * i], words[2 * i + 1]);
+      BigInteger value = object(words[2 * i], words[2 * i + 1]);
+      values[i] = value.signum() < 0 ? value.add(modulus) : value;
     }
     return values;
   }
@@ -87,17 +90,9 @@ final class WideIntegers {
         i -> words[2 * i] + Overflow.within(words[2 * i + 1] ^ words[2 * i] >> 63, 0, 0));
   }
 
-  /** A column for an unsigned type, which no negative number is in. */
-  static Values.Bigs checked(Values.Bigs values, DataType type) {
-    long[] words = values.words();
-    long signs = 0;
-    for (int i = 1; !Types.signed(type) && i < words.length; i += 2) {
-      signs |= words[i];
-    }
-    if (signs < 0) {
-      throw Overflow.error();
-    }
-    return values;
+  /** A column as an integer or a decimal of 128 or 256 bits. */
+  static Values.Bigs wrapped(Values.Bigs values, DataType type) {
+    return Values.Bigs.wrapped(values.words(), type, values.constant());
   }
 
   /** An operation on two columns that {@link #of} gave. */
