@@ -16,6 +16,7 @@ import sun.misc.Unsafe;
 public final class Memory {
   private static final Unsafe UNSAFE = unsafe();
   private static final long BUFFER_ADDRESS = bufferAddressOffset();
+  private static final long FILLED_BYTES = 256;
   private static final long BYTES = Unsafe.ARRAY_BYTE_BASE_OFFSET;
 
   static {
@@ -235,7 +236,13 @@ public final class Memory {
   }
 
   public static void fill(long address, long sizeBytes, byte value) {
-    UNSAFE.setMemory(address, sizeBytes, value);
+    // Before Java 23, only a copy uses the widest registers.
+    UNSAFE.setMemory(address, Math.min(sizeBytes, FILLED_BYTES), value);
+    for (long done = FILLED_BYTES; done < sizeBytes; ) {
+      long next = Math.min(Math.min(done, 1 << 13), sizeBytes - done);
+      UNSAFE.copyMemory(address, address + done, next);
+      done += next;
+    }
   }
 
   /*

@@ -52,10 +52,11 @@ final class Nullables extends Encoding {
   @Override
   public void read(Sources sources, int rows, FieldVector vector, int at) throws IOException {
     Source source = sources.at(flags);
+    Vectors.reserve(vector, at + Math.min(rows, 1 << 16)); // more only once the stream has had them
     for (int done = 0; done < rows; ) {
       int n = Math.min(CHUNK, rows - done);
       source.read(chunk, 0, n);
-      
+
       Vectors.reserve(vector, at + done + n);
       Bools.putBits(chunk, n, vector.getValidityBuffer().memoryAddress(), at + done, true);
       done += n;

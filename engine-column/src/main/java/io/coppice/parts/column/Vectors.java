@@ -85,7 +85,9 @@ public final class Vectors {
     int before = vector.getValueCapacity();
     int width = vector.getTypeWidth();
     if (vector.getField().isNullable() || width == 0 || vector.getNullCount() > 0) {
-      if (before == 0) {
+      if (before == 0 && width > 0 && (long) rows * width <= MOST_BYTES) {
+        allocateZeroed(vector, Math.max(rows, 8));
+      } else if (before == 0) {
         vector.allocateNew(Math.max(rows, 8));
       }
       while (vector.getValueCapacity() < rows) {
@@ -111,6 +113,18 @@ public final class Vectors {
       vector.setValueCount(valueCount);
     } finally {
       validity.close();
+    }
+  }
+
+  /** As Arrow's allocation, which fills several times more slowly. */
+  private static void allocateZeroed(BaseFixedWidthVector vector, int rows) {
+    BufferAllocator allocator = vector.getAllocator();
+    try (ArrowBuf validity = allocator.buffer((rows + 7L) / 8);
+        ArrowBuf data = allocator.buffer((long) rows * vector.getTypeWidth())) {
+      Memory.fill(validity.memoryAddress(), validity.capacity(), (byte) 0);
+      Memory.fill(data.memoryAddress(), data.capacity(), (byte) 0);
+      vector.loadFieldBuffers(new ArrowFieldNode(rows, 1), List.of(validity, data));
+      vector.setValueCount(0);
     }
   }
 

@@ -233,6 +233,8 @@ sealed interface ArgumentTest {
       long data = count == 0 ? 0 : Vectors.data(vector);
       int width = ((BaseFixedWidthVector) vector).getTypeWidth();
       long mask = unsigned ? -1L >>> (64 - 8 * width) : -1L;
+      KeyLookup.Bitmap bitmap = members.dense();
+      int flip = others ? 1 : 0;
       int kept = 0;
       for (int i = 0; i < count; i++) {
         int row = rows[i];
@@ -244,7 +246,11 @@ sealed interface ArgumentTest {
               default -> Memory.getLong(data + row * 8L);
             };
         rows[kept] = row;
-        kept += members.contains(value & mask) != others ? 1 : 0;
+        kept +=
+            flip
+                ^ (bitmap != null
+                    ? (int) bitmap.bit(value & mask)
+                    : members.contains(value & mask) ? 1 : 0);
       }
       return kept;
     }

@@ -38,8 +38,7 @@ final class KeyLookup {
   private long least = Long.MAX_VALUE;
   private long most = Long.MIN_VALUE;
 
-  /** A bit for each long from {@link #least} on and a 0 behind them, if they lie close together. */
-  private volatile long[] dense;
+  private volatile Bitmap dense;
 
   /** For strings: the hash in the high half, the number of the key plus one in the low half. */
   private long[] slots = new long[FIRST_SLOTS];
@@ -139,17 +138,9 @@ final class KeyLookup {
     int rows = values.size();
     if (values instanceof Values.Longs longs) {
       long forbidden = onlyPositive ? 1 : 0;
-      long[] bits = dense();
-      if (bits != null) {
-        long first = least;
-        long end = most - least + 1;
-        return Loops.longs(
-            longs,
-            PlainType.BOOL,
-            x -> {
-              long bit = Bits.select(Bits.lessUnsigned(x - first, end), x - first, end);
-              return bits[(int) (bit >>> 6)] >>> bit & 1 & ~(x >>> 63 & forbidden);
-            });
+      Bitmap bitmap = dense();
+      if (bitmap != null) {
+        return Loops.longs(longs, PlainType.BOOL, x -> bitmap.bit(x) & ~(x >>> 63 & forbidden));
       }
       if (numbers.length <= SPARSE_SLOTS) {
         return Loops.longs(
@@ -194,8 +185,17 @@ final class KeyLookup {
         });
   }
 
-  /** The bitmap, or null if it would be much larger than the table. */
-  private long[] dense() {
+  /** A bit for each of so many longs from the first on, and a 0 behind them. */
+  record Bitmap(long[] bits, long first, long count) {
+    /** 1 for a member. It needs no branch. */
+    long bit(long key) {
+      long bit = Bits.select(Bits.lessUnsigned(key - first, count), key - first, count);
+      return bits[(int) (bit >>> 6)] >>> bit & 1;
+    }
+  }
+
+  /** The longs as a bitmap, or null if it would be much larger than the table. */
+  Bitmap dense() {
     long limit = Math.min(DENSE_BITS, Math.max(1 << 16, 64L * numbers.length));
     if (dense == null && least <= most && Long.compareUnsigned(most - least, limit) < 0) {
       long[] bits = new long[(int) ((most - least + 1) >>> 6) + 1];
@@ -207,7 +207,7 @@ final class KeyLookup {
       if (hasZero) {
         bits[(int) (-least >>> 6)] |= 1L << -least;
       }
-      dense = bits;
+      dense = new Bitmap(bits, least, most - least + 1);
     }
     return dense;
   }
