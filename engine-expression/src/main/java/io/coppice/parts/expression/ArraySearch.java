@@ -90,13 +90,30 @@ final class ArraySearch {
       return inConstant(question, lists.elements, wanted, type, rows);
     }
     int total = lists.elements.size();
-    Values each = wanted.constant() ? wanted : wanted.pick(Offsets.owners(lists.offsets), total);
-    Matches matches = new Matches(lists, equal(lists.elements, each, type, total));
+    Matches matches = new Matches(lists, equalElements(lists, wanted, type, total));
     return switch (question) {
       case ANY -> matches.any();
       case POSITION -> matches.positions(true, PlainType.UINT64);
       case COUNT -> matches.counts(PlainType.UINT64);
     };
+  }
+
+  /** Which elements equal the wanted value of their row. */
+  private static boolean[] equalElements(
+      Values.Lists lists, Values wanted, DataType type, int total) {
+    if (wanted.constant()) {
+      return equal(lists.elements, wanted, type, total);
+    }
+    int[] owners = Offsets.owners(lists.offsets);
+    return wanted instanceof Values.Longs || wanted instanceof Values.Doubles
+        ? equal(lists.elements, wanted.pick(owners, total), type, total)
+        : Choices.truths(
+            Loops.rows(
+                total,
+                false,
+                PlainType.BOOL,
+                j -> equal(lists.elements, j, wanted, owners[j], type) ? 1 : 0),
+            total);
   }
 
   /** Compares all rows with one element of a constant array after the other. */
@@ -157,11 +174,7 @@ final class ArraySearch {
           Values answer =
               args[1].constant()
                   ? hasConstants(lists, wanted, common.type(), all, count)
-                  : hasElements(
-                      lists,
-                      new Values.Lists(second.offsets, wanted, false, null),
-                      common.type(),
-                      all);
+                  : hasElements(lists, second, wanted, common.type(), all);
           return Families.allConstant(args) ? answer.asConstant() : answer;
         });
   }
@@ -179,32 +192,74 @@ final class ArraySearch {
   }
 
   private static Values hasElements(
-      Values.Lists lists, Values.Lists wanted, DataType type, boolean all) {
-    int total = wanted.elements.size();
-    Values found;
-    if (lists.constant()) {
-      found = inConstant(Question.ANY, lists.elements, wanted.elements, type, total);
-    } else {
-      int[] owners = Offsets.owners(wanted.offsets);
-      found =
-          Loops.rows(
-              total,
-              false,
-              PlainType.BOOL,
-              k -> {
-                for (int j = lists.offsets[owners[k]]; j < lists.offsets[owners[k] + 1]; j++) {
-                  if (equal(lists.elements, j, wanted.elements, k, type)) {
-                    return 1;
-                  }
-                }
-                return 0;
-              });
-    }
-    Matches matches = Matches.of(wanted, found);
+      Values.Lists lists, Values.Lists second, Values wanted, DataType type, boolean all) {
+    Matches matches = new Matches(second, found(lists, second.offsets, wanted, type));
     return all ? matches.all() : matches.any();
   }
 
+  /** For each element of other arrays, whether the array of its row has it. */
+  private static boolean[] found(Values.Lists lists, int[] offsets, Values wanted, DataType type) {
+    int total = offsets[offsets.length - 1];
+    if (lists.constant()) {
+      return Choices.truths(inConstant(Question.ANY, lists.elements, wanted, type, total), total);
+    }
+    int[] owners = Offsets.owners(offsets);
+    Values found =
+        Loops.rows(
+            total,
+            false,
+            PlainType.BOOL,
+            k -> {
+              for (int j = lists.offsets[owners[k]]; j < lists.offsets[owners[k] + 1]; j++) {
+                if (equal(lists.elements, j, wanted, k, type)) {
+                  return 1;
+                }
+              }
+              return 0;
+            });
+    return Choices.truths(found, total);
+  }
+
+  /** The entries of the first map whose keys the second lacks, and then the second. */
+  static Resolved mapUpdate(Call call) {
+    Families.count(call, 2, 2);
+    if (!(call.type(0) instanceof MapType first) || !(call.type(1) instanceof MapType second)) {
+      throw Families.illegalPair(call);
+    }
+    Call search =
+        call.withArguments(
+            List.of(
+                call.arguments().get(1),
+                new Function.Argument(first.key().withoutLowCardinality(), Optional.empty())));
+    CommonType common = wanted(search, second.key());
+    Resolved joined =
+        FunctionRegistry.instance().resolve("mapConcat", call.arguments(), call.defaultZone());
+    return joined.withKernel(
+        (args, rows) -> {
+          int count = Families.rows(args, rows);
+          Values.Lists entries = ((Values.Lists) args[0]).packed(count);
+          Values keys =
+              ((Values.Tuples) entries.elements).elements.get(0).full(entries.elements.size());
+          boolean[] replaced =
+              found(
+                  arrays(search, args[1], common),
+                  entries.offsets,
+                  common.ofRight(keys, first.key(), call),
+                  common.type());
+          Values kept = new Matches(entries, NullFlags.not(replaced)).kept();
+          Values updated = joined.kernel().run(new Values[] {kept, args[1]}, count);
+          return Families.allConstant(args) ? updated.asConstant() : updated;
+        });
+  }
+
   private static boolean equal(Values a, int i, Values b, int j, DataType type) {
+    if (a instanceof Values.Strings x
+        && b instanceof Values.Strings y
+        && !x.isNull(i)
+        && !y.isNull(j)) {
+      return ComparisonLoops.equal(x.bytes, x.from(i), x.length(i), y.bytes, y.from(j), y.length(j))
+          != 0;
+    }
     return Comparisons.compare(a, i, b, j, type) == 0 && (a.isNull(i) || !Comparisons.nan(a, i));
   }
 

@@ -61,7 +61,7 @@ final class Formulas {
         "mapUpdate(Map(String, Int32), Map(String, Int32))",
         "The first map with the entries of the second put into it.",
         "mapUpdate(map('a', 1), map('a', 2)) => {'a':2}",
-        of(2, "mapConcat(mapFilter((k, v) -> NOT mapContains(b, k), a), b)"));
+        ArraySearch::mapUpdate);
     family.add(
         "mapContainsValue(Map(String, Int32), 7)",
         "Whether a map has a value.",
