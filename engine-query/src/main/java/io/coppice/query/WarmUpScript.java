@@ -12,8 +12,11 @@ import java.util.List;
 
 /** The statements of {@code warm-up.sql}, and how often they run. Confined to one thread. */
 final class WarmUpScript {
-  /** More would make the JIT compile the planner, for which the loops would then have to wait. */
-  private static final int ROUNDS = 2;
+  /**
+   * Enough rows for functions to get their own loops compiled. Many more rounds would make the JIT
+   * compile the planner, for which the loops would then have to wait.
+   */
+  private static final int ROUNDS = 5;
 
   private final Engine engine;
   private final Session session;

@@ -1,10 +1,10 @@
 -- The statements of WarmUp. They cover kinds of columns, filters, keys, aggregates and operators, the most common first.
--- A column is named after its type. Queries run twice, and other statements once.
+-- A column is named after its type. Queries run in every round, and other statements once.
 -- The JIT leaves out branches that it has not seen, so the values vary: in sign, in length, and in how many rows a filter keeps.
 
 CREATE TABLE facts (
   sorted UInt32, u8 UInt8, i8 Int8, u16 UInt16, i16 Int16, u32 UInt32, i32 Int32 CODEC(T64, LZ4), u64 UInt64, i64 Int64 CODEC(Delta, ZSTD),
-  f32 Float32, f64 Float64 CODEC(Gorilla), dec Decimal(18, 2), small_dec Decimal(9, 2), day Date, time DateTime CODEC(DoubleDelta), ms DateTime64(3, 'UTC'),
+  f32 Float32, f64 Float64 CODEC(Gorilla), dec Decimal(18, 2), small_dec Decimal(9, 2), day Date, time DateTime CODEC(DoubleDelta), ms DateTime64(3, 'UTC') CODEC(DoubleDelta),
   low LowCardinality(String), wide_low LowCardinality(String), word String, text String, rare String, rare_u8 UInt8, maybe Nullable(Int32),
   list Array(UInt32), dict Map(String, String), INDEX bloom u32 TYPE bloom_filter GRANULARITY 1)
 ENGINE = MergeTree ORDER BY (low, sorted) SETTINGS min_bytes_for_wide_part = 0;
@@ -12,7 +12,7 @@ ENGINE = MergeTree ORDER BY (low, sorted) SETTINGS min_bytes_for_wide_part = 0;
 INSERT INTO facts SELECT
   intDiv(number, 40), h % 7, h % 9 - 4, h % 1500, h % 2001 - 1000, h % 25000, h % 100003 - 3000, intHash64(number), number * 3 - h % 500,
   h % 1000 / 8, intDiv(number, 3) % 977 / 10, toDecimal64(h % 90000, 2) / 100, toDecimal32(h % 100, 2) / 100, toDate(19700 + intDiv(number, 240)),
-  toDateTime(1702000000 + number * 300 + h % 3), fromUnixTimestamp64Milli(toInt64(1702000000000 + number * 299993), 'UTC'),
+  toDateTime(1702000000 + number * 300 + h % 3), fromUnixTimestamp64Milli(toInt64(1702000000000 + number * 299993 + intDiv(number, 500) * 9000), 'UTC'),
   ['north', 'east', 'south', 'west', 'other'][h % 5 + 1], concat('number ', toString(h % 400)), toString(h % 40009 * (h % 40009)),
   concat(['http://a.example/', 'https://www.b.example/Some/longer/Path/', 'a line of Text, ', ''][h % 4 + 1], toString(h % 50021), if(h % 3 = 0, '?q=1', '')),
   if(h % 23 = 0, toString(h % 3000), ''), h % 31 = 0, if(h % 11 = 0, NULL, h % 5000),
@@ -71,7 +71,7 @@ SELECT a.kind, b.kind, max(b.name), sum(b.weight) FROM facts AS f JOIN names AS 
 
 -- Functions.
 SELECT sum(u32 + u16), sum(i32 - 1), sum(u16 + 1), sum(u32 * u8), sum(f64 * f64), sum(u32 / 3), sum(u64 % 1000), sum(intDiv(u32, 10)), sum(round(f64, 1)), sum(abs(i32)), sum(dec * u8), sum(dec * (1 - small_dec)) FROM facts;
-SELECT max(toDate(time)), max(toYear(day)), max(toYYYYMM(day)), max(toStartOfMonth(day)), max(toStartOfDay(time)), max(toStartOfMinute(time)), max(toStartOfInterval(ms, INTERVAL 10 MINUTE)), max(toMinute(time)), max(toHour(time, 'America/New_York')) FROM facts;
+SELECT max(toDate(time)), max(toYear(day)), max(toYYYYMM(day)), max(toStartOfMonth(day)), max(toStartOfDay(time, 'America/New_York')), max(toStartOfMinute(time)), max(toStartOfInterval(ms, INTERVAL 10 MINUTE)), max(toMinute(time)), max(toHour(time, 'America/New_York')) FROM facts;
 SELECT multiIf(u8 < 2, 'few', u8 < 5, 'some', 'many') AS size, sum(if(i8 > 0, u32, 0)), sum(coalesce(maybe, 0)), max(if(u8 = 1, word, '')) FROM facts GROUP BY size;
 SELECT sum(length(text)), max(lower(text)), max(substring(text, 3, 9)), sum(position(text, 'Path')), countIf(startsWith(text, 'http')), max(concat(word, '-', toString(u16))) FROM facts WHERE u8 < 3;
 SELECT dict['a'] AS a, sum(length(list)), countIf(has(list, 2)) FROM facts GROUP BY a;
@@ -85,6 +85,13 @@ CREATE TABLE versions (id UInt64, version UInt32, kind LowCardinality(String), v
 INSERT INTO versions SELECT number, 1, toString(number % 5), number FROM numbers(30000);
 INSERT INTO versions SELECT number * 3, 2, 'new', 0 FROM numbers(12000);
 SELECT kind, count(), avg(value) FROM versions FINAL GROUP BY kind;
+
+-- Many small granules and frames, for the code that runs once for each.
+CREATE TABLE granules (id UInt32, u8 UInt8, f64 Float64 CODEC(ZSTD), word String, low LowCardinality(String), maybe Nullable(UInt16) CODEC(Delta, LZ4))
+ENGINE = MergeTree ORDER BY (low, id) SETTINGS min_bytes_for_wide_part = 0, index_granularity = 16, min_compress_block_size = 0;
+INSERT INTO granules SELECT u32, u8, f64, word, low, maybe FROM facts LIMIT 40000;
+SELECT max(word), sum(f64), sum(maybe), max(low) FROM granules WHERE u8 != 1 AND id > 10;
+SELECT low, max(word), sum(maybe) FROM granules WHERE f64 > 30 AND id % 9 != 0 GROUP BY low;
 
 -- Formats.
 CREATE TABLE typed (id UInt64, time DateTime, name String, value Float64) ENGINE = MergeTree PARTITION BY toYYYYMM(time) ORDER BY id;
