@@ -151,8 +151,6 @@ final class ComparisonFunctions {
     if (numbers.isPresent()) {
       return compareAsSorted(numbers.get(), sign);
     }
-    DataType a = call.type(0);
-    DataType b = call.type(1);
     java.util.function.BiFunction<Values, Values, Order> order = order(call);
     Kernel byRow =
         (args, rows) -> {
