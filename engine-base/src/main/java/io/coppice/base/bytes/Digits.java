@@ -8,7 +8,7 @@ public final class Digits {
   public static final int ROOM_BYTES = 24;
 
   private static final long ONES = 0x0101010101010101L;
-  private static final long HIGH_BITS = 0x80 * ONES;
+  private static final long HIGH_BITS = 0x8080808080808080L;
   private static final long ZEROS = '0' * ONES;
   private static final int EIGHT_DIGITS = 100_000_000;
 

@@ -1,6 +1,5 @@
 package io.coppice.parts.value;
 
-import io.coppice.base.bytes.Digits;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -8,13 +7,8 @@ import io.coppice.language.text.ByteText;
 import io.coppice.language.text.Identifiers;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import java.time.LocalDateTime;
-import java.time.Month;
 import java.time.Year;
 import java.time.ZoneId;
-import java.time.ZoneOffset;
-import java.time.zone.ZoneOffsetTransition;
-import java.time.zone.ZoneRules;
 import java.util.Arrays;
 
 /**
@@ -83,7 +77,8 @@ public final class TimeParser {
     this(type, ZoneOffsets.of(type.zone().map(ZoneId::of).orElse(zone)), order, loss, null);
   }
 
-  private TimeParser(DataType type, ZoneOffsets offsets, DayOrder order, Loss loss, Runnable onRefusal) {
+  private TimeParser(
+      DataType type, ZoneOffsets offsets, DayOrder order, Loss loss, Runnable onRefusal) {
     this.offsets = offsets;
     this.onRefusal = onRefusal;
     this.type = type;
@@ -92,7 +87,7 @@ public final class TimeParser {
     date = type.isDateOrDate32();
     timeOfDay = type.isTimeOrTime64();
     scale = type.scale();
-    
+
     if (date) {
       least = type == PlainType.DATE ? 0 : days(1900, 1, 1);
       most = type == PlainType.DATE ? 0xFFFF : days(2299, 12, 31);
@@ -142,8 +137,10 @@ public final class TimeParser {
 
   private long anyDay(byte[] bytes, int from, int to) {
     TimeFields fields = fields(bytes, from, to);
-    if (fields == null) { return 0; }
-boolean timed = fields.hour > 0 || fields.minute > 0 || fields.second > 0 || fields.nanos > 0;
+    if (fields == null) {
+      return 0;
+    }
+    boolean timed = fields.hour > 0 || fields.minute > 0 || fields.second > 0 || fields.nanos > 0;
     if (fields.day < 0 || (timed && loss == Loss.NONE)) {
       return malformed(bytes, from, to);
     }
@@ -193,22 +190,14 @@ boolean timed = fields.hour > 0 || fields.minute > 0 || fields.second > 0 || fie
   }
 
   private long time(byte[] bytes, int from, int to) {
-    boolean clock =
-        to - from >= 19
-            && (bytes[from + 10] == ' ' || bytes[from + 10] == 'T')
-            && bytes[from + 13] == ':'
-            && bytes[from + 16] == ':';
-    if (clock) { // nearly always YYYY-MM-DD hh:mm:ss, perhaps with a fraction and Z
- int day = plainDay(bytes, from);
-      // With zeros for the colons the clock is one number. It is -1 if it has other bytes.
-      int digits = (int) Digits.parse(Memory.getLong(bytes, from + 11) ^ 0x00000A00000A0000L, 8);
-      int hour = digits / 1_000_000;
-      int minute = digits / 1000 % 1000;
-      int second = digits % 1000;
+    if (to - from >= 19 && (bytes[from + 10] == ' ' || bytes[from + 10] == 'T')) {
+      // nearly always YYYY-MM-DD hh:mm:ss, perhaps with a fraction and Z
+      int day = plainDay(bytes, from);
+      int clock = plainClock(bytes, from + 11);
       boolean utc = to - from > 19 && bytes[to - 1] == 'Z';
-int nanos = fractionToEnd(bytes, from + 19, utc ? to - 1 : to);
-      if (day != NO_DAY && digits >= 0 && hour < 24 && minute < 60 && second < 60 && nanos >= 0) {
-        long local = day * DAY_SECONDS + hour * 3600L + minute * 60L + second;
+      int nanos = fractionToEnd(bytes, from + 19, utc ? to - 1 : to);
+      if (day != NO_DAY && clock >= 0 && nanos >= 0) {
+        long local = day * DAY_SECONDS + clock;
         return ticks(utc ? local : local - offsets.atLocal(local), nanos, bytes, from, to);
       }
     }
@@ -229,7 +218,8 @@ int nanos = fractionToEnd(bytes, from + 19, utc ? to - 1 : to);
           number(bytes, from, from + 10), nanos(bytes, from + 10, run - 10), bytes, from, to);
     }
     TimeFields fields = fields(bytes, from, to);
-    if (fields == null || isZero(fields)) { return 0; // in every zone
+    if (fields == null || isZero(fields)) {
+      return 0; // in every zone
     }
     long local =
         days(fields.year, Math.abs(fields.month), Math.abs(fields.day)) * DAY_SECONDS
@@ -254,7 +244,10 @@ int nanos = fractionToEnd(bytes, from + 19, utc ? to - 1 : to);
     return -ticks(number(bytes, from + 1, end), nanos, bytes, from, to);
   }
 
-  /** The fields of a date and time that exist. A month or a day that is left out is -1. Null if a lenient parser has refused them. */
+  /**
+   * The fields of a date and time that exist. A month or a day that is left out is -1. Null if a
+   * lenient parser has refused them.
+   */
   private TimeFields fields(byte[] bytes, int from, int to) {
     TimeFields fields = new TimeFields(bytes, from, to, order);
     boolean read = to - from <= MOST_BYTES && fields.read();
@@ -274,7 +267,10 @@ int nanos = fractionToEnd(bytes, from + 19, utc ? to - 1 : to);
     if (!read
         || !clock
         || !(isZero(fields) || exists(fields.year, Math.abs(fields.month), Math.abs(fields.day)))) {
-      malformed(bytes, from, to); return null; } return fields;
+      malformed(bytes, from, to);
+      return null;
+    }
+    return fields;
   }
 
   private static boolean isZero(TimeFields fields) {
@@ -298,14 +294,36 @@ int nanos = fractionToEnd(bytes, from + 19, utc ? to - 1 : to);
           Math.multiplyExact(seconds + borrowed, POWERS[scale]),
           nanos / (int) POWERS[NANO_DIGITS - scale] - borrowed * POWERS[scale]);
     } catch (ArithmeticException e) {
-      return wrong(ErrorCode.DECIMAL_OVERFLOW, "a time that fits 64 bits of its unit", bytes, from, to);
+      return wrong(
+          ErrorCode.DECIMAL_OVERFLOW, "a time that fits 64 bits of its unit", bytes, from, to);
     }
   }
 
-
-
   /** A time of day or a span of up to 999 hours, also negative: {@code [-]hhh:mm:ss.fff}. */
   private long span(byte[] bytes, int from, int to) {
+    int seconds = to - from >= 8 ? plainClock(bytes, from) : -1;
+    int nanos =
+        seconds < 0 || (type == PlainType.TIME && to - from > 8)
+            ? -1
+            : fractionToEnd(bytes, from + 8, to);
+    return nanos >= 0 ? ticks(seconds, nanos, bytes, from, to) : anySpan(bytes, from, to);
+  }
+
+  /** The seconds of the eight bytes hh:mm:ss with less than 24 hours, or -1. */
+  private static int plainClock(byte[] bytes, int from) {
+    long digits = Memory.getLong(bytes, from) ^ 0x30303A30303A3030L;
+    if (((digits & 0xF0F0FFF0F0FFF0F0L) | ((digits + 0x060A00060A000606L) & 0xF0F0F0F0F0F0F0F0L))
+        != 0) {
+      return -1;
+    }
+    long pairs = digits * 10 + (digits >>> 8);
+    int hour = (int) pairs & 0xFF;
+    return hour < 24
+        ? hour * 3600 + (int) (pairs >>> 24 & 0xFF) * 60 + (int) (pairs >>> 48 & 0xFF)
+        : -1;
+  }
+
+  private long anySpan(byte[] bytes, int from, int to) {
     boolean negative = from < to && bytes[from] == '-';
     int at = negative ? from + 1 : from;
     long seconds = 0;

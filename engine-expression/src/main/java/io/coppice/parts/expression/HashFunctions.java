@@ -225,7 +225,7 @@ final class HashFunctions {
   /**
    * Hashes a column at a time, through tuples and arrays.
    *
-   * @param intHash whether numbers have {@code intHash64} as their hash
+   * @param intHash whether numbers are hashed by {@link IntHash}, and not by their bytes
    */
   private record Algorithm(
       PlainType result, TextLoops.Measure hash, LongBinaryOperator combine, boolean intHash) {
@@ -283,7 +283,9 @@ final class HashFunctions {
     }
 
     private Values.Longs ofBytes(Values values, DataType type) {
-      return TextLoops.numbers(RawBytes.of(values, type), result, hash);
+      return RawBytes.fitWord(values)
+          ? TextLoops.numbers(RawBytes.bits(values, type), type.widthBytes(), result, hash)
+          : TextLoops.numbers(RawBytes.of(values, type), result, hash);
     }
 
     private Values.Longs ofTuples(Values.Longs soFar, Values.Tuples tuples, DataType type) {

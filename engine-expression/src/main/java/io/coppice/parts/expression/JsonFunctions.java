@@ -241,12 +241,7 @@ final class JsonFunctions {
           Values.Strings texts = (Values.Strings) args[0];
           Values[] path = Arrays.copyOfRange(args, 1, end);
           Arrays.setAll(path, i -> path[i] instanceof Values.Strings key ? key.padded() : path[i]);
-          JsonScanner json = new JsonScanner(texts.bytes, path);
-          JsonNodes nodes = new JsonNodes(json, count);
-          for (int row = 0; row < count; row++) {
-            nodes.add(json.find(texts.from(row), texts.to(row), row));
-          }
-          Values values = extraction.of(nodes);
+          Values values = extraction.of(JsonNodes.find(texts, path, count, type.isContainer()));
           return Families.allConstant(args) ? values.asConstant() : values;
         });
   }

@@ -9,6 +9,9 @@ final class JsonNodes {
   private long[] nodes;
   private int size;
 
+  /** The members of all nodes, if they were collected on the way; else null. */
+  private Members collected;
+
   /** The members of arrays or objects. Those of row {@code i} begin at {@code offsets[i]}. */
   static final class Members {
     final int[] offsets;
@@ -20,11 +23,41 @@ final class JsonNodes {
       keys = new JsonNodes(json, rows);
       values = new JsonNodes(json, rows);
     }
+
+    /** A member of an array has a missing key. */
+    void add(long key, long value) {
+      keys.add(key);
+      values.add(value);
+    }
   }
 
   JsonNodes(JsonScanner json, int expected) {
     this.json = json;
     this.nodes = Heap.longs(expected);
+  }
+
+  /**
+   * The values at a path in so many texts.
+   *
+   * @param withMembers whether their members will be asked for
+   */
+  static JsonNodes find(Values.Strings texts, Values[] path, int count, boolean withMembers) {
+    JsonScanner json = new JsonScanner(texts.bytes, path);
+    JsonNodes nodes = new JsonNodes(json, count);
+    Members members = withMembers ? new Members(json, count) : null;
+    json.collectInto(members);
+    for (int row = 0; row < count; row++) {
+      long node = json.find(texts.from(row), texts.to(row), row);
+      nodes.add(node);
+      if (withMembers) {
+        int end = node == JsonScanner.MISSING ? members.offsets[row] : members.values.size;
+        members.offsets[row + 1] = end;
+        members.keys.size = end;
+        members.values.size = end;
+      }
+    }
+    nodes.collected = members;
+    return nodes;
   }
 
   int size() {
@@ -48,13 +81,24 @@ final class JsonNodes {
 
   /** The members of the nodes of one kind, or of another. */
   Members members(Kind one, Kind other) {
+    boolean all = collected != null;
+    for (int row = 0; row < size && all; row++) {
+      all =
+          collected.offsets[row] == collected.offsets[row + 1]
+              || kind(row) == one
+              || kind(row) == other;
+    }
+    if (all) {
+      return collected;
+    }
     Members members = new Members(json, size);
+    json.collectInto(members);
     Loops.each(
         size,
         row -> {
           Kind kind = kind(row);
           if (kind == one || kind == other) {
-            json.members(nodes[row], members.keys, members.values);
+            json.collect(nodes[row]);
           }
           members.offsets[row + 1] = members.values.size;
         });

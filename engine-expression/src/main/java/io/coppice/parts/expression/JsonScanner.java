@@ -16,6 +16,7 @@ final class JsonScanner {
 
   private static final int INVALID = -1;
   private static final int NO_PATH = -1;
+  private static final int COLLECT = -2;
   private static final int MOST_DEPTH = 1024;
   private static final long ONES = ByteScans.ONES;
   private static final long TRUE = ByteScans.word(ByteScans.ascii("true"), 0);
@@ -55,6 +56,9 @@ final class JsonScanner {
 
   /** The size of the last array or object. */
   private int memberCount;
+
+  /** Takes the members of the values that are found, or null. */
+  private JsonNodes.Members collected;
 
   private TextBytes unescaped;
 
@@ -109,19 +113,17 @@ final class JsonScanner {
     return memberCount;
   }
 
-  /** Adds the members of an array or object. Those of an array have missing keys. */
-  void members(long node, JsonNodes keys, JsonNodes values) {
+  /**
+   * From now on the members of each array or object that is found are added to these, if not null.
+   */
+  void collectInto(JsonNodes.Members members) {
+    collected = members;
+  }
+
+  /** Collects the members of an array or object. */
+  void collect(long node) {
     end = Slices.to(node);
-    boolean object = bytes[Slices.from(node)] == '{';
-    int at = blanks(Slices.from(node) + 1);
-    while (at < end - 1) {
-      long key = object ? Slices.of(at, string(at)) : MISSING;
-      int start = object ? blanks(blanks(Slices.to(key)) + 1) : at;
-      at = value(start, 0);
-      keys.add(key);
-      values.add(Slices.of(start, at));
-      at = blanks(blanks(at) + 1);
-    }
+    container(Slices.from(node), 0, COLLECT);
   }
 
   /** Whether a string is these bytes once its escapes are resolved. */
@@ -166,11 +168,11 @@ final class JsonScanner {
 
   /** The end of a value to which so many steps of the path have led. */
   private int follow(int at, int steps) {
-    if (steps < path.length) {
-      return (peek(at) | ' ') == '{' ? container(at, steps, steps) : value(at, steps);
+    int step = steps < path.length ? steps : collected != null ? COLLECT : NO_PATH;
+    int stop = (peek(at) | ' ') == '{' ? container(at, steps, step) : value(at, steps);
+    if (step < 0) {
+      found = Slices.of(at, stop);
     }
-    int stop = value(at, steps);
-    found = Slices.of(at, stop);
     return stop;
   }
 
@@ -194,20 +196,21 @@ final class JsonScanner {
   }
 
   /**
-   * The end of an array or object, in which a step of the path is taken unless it is {@link
-   * #NO_PATH}.
+   * The end of an array or object. The step is one of the path, {@link #NO_PATH} or {@link
+   * #COLLECT}.
    */
   private int container(int start, int depth, int step) {
     if (depth >= MOST_DEPTH) {
       return INVALID;
     }
-    Values.Strings key = step != NO_PATH && path[step] instanceof Values.Strings keys ? keys : null;
-    long wanted = step != NO_PATH && key == null ? index(start, depth, step) : -1;
+    Values.Strings key = step >= 0 && path[step] instanceof Values.Strings keys ? keys : null;
+    long wanted = step >= 0 && key == null ? index(start, depth, step) : -1;
     int close = bytes[start] + 2;
     int at = blanks(start + 1);
     int count = 0;
     while (count > 0 || peek(at) != close) {
       boolean chosen = count++ == wanted;
+      long name = MISSING;
       if (close == '}') {
         int stop = peek(at) == '"' ? string(at) : INVALID;
         if (stop == INVALID) {
@@ -217,14 +220,19 @@ final class JsonScanner {
           chosen = true;
           key = null;
         }
+        name = Slices.of(at, stop);
         at = behind(stop, ':');
         if (at == INVALID) {
           return INVALID;
         }
       }
+      int member = at;
       at = chosen ? follow(at, step + 1) : value(at, depth + 1);
       if (at == INVALID) {
         return INVALID;
+      }
+      if (step == COLLECT) {
+        collected.add(name, Slices.of(member, at));
       }
       int next = behind(at, ',');
       if (next == INVALID) {

@@ -60,7 +60,7 @@ final class NumberReaders {
 
   /** All ones if a text begins with a minus, else 0. */
   private static long sign(byte[] bytes, int from) {
-    return ((bytes[from] & 0xFF ^ '-') - 1) >> 31;
+    return ((bytes[from] & 0xFF ^ '-') - 1L) >> 63;
   }
 
   private static int behindZeros(byte[] bytes, int from, int to) {
@@ -186,7 +186,15 @@ final class NumberReaders {
     Loops.each(
         in.texts.size(),
         row -> {
-          if (!in.at(row) || !requireInteger(in, unsigned)) {
+          if (!in.at(row)) {
+            return;
+          }
+          long small = fewDigits(in.bytes, in.from, in.to);
+          if (small >= 0) {
+            out.set(row, small, 0);
+            return;
+          }
+          if (!requireInteger(in, unsigned)) {
             return;
           }
           int start = behindSign(in.bytes, in.from, in.to);

@@ -99,6 +99,14 @@ final class RawBytes {
 
   /** The first bytes of each value as a number. Those that it lacks are zeros. */
   static Values asNumbers(Values values, DataType from, PlainType to) {
+    if (Types.big(to) && fitWord(values)) {
+      long[] bits = bits(values, from).values();
+      long[] words = WideIntegers.allocate(bits.length);
+      for (int i = 0; i < bits.length; i++) {
+        words[2 * i] = bits[i];
+      }
+      return Values.Bigs.ofWords(words, values.constant());
+    }
     if (Types.big(to)) {
       return asBigs(of(values, from), to);
     }

@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.bytes.Memory;
 import io.coppice.parts.expression.Values.StringsBuilder;
 
 /** The loops behind {@link TextLoops}, which {@link LoopCopies} copies. Stateless. */
@@ -10,6 +11,21 @@ final class StringLoops implements TextLoops.Bodies {
     int[] offsets = strings.offsets;
     for (int i = 0, count = out.size; i < count; i++) {
       put(out, i, function.of(bytes, offsets[i], offsets[i + 1]));
+    }
+  }
+
+  @Override
+  public void words(long[] words, int widthBytes, NumberBuffer out, TextLoops.Measure function) {
+    byte[] bytes = new byte[Long.BYTES];
+    for (int i = 0, count = out.size; i < count; i++) {
+      Memory.putLong(bytes, 0, words[i]);
+      // For a constant length the JIT leaves out most of a hash function.
+      put(
+          out,
+          i,
+          widthBytes == Long.BYTES
+              ? function.of(bytes, 0, Long.BYTES)
+              : function.of(bytes, 0, widthBytes));
     }
   }
 

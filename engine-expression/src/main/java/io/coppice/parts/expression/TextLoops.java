@@ -36,6 +36,8 @@ final class TextLoops {
   interface Bodies {
     void numbers(Values.Strings strings, NumberBuffer out, Measure function);
 
+    void words(long[] words, int widthBytes, NumberBuffer out, Measure function);
+
     void strings(Values.Strings strings, StringsBuilder out, Writer function);
 
     void arrays(Values.Strings strings, int[] offsets, StringsBuilder out, Writer function);
@@ -49,6 +51,14 @@ final class TextLoops {
     COPIES.of(function, out.size).numbers((Values.Strings) strings, out, function);
     Values.Longs numbers = new Values.Longs(out, null);
     return strings.constant() ? numbers.asConstant() : numbers;
+  }
+
+  /** The same for the lowest bytes of numbers, which the function sees as strings. */
+  static Values.Longs numbers(Values.Longs words, int widthBytes, DataType type, Measure function) {
+    NumberBuffer out = NumberBuffer.allocate(NumberBuffer.layoutOf(type), words.size());
+    COPIES.of(function, out.size).words(words.values(), widthBytes, out, function);
+    Values.Longs numbers = new Values.Longs(out, null);
+    return words.constant() ? numbers.asConstant() : numbers;
   }
 
   /** A part of each string. The function gives one of {@link Slices}. */

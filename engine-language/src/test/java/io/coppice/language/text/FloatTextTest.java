@@ -25,7 +25,7 @@ class FloatTextTest {
                       1e-6,
                       -1.5e-7,
                       4.9e-324,
-                      2e23,
+                      Double.parseDouble("2e23"),
                       100,
                       0.1,
                       Double.NEGATIVE_INFINITY,
