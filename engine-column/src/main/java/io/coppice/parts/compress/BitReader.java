@@ -4,7 +4,7 @@ import io.coppice.base.bytes.Memory;
 
 /**
  * Bits from memory, the highest bit of each byte first. It never reads past its end: there it gives
- * zeros, and {@link #finish} fails if any of those were taken.
+ * zeros, and {@link #checkEnd} fails if any of those were taken.
  */
 final class BitReader {
   /** Bits of {@link #peek} that count. */
@@ -54,8 +54,20 @@ final class BitReader {
     return read(bits - 32) << 32 | read(32);
   }
 
-  /** Fails if more bits were taken than there are. */
-  void finish() {
-    Body.expect((at - end) * 8 <= count, "the bit stream ends too early");
+  /** Behind the bytes that were loaded. */
+  long address() {
+    return at;
+  }
+
+  /** The bits of those bytes that were not taken. */
+  int unreadBits() {
+    return count;
+  }
+
+  /**
+   * Fails if more bits were taken than there are. Static for the reason of {@link BitWriter#end}.
+   */
+  static void checkEnd(long address, int unreadBits, long end) {
+    Body.expect((address - end) * 8 <= unreadBits, "the bit stream ends too early");
   }
 }

@@ -33,8 +33,22 @@ final class BitWriter {
     write(32, value & 0xffffffffL);
   }
 
-  /** The address behind the last byte, which is filled up with zero bits. */
-  long finish() {
-    return count > 0 ? at + 1 : at;
+  /** Of the byte that the next bit goes into. */
+  long address() {
+    return at;
+  }
+
+  /** The bits that this byte has already. */
+  int oddBits() {
+    return count;
+  }
+
+  /**
+   * The address behind the last byte, which is filled up with zero bits. Static, because the JIT
+   * keeps a writer in registers only if it inlines every call on it, and it does not inline rare
+   * calls.
+   */
+  static long end(long address, int oddBits) {
+    return oddBits > 0 ? address + 1 : address;
   }
 }

@@ -1,6 +1,7 @@
 package io.coppice.parts.compress;
 
 import io.coppice.base.bytes.Memory;
+import java.util.stream.IntStream;
 
 /**
  * The body of DoubleDelta.
@@ -32,10 +33,13 @@ final class DoubleDeltaBody {
   /** A byte for each count of ones in a prefix, 0 to 4: the bits of the whole entry. */
   private static final long ENTRY_BITS = 1 | 9 << 8 | 12 << 16 | 16 << 24 | 37L << 32;
 
-  /**
-   * Four bits for each bit length of |d|, plus one if d is negative, 0 to 11: the count of ones.
-   */
-  private static final long ONES = 0x3332_2111_1110L;
+  private static final int SHORT_LIMIT = 2047;
+
+  /** At d + 2046, for -2047 &lt; d &lt; 2048: the entry, above five bits with its length. */
+  private static final int[] SHORT_ENTRIES =
+      IntStream.rangeClosed(1 - SHORT_LIMIT, SHORT_LIMIT)
+          .map(DoubleDeltaBody::shortEntry)
+          .toArray();
 
   /** So many entries of d = 0 are decoded at once. */
   private static final int ZERO_RUN = 16;
@@ -71,7 +75,7 @@ final class DoubleDeltaBody {
     return (int) (to - target);
   }
 
-  /** Returns the address behind the entries. Short ones are chosen without a branch. */
+  /** Returns the address behind the entries. Short ones come from a table. */
   private static long putEntries(
       int widthBytes, long from, int count, long before, long deltaBefore, long to) {
     BitWriter bits = new BitWriter(to);
@@ -84,22 +88,31 @@ final class DoubleDeltaBody {
       long change = (delta - previousDelta) << unused >> unused;
       previousDelta = delta;
       previous = value;
+      if (-SHORT_LIMIT < change && change <= SHORT_LIMIT) {
+        int entry = SHORT_ENTRIES[(int) change + SHORT_LIMIT - 1];
+        bits.write(entry & 31, entry >>> 5);
+        continue;
+      }
       long sign = change >>> 63;
       long less = (change ^ -sign) + sign - 1; // |d| - 1, also for Long.MIN_VALUE
-      int length = 64 - Long.numberOfLeadingZeros(less + 1 + sign);
-      if (length <= 11) {
-        int ones = (int) (ONES >>> 4 * length) & 15;
-        int size = entryBits(ones);
-        long head = ((1L << ones) - 1) << 2 | sign;
-        bits.write(size, (head << (size - ones - 2) | less) & ~(less >> 63));
-      } else if (Integer.MIN_VALUE < change && change < Integer.MAX_VALUE) {
+      if (Integer.MIN_VALUE < change && change < Integer.MAX_VALUE) {
         bits.write(37, 0b11110L << 32 | sign << 31 | less);
       } else {
         bits.write(6, 0b11111L << 1 | sign);
         bits.writeLong(63, less);
       }
     }
-    return bits.finish();
+    return BitWriter.end(bits.address(), bits.oddBits());
+  }
+
+  private static int shortEntry(int change) {
+    if (change == 0) {
+      return 1;
+    }
+    int ones = -63 < change && change < 64 ? 1 : -255 < change && change < 256 ? 2 : 3;
+    int head = ((1 << ones) - 1) << 2 | change >>> 31;
+    int size = entryBits(ones);
+    return (head << (size - ones - 2) | (Math.abs(change) - 1)) << 5 | size;
   }
 
   private static int entryBits(int ones) {
@@ -173,6 +186,6 @@ final class DoubleDeltaBody {
       to += widthBytes;
       left--;
     }
-    bits.finish();
+    BitReader.checkEnd(bits.address(), bits.unreadBits(), from + size);
   }
 }

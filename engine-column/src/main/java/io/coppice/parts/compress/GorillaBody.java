@@ -79,7 +79,7 @@ final class GorillaBody {
         bits.writeLong(length, changed >>> trailing);
       }
     }
-    return bits.finish();
+    return BitWriter.end(bits.address(), bits.oddBits());
   }
 
   static void decode(long source, int sourceSize, long target, int targetSize) {
@@ -135,6 +135,6 @@ final class GorillaBody {
       }
       Widths.store(to + (long) i * widthBytes, widthBytes, value);
     }
-    bits.finish();
+    BitReader.checkEnd(bits.address(), bits.unreadBits(), from + size);
   }
 }
