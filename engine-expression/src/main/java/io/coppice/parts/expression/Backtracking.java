@@ -83,7 +83,9 @@ final class Backtracking {
       guard(step);
       step.possessive =
           step.kind == Kind.GREEDY
-              && (accepts(step.next) || disjoint(starts(step.members), guard(step.next)));
+              && (step.least == step.most
+                  || accepts(step.next)
+                  || disjoint(starts(step.members), guard(step.next)));
     }
   }
 

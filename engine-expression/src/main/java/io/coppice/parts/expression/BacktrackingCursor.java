@@ -153,6 +153,9 @@ final class BacktrackingCursor {
       Step next = step.next;
       if (kind == Kind.GREEDY && step.least <= 1 && step.most == RegexTree.UNBOUNDED) {
         at = run(step, at);
+      } else if (kind == Kind.GREEDY && step.most == 1 && step.possessive) {
+        int end = endOfMember(step, at);
+        at = end < 0 && step.least == 0 ? at : end;
       } else if (kind == Kind.GREEDY || kind == Kind.LAZY) {
         at = repeat(step, at);
       } else if (kind == Kind.LITERAL) {
@@ -270,11 +273,16 @@ final class BacktrackingCursor {
       } else {
         at = endOfAsciiBefore(of.stop, at);
       }
-      int next = at < end && text[at] < 0 ? of.endOfMember(text, at, end) : -1;
-      if (next < 0) {
+      if (at == end || text[at] >= 0) {
         return at;
       }
-      at = next;
+      while (at < end && text[at] < 0) {
+        int next = of.endOfMember(text, at, end);
+        if (next < 0) {
+          return at;
+        }
+        at = next;
+      }
     }
   }
 

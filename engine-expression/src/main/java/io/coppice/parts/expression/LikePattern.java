@@ -61,12 +61,6 @@ final class LikePattern {
     return segment[0].skipped == 0 && segment[0].literal.length() == 0;
   }
 
-  /** Texts or patterns in the case in which ILIKE compares them. */
-  static Values.Strings folded(Values strings) {
-    // A final sigma is a sigma, and a dotted capital I is no i.
-    return Utf8.folded(strings, c -> c == 'ς' ? 'σ' : c == 'İ' ? c : Character.toLowerCase(c));
-  }
-
   /** Prepares this pattern for the rows of a column in their order. */
   LikePattern within(Values.Strings strings) {
     for (Piece[] segment : segments) {

@@ -102,7 +102,7 @@ final class NeedleFunctions {
   }
 
   private static Values.Strings cased(Values strings, boolean anyCase) {
-    return anyCase ? Utf8.lowerAscii(strings) : (Values.Strings) strings;
+    return anyCase ? CaseFolding.lowerAscii(strings) : (Values.Strings) strings;
   }
 
   /** Where the search in a row begins; behind its end if the start is. */

@@ -45,22 +45,26 @@ final class PatternFunctions {
         "extract(String, const '([0-9]+)')",
         "The first match, or its first group.",
         "extract('a12b3', '[0-9]+') => '12'",
-        PatternFunctions::extract);
+        call -> skippingRepeats(extract(call)));
     family.add(
         "extractAll(String, const '[a-z]+')",
         "All matches, or their first groups.",
         "extractAll('a12b3', '[0-9]+') => ['12','3']",
-        PatternFunctions::extractAll);
+        call -> skippingRepeats(extractAll(call)));
     family.add(
         "replaceRegexpOne(String, '[0-9]+', '#')",
         "Replaces the first match. `\\1` in the replacement is the first group.",
         "replaceRegexpOne('a1b2', '[0-9]', '#') => 'a#b2'",
-        call -> replace(call, false));
+        call -> skippingRepeats(replace(call, false)));
     family.add(
         "replaceRegexpAll(String, '[0-9]+', '#')",
         "Replaces all matches.",
         "replaceRegexpAll('a1b2', '[0-9]', '#') => 'a#b#'",
-        call -> replace(call, true));
+        call -> skippingRepeats(replace(call, true)));
+  }
+
+  private static Resolved skippingRepeats(Resolved resolved) {
+    return resolved.withKernel(RepeatedStrings.skipping(resolved.kernel()));
   }
 
   private static Function matching(Matching kind, boolean not) {
@@ -85,9 +89,10 @@ final class PatternFunctions {
   private static Resolved like(Call call, boolean anyCase, boolean not) {
     Function.Kernel kernel =
         (args, rows) -> {
-          Values.Strings strings = anyCase ? LikePattern.folded(args[0]) : (Values.Strings) args[0];
+          Values.Strings strings =
+              anyCase ? CaseFolding.FOR_PATTERNS.apply(args[0]) : (Values.Strings) args[0];
           Values.Strings patterns =
-              anyCase ? LikePattern.folded(args[1]) : (Values.Strings) args[1];
+              anyCase ? CaseFolding.FOR_PATTERNS.apply(args[1]) : (Values.Strings) args[1];
           if (patterns.constant()) {
             LikePattern pattern = new LikePattern(patterns.get(0)).within(strings);
             return TextLoops.numbers(

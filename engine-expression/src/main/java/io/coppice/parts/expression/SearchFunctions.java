@@ -124,7 +124,7 @@ final class SearchFunctions {
     }
 
     private Values.Strings folded(Values strings) {
-      return characters ? Utf8.folded(strings, Character::toLowerCase) : Utf8.lowerAscii(strings);
+      return characters ? CaseFolding.LOWER.apply(strings) : CaseFolding.lowerAscii(strings);
     }
 
     int needleCount(int row) {

@@ -47,12 +47,12 @@ final class StringFunctions {
         "lower(String)",
         "ASCII letters in lower case.",
         "lower('Ab') => 'ab'",
-        call -> mapped(call, (args, rows) -> Utf8.lowerAscii(args[0])));
+        call -> mapped(call, (args, rows) -> CaseFolding.lowerAscii(args[0])));
     family.add(
         "upper(String)",
         "ASCII letters in upper case.",
         "upper('Ab') => 'AB'",
-        call -> mapped(call, (args, rows) -> Utf8.upperAscii(args[0])));
+        call -> mapped(call, (args, rows) -> CaseFolding.upperAscii(args[0])));
     family.add(
         "reverse(String)",
         "The bytes in reverse order.",

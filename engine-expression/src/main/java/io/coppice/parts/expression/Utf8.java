@@ -2,13 +2,9 @@ package io.coppice.parts.expression;
 
 import static io.coppice.parts.expression.ByteScans.HIGH_BITS;
 
-import io.coppice.base.bytes.Digits;
-import io.coppice.base.bytes.Heap;
-import io.coppice.base.bytes.Memory;
 import io.coppice.parts.value.TextBytes;
-import java.util.function.IntUnaryOperator;
 
-/** Characters in bytes that need not be valid UTF-8, and their case. Stateless. */
+/** Characters in bytes that need not be valid UTF-8. Stateless. */
 final class Utf8 {
   private Utf8() {}
 
@@ -43,6 +39,9 @@ final class Utf8 {
 
   /** The code point of a valid character of that length. */
   static int codePoint(byte[] bytes, int at, int length) {
+    if (length == 2) {
+      return (bytes[at] & 0x1F) << 6 | bytes[at + 1] & 0x3F;
+    }
     int point = length == 1 ? bytes[at] : bytes[at] & 0xFF >> length + 1;
     for (int i = 1; i < length; i++) {
       point = point << 6 | bytes[at + i] & 0x3F;
@@ -57,11 +56,12 @@ final class Utf8 {
     out.truncate(at + length);
   }
 
-  private static int lengthOf(int point) {
+  static int lengthOf(int point) {
     return point < 0x80 ? 1 : point < 0x800 ? 2 : point < 0x10000 ? 3 : 4;
   }
 
-  private static void put(int point, int length, byte[] to, int at) {
+  /** Writes a character of that length. */
+  static void put(int point, int length, byte[] to, int at) {
     to[at] = (byte) (length == 1 ? point : 0xFF00 >> length | point >> 6 * (length - 1));
     for (int i = 1; i < length; i++) {
       to[at + i] = (byte) (0x80 | point >> 6 * (length - 1 - i) & 0x3F);
@@ -76,65 +76,5 @@ final class Utf8 {
       count -= Long.bitCount(word & ~(word << 1) & HIGH_BITS & ByteScans.mask(to - at));
     }
     return count;
-  }
-
-  /** The strings with their ASCII letters in lower case. */
-  static Values.Strings lowerAscii(Values strings) {
-    return flipCase((Values.Strings) strings, 'A');
-  }
-
-  /** The strings with their ASCII letters in upper case. */
-  static Values.Strings upperAscii(Values strings) {
-    return flipCase((Values.Strings) strings, 'a');
-  }
-
-  /** Gives the 26 letters from {@code first} on the other case. */
-  private static Values.Strings flipCase(Values.Strings strings, char first) {
-    byte[] bytes = Heap.copyOf(strings.bytes, strings.end() + Long.BYTES);
-    for (int at = 0; at < bytes.length - Long.BYTES; at += Long.BYTES) {
-      long word = Memory.getLong(bytes, at);
-      Memory.putLong(bytes, at, word ^ Digits.between(word, first, first + 25) >>> 2);
-    }
-    return strings.withBytes(bytes);
-  }
-
-  /** The strings with ASCII letters in lower case, and other valid characters mapped. */
-  static Values.Strings folded(Values strings, IntUnaryOperator fold) {
-    Values.Strings lower = lowerAscii(strings);
-    byte[] bytes = lower.bytes;
-    int end = lower.end();
-    int row = 0;
-    int at = ByteScans.endOfAscii(bytes, lower.offsets[0], end);
-    while (at < end) {
-      while (lower.offsets[row + 1] <= at) {
-        row++;
-      }
-      int length = length(bytes, at, lower.offsets[row + 1]);
-      if (length > 0) {
-        int point = fold.applyAsInt(codePoint(bytes, at, length));
-        if (lengthOf(point) != length) {
-          return resized(lowerAscii(strings), fold);
-        }
-        put(point, length, bytes, at);
-      }
-      at = ByteScans.endOfAscii(bytes, at + Math.max(1, length), end);
-    }
-    return lower;
-  }
-
-  /** A few characters have another length in lower case. */
-  private static Values.Strings resized(Values.Strings lower, IntUnaryOperator fold) {
-    return TextLoops.strings(
-        lower,
-        (bytes, from, to, out) -> {
-          for (int at = from; at < to; at = next(bytes, at, to)) {
-            int length = length(bytes, at, to);
-            if (length > 1) {
-              append(fold.applyAsInt(codePoint(bytes, at, length)), out);
-            } else {
-              out.put(bytes[at]);
-            }
-          }
-        });
   }
 }

@@ -25,7 +25,7 @@ class TextFunctionsPeerTest {
 
   private static final int PER_QUERY = 20;
 
-  private final int rows = Seeds.count(600);
+  private final int rows = Seeds.count(1200);
   private final RandomTexts texts = new RandomTexts(Seeds.seed(), rows);
   private final List<String> problems = new ArrayList<>();
 

@@ -1,0 +1,116 @@
+package io.coppice.parts.expression;
+
+import io.coppice.base.bytes.Digits;
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.bytes.Memory;
+import java.util.function.IntUnaryOperator;
+
+/**
+ * Puts a column of strings into one case. Bytes that are not UTF-8 stay as they are. Thread-safe.
+ */
+final class CaseFolding {
+  static final CaseFolding LOWER = new CaseFolding(Character::toLowerCase);
+
+  /** A final sigma is a sigma, and a dotted capital I is no i. */
+  static final CaseFolding FOR_PATTERNS =
+      new CaseFolding(c -> c == 'ς' ? 'σ' : c == 'İ' ? c : Character.toLowerCase(c));
+
+  private final IntUnaryOperator fold;
+
+  /** What each character of two bytes becomes, or 0 if that is not known yet. */
+  private final char[] known = new char[0x800];
+
+  private CaseFolding(IntUnaryOperator fold) {
+    this.fold = fold;
+  }
+
+  /** The strings with their ASCII letters in lower case. */
+  static Values.Strings lowerAscii(Values strings) {
+    return flipCase((Values.Strings) strings, 'A');
+  }
+
+  /** The strings with their ASCII letters in upper case. */
+  static Values.Strings upperAscii(Values strings) {
+    return flipCase((Values.Strings) strings, 'a');
+  }
+
+  /** Gives the 26 letters from {@code first} on the other case. */
+  private static Values.Strings flipCase(Values.Strings strings, char first) {
+    byte[] bytes = Heap.copyOf(strings.bytes, strings.end() + Long.BYTES);
+    for (int at = 0; at < bytes.length - Long.BYTES; at += Long.BYTES) {
+      long word = Memory.getLong(bytes, at);
+      Memory.putLong(bytes, at, word ^ Digits.between(word, first, first + 25) >>> 2);
+    }
+    return strings.withBytes(bytes);
+  }
+
+  /** The strings with all their characters folded. */
+  Values.Strings apply(Values strings) {
+    Values.Strings lower = lowerAscii(strings);
+    int end = lower.end();
+    int row = 0;
+    for (int at = lower.offsets[0]; ; at = lower.offsets[row + 1]) {
+      at = ByteScans.endOfAscii(lower.bytes, at, end);
+      if (at == end) {
+        return lower;
+      }
+      while (lower.offsets[row + 1] <= at) {
+        row++;
+      }
+      if (!foldInPlace(lower.bytes, at, lower.offsets[row + 1])) {
+        return resized(lowerAscii(strings));
+      }
+    }
+  }
+
+  /** False if a character would get another length, as a few do. */
+  private boolean foldInPlace(byte[] bytes, int from, int to) {
+    int at = from;
+    while (at < to) {
+      if (bytes[at] >= 0) {
+        at = ByteScans.endOfAscii(bytes, at, to);
+        continue;
+      }
+      int length = Utf8.length(bytes, at, to);
+      if (length > 0) {
+        int point = Utf8.codePoint(bytes, at, length);
+        int folded = folded(point);
+        if (Utf8.lengthOf(folded) != length) {
+          return false;
+        }
+        if (folded != point) {
+          Utf8.put(folded, length, bytes, at);
+        }
+      }
+      at += Math.max(1, length);
+    }
+    return true;
+  }
+
+  private int folded(int point) {
+    if (point >= known.length) {
+      return fold.applyAsInt(point);
+    }
+    int folded = known[point];
+    if (folded == 0) {
+      folded = fold.applyAsInt(point);
+      known[point] = (char) folded;
+    }
+    return folded;
+  }
+
+  private Values.Strings resized(Values.Strings lower) {
+    return TextLoops.strings(
+        lower,
+        (bytes, from, to, out) -> {
+          for (int at = from; at < to; at = Utf8.next(bytes, at, to)) {
+            int length = Utf8.length(bytes, at, to);
+            if (length > 1) {
+              Utf8.append(folded(Utf8.codePoint(bytes, at, length)), out);
+            } else {
+              out.put(bytes[at]);
+            }
+          }
+        });
+  }
+}
