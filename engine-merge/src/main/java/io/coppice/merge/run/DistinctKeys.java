@@ -150,7 +150,7 @@ public final class DistinctKeys {
 
   private static void keepEqual(FieldVector values, DataType type, BitSet rows) {
     int width = values instanceof BaseFixedWidthVector fixed ? fixed.getTypeWidth() : 0;
-    if ((width == 4 || width == 8) && !type.nullable() && !type.bare().isFloat()) {
+    if ((width == 4 || width == 8) && !values.getField().isNullable() && !type.bare().isFloat()) {
       rows.and(equalWords(Vectors.data(values), width, values.getValueCount()));
       return;
     }
