@@ -29,9 +29,9 @@ public class TextBytes {
     bytes = new byte[256];
   }
 
-  /** An empty text with room for so many bytes. */
-  protected TextBytes(long sizeBytes) {
-    bytes = Heap.bytes((int) Math.min(sizeBytes + SHORT_BYTES, 1 << 30));
+  /** An empty text in an array, whose contents do not matter. */
+  protected TextBytes(byte[] room) {
+    bytes = room;
   }
 
   public int size() {
@@ -54,7 +54,14 @@ public class TextBytes {
           ErrorCode.TOO_LARGE_STRING_SIZE,
           "strings of one batch exceed 2 GiB; use smaller batches");
     }
-    bytes = Heap.copyOf(bytes, (int) Math.min(MOST_BYTES, grownBytes(neededBytes)));
+    byte[] larger = allocate((int) Math.min(MOST_BYTES, grownBytes(neededBytes)));
+    System.arraycopy(bytes, 0, larger, 0, bytes.length);
+    bytes = larger;
+  }
+
+  /** An array of at least this size, whose contents do not matter. */
+  protected byte[] allocate(int sizeBytes) {
+    return Heap.bytes(sizeBytes);
   }
 
   /** The size of the next array, which is at least what is needed. */

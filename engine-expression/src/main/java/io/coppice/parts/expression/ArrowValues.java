@@ -117,7 +117,7 @@ final class ArrowValues {
       offsets[i] -= first;
     }
     // With room behind them, the last strings too are read as whole words.
-    byte[] bytes = Heap.bytes(Math.max(offsets[rows], offsets[rows] + Slices.SHORT_BYTES));
+    byte[] bytes = Scratch.bytes(Math.max(offsets[rows], offsets[rows] + Slices.SHORT_BYTES));
     vector.getDataBuffer().getBytes(first, bytes, 0, offsets[rows]);
     return new Values.Strings(bytes, offsets, false, nulls);
   }

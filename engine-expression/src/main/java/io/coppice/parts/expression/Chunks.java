@@ -33,7 +33,7 @@ final class Chunks {
       }
     }
     return new Chunks(
-        NumberBuffer.allocate(NumberBuffer.layoutOf(type), rows < 0 ? 1 : rows), rows < 0);
+        NumberBuffer.forResults(NumberBuffer.layoutOf(type), rows < 0 ? 1 : rows), rows < 0);
   }
 
   int rows() {

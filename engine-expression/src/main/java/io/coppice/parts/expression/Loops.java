@@ -139,7 +139,8 @@ final class Loops {
 
   /** An integer for each row number, in order, for a function that reads its arguments itself. */
   static Values.Longs rows(int count, boolean constant, DataType type, IntToLongFunction function) {
-    Chunks chunk = new Chunks(NumberBuffer.allocate(NumberBuffer.layoutOf(type), count), constant);
+    Chunks chunk =
+        new Chunks(NumberBuffer.forResults(NumberBuffer.layoutOf(type), count), constant);
     Bodies loops = COPIES.of(function, count);
     while (chunk.next()) {
       loops.rows(chunk.first(), chunk.longs(0), chunk.count(), function);
@@ -151,7 +152,8 @@ final class Loops {
   /** A float for each row number, in order. */
   static Values.Doubles doubleRows(
       int count, boolean constant, DataType type, IntToDoubleFunction function) {
-    Chunks chunk = new Chunks(NumberBuffer.allocate(NumberBuffer.layoutOf(type), count), constant);
+    Chunks chunk =
+        new Chunks(NumberBuffer.forResults(NumberBuffer.layoutOf(type), count), constant);
     Bodies loops = COPIES.of(function, count);
     while (chunk.next()) {
       loops.doubleRows(chunk.first(), chunk.doubles(0), chunk.count(), function);

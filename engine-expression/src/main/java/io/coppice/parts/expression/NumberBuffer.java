@@ -7,7 +7,7 @@ import java.util.Objects;
 
 /**
  * Numbers at their own width: in one array, or in the memory of a vector that is borrowed. The
- * layout says which field holds them and how wide they are.
+ * layout says which field holds them and how wide they are. An array may be longer than the size.
  */
 final class NumberBuffer {
   static final int INT8 = 0;
@@ -93,6 +93,18 @@ final class NumberBuffer {
           default -> new long[size];
         };
     return new NumberBuffer(layout, size, 0, array);
+  }
+
+  /**
+   * An array of a layout for results, which {@link Scratch} may lend. The caller writes all rows.
+   */
+  static NumberBuffer forResults(int layout, int size) {
+    return switch (layout) {
+      case INT32, UINT32 -> new NumberBuffer(layout, size, 0, Scratch.ints(size));
+      case INT64 -> new NumberBuffer(layout, size, 0, Scratch.longs(size));
+      case FLOAT64 -> new NumberBuffer(layout, size, 0, Scratch.doubles(size));
+      default -> allocate(layout, size);
+    };
   }
 
   /** The layout of results of a type. Storing a value in it wraps the value as C++ does. */

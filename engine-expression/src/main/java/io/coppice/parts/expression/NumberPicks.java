@@ -23,7 +23,7 @@ final class NumberPicks {
 
   static NumberBuffer of(NumberBuffer from, int[] rows, int count) {
     Heap.taking(8L * count);
-    NumberBuffer out = NumberBuffer.allocate(from.heapLayout(), count);
+    NumberBuffer out = NumberBuffer.forResults(from.heapLayout(), count);
     switch (from.layout) {
       case INT8, UINT8 -> pick(from.bytes, rows, out.bytes, count);
       case NATIVE | INT8, NATIVE | UINT8 -> pick(from, rows, out.bytes, count);

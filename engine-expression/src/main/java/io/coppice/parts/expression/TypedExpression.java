@@ -104,7 +104,12 @@ public abstract sealed class TypedExpression {
    */
   public final FieldVector evaluate(
       VectorSchemaRoot batch, Field field, BufferAllocator allocator) {
-    return evaluate(new Batch(batch), field, allocator);
+    Batch once = new Batch(batch);
+    try {
+      return evaluate(once, field, allocator);
+    } finally {
+      once.release();
+    }
   }
 
   /**
@@ -134,7 +139,7 @@ public abstract sealed class TypedExpression {
 
   private Values valuesOf(Batch batch) {
     try {
-      return values(batch);
+      return batch.scratch.lendingTo(() -> values(batch));
     } catch (EngineException e) {
       Heap.rethrowIfFull(e); // no row is at fault
       throw e.within(text + firstFailing(batch.root));
@@ -195,9 +200,16 @@ public abstract sealed class TypedExpression {
   }
 
   private BitSet rows(VectorSchemaRoot batch, boolean onlyOnes) {
-    int rows = batch.getRowCount();
+    Batch once = new Batch(batch);
+    try {
+      return rows(valuesOf(once), once.rows(), onlyOnes);
+    } finally {
+      once.release();
+    }
+  }
 
-    Values result = valuesOf(new Batch(batch));
+  private BitSet rows(Values result, int rows, boolean onlyOnes) {
+
     if (result instanceof Values.Nothings) {
       return new BitSet();
     }
@@ -224,6 +236,7 @@ public abstract sealed class TypedExpression {
     private final Map<String, Values> given;
     private final int rows;
     private boolean retry;
+    private final Scratch scratch = new Scratch();
     private final Map<String, Values> read = new java.util.HashMap<>();
     private final Map<String, Values> computed = new java.util.HashMap<>();
 
@@ -260,13 +273,19 @@ public abstract sealed class TypedExpression {
       return batch;
     }
 
+    /** Forgets what was computed, so that the thread's next batch can use its memory. */
+    public void release() {
+      read.clear();
+      computed.clear();
+      borrowed.clear();
+      scratch.takeBack();
+    }
+
     /** Keeps values from reading memory that a vector has given up since the last expression. */
     private void forgetIfChanged() {
       for (Map.Entry<ValueVector, ArrowBuf> entry : borrowed.entrySet()) {
         if (!entry.getKey().getDataBuffer().equals(entry.getValue())) {
-          read.clear();
-          computed.clear();
-          borrowed.clear();
+          release();
           return;
         }
       }
@@ -290,7 +309,8 @@ public abstract sealed class TypedExpression {
         return null;
       }
       try {
-        Values results = function.values(column.dictionary);
+        Values results =
+            column.dictionary.scratch.lendingTo(() -> function.values(column.dictionary));
         return results.constant() ? results : results.pick(column.codes, rows);
       } catch (EngineException e) {
         return null; // perhaps no row has the value at fault
@@ -321,7 +341,11 @@ public abstract sealed class TypedExpression {
     private Values convert(String name, DataType type) {
       Coded column = coded.get(name);
       if (column != null) {
-        return column.dictionary.column(name, type).pick(column.codes, rows);
+        return column
+            .dictionary
+            .scratch
+            .lendingTo(() -> column.dictionary.column(name, type))
+            .pick(column.codes, rows);
       }
       FieldVector vector = root == null ? null : root.getVector(name);
       if (vector == null) {

@@ -98,7 +98,8 @@ public abstract sealed class Values {
     Longs(NumberBuffer buffer, boolean[] nulls) {
       super(buffer.size, buffer.constant(), nulls);
       this.buffer = buffer;
-      this.widened = buffer.longs;
+      this.widened =
+          buffer.longs != null && buffer.longs.length == buffer.size ? buffer.longs : null;
     }
 
     Longs(long[] values, boolean constant, boolean[] nulls) {
@@ -161,7 +162,8 @@ public abstract sealed class Values {
     Doubles(NumberBuffer buffer, boolean[] nulls) {
       super(buffer.size, buffer.constant(), nulls);
       this.buffer = buffer;
-      this.widened = buffer.doubles;
+      this.widened =
+          buffer.doubles != null && buffer.doubles.length == buffer.size ? buffer.doubles : null;
     }
 
     Doubles(double[] values, boolean constant, boolean[] nulls) {
@@ -506,8 +508,13 @@ public abstract sealed class Values {
 
     /** A builder with room for so many strings and bytes. It grows beyond both. */
     StringsBuilder(int rows, long sizeBytes) {
-      super(sizeBytes);
+      super(Scratch.bytes((int) Math.min(sizeBytes + Slices.SHORT_BYTES, 1 << 30)));
       this.offsets = new int[rows + 1];
+    }
+
+    @Override
+    protected byte[] allocate(int sizeBytes) {
+      return Scratch.bytes(sizeBytes);
     }
 
     /** Expects the strings to come to be as long as those so far. */

@@ -97,4 +97,22 @@ class LoopsTest {
       }
     }
   }
+
+  @Test
+  void aReleasedBatchLendsItsArraysAgainAndAnotherKeepsItsValues() {
+    Scratch first = new Scratch();
+    long[] kept = new Scratch().lendingTo(() -> Scratch.longs(3000));
+    Values.Longs shorter =
+        first.lendingTo(
+            () -> {
+              assertThat(Scratch.longs(3000)).isNotSameAs(kept);
+              first.takeBack();
+              return Loops.rows(2000, false, PlainType.INT64, i -> i);
+            });
+    assertThat(shorter.buffer().longs).isNotSameAs(kept);
+    assertThat(shorter.values())
+        .containsExactly(java.util.stream.LongStream.range(0, 2000).toArray());
+    first.takeBack();
+    assertThat(Scratch.longs(2000)).as("outside a batch").hasSize(2000).containsOnly(0);
+  }
 }

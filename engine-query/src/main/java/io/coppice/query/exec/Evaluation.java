@@ -63,5 +63,6 @@ final class Evaluation implements AutoCloseable {
   public void close() {
     Vectors.close(List.copyOf(made.values()));
     made.clear();
+    values.release();
   }
 }
