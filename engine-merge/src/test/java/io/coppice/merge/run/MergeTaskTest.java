@@ -9,6 +9,7 @@ import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.disk.sim.TrackingDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.language.parse.Parser;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.name.PartName;
@@ -18,6 +19,7 @@ import io.coppice.parts.table.TableSettings.Profile;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.arrow.memory.BufferAllocator;
@@ -142,6 +144,41 @@ class MergeTaskTest {
         assertThat(allocator.getAllocatedMemory()).isZero();
         assertThat(directories(inner)).isEqualTo(before);
       }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"MergeTree", "ReplacingMergeTree", "SummingMergeTree"})
+  void blocksThatAnotherThreadWritesHaveTheSameBytesAndOrder(String engine) throws Exception {
+    String create =
+        "CREATE TABLE t (a Int8, b UInt16, c Int32, d UInt64, s LowCardinality(String), INDEX i d"
+            + " TYPE minmax GRANULARITY 1) ENGINE = "
+            + engine
+            + " ORDER BY (a, b, c) SETTINGS min_bytes_for_wide_part = 0";
+    SimDisk disk = new SimDisk(1);
+    Random random = new Random(Seeds.seed());
+    List<PartName> names = new ArrayList<>();
+    for (int part = 1; part <= PARTS; part++) {
+      StringBuilder rows = new StringBuilder();
+      for (int i = 0; i < 22_000; i++) {
+        // Half of a part's rows lie among those of the others, and half in a range of its own.
+        rows.append(i % 2 == 0 ? -random.nextInt(129) : part).append('\t');
+        rows.append(random.nextInt(4) * 21_845).append('\t').append(random.nextInt() >> 24 << 24);
+        rows.append('\t').append(i + 1).append("\ts").append(i % 9).append('\n');
+      }
+      Merges.insert(create, disk, part, rows.toString());
+      names.add(PartName.parse("all_%d_%d_0".formatted(part, part)));
+    }
+    try (BufferAllocator allocator = new RootAllocator()) {
+      byte[] checksums;
+      try (MergeTask task = open(create, disk, names, allocator)) {
+        task.on(lane -> new Thread(lane).start(), 2);
+        while (task.advance()) {}
+        checksums = disk.readAll("tmp_merge_all_1_3_1/checksums.txt", 1 << 20);
+      }
+      Merges.merge(create, disk, names, allocator);
+      assertThat(disk.readAll("all_1_3_1/checksums.txt", 1 << 20)).isEqualTo(checksums);
+      assertThat(Merges.damage(create, disk, "all_1_3_1", allocator)).isEmpty();
     }
   }
 
