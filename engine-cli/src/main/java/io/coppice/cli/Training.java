@@ -56,7 +56,7 @@ final class Training {
     try (Temporary temporary = new Temporary("coppice-training")) {
       String data = temporary.directory().resolve("data").toString();
       if (List.of(arguments).contains("server")) {
-        serve(data);
+        serve(data, List.of(arguments).contains("profiles"));
         return;
       }
       for (String statement : STATEMENTS) {
@@ -77,12 +77,15 @@ final class Training {
     }
   }
 
-  private static void serve(String data) throws IOException {
+  /** Where the JVM also archives profiles, they must be of batches of the usual size. */
+  private static void serve(String data, boolean profiles) throws IOException {
     run("server", "--help");
     try (Engine engine =
         Engine.open(EngineConfig.at(Path.of(data)).withDurability(Durability.FAST))) {
       HttpWarmUp.run(engine);
-      WarmUp.loadClasses(engine);
+      if (!profiles || !WarmUp.start(engine).await()) {
+        WarmUp.loadClasses(engine);
+      }
     }
   }
 
