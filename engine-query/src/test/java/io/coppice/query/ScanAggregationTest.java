@@ -1,7 +1,5 @@
 package io.coppice.query;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.disk.sim.SimDisk;
@@ -14,6 +12,8 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** An aggregation over a scan has short cuts that one over other rows has not. Both agree. */
 class ScanAggregationTest {
@@ -88,7 +88,7 @@ class ScanAggregationTest {
   void subtotalsOfTheFinestGroupsAreThoseOfTheRows() throws IOException {
     fill();
     String calls =
-        "count(), sum(d), max(a), avg(i), uniqExact(i), minIf(u, i > 0), quantileExact(i)";
+        "count(), sum(d), max(a), avg(i), uniqExact(i), uniq(u), minIf(u, i > 0), quantileExact(i)";
     compare(
         "SELECT b, n, i > 0, grouping(b, n), " + calls + " FROM %s GROUP BY ROLLUP(b, n, i > 0)");
     compare(
@@ -105,34 +105,63 @@ class ScanAggregationTest {
   }
 
   @Test
-void theGroupsOfKnownCodesAreThoseOfTheirValues() throws IOException {
- sql("CREATE TABLE t (id UInt32, a LowCardinality(String), b LowCardinality(String)) ENGINE = MergeTree ORDER BY id SETTINGS min_bytes_for_wide_part = 0");
- sql("INSERT INTO t SELECT number, toString(number % 3), toString(if(number = 400000, 9, number % 5)) FROM numbers(450000)");
- sql("INSERT INTO t SELECT number, toString(5 - number % 4), toString(number % 7) FROM numbers(100000)");
- assertThat(sql("SELECT a, b, count(), sum(id) FROM t GROUP BY a, b")).isEqualTo(sql("SELECT a, b, count(), sum(id) FROM (SELECT * FROM t LIMIT 1000000) GROUP BY a, b"));
-}
-
-@ParameterizedTest
-@ValueSource(strings = {"Int8", "UInt8", "UInt32", "Int64", "UInt64", "String"})
-void aLongListSkipsTheGranulesThatItsMembersSkip(String type) throws IOException {
- sql("CREATE TABLE t (g UInt8, k %s, v UInt32) ENGINE = MergeTree ORDER BY (g, k, v) SETTINGS index_granularity = 7".formatted(type));
- sql("INSERT INTO t SELECT number %% 3, CAST(toInt64(intHash32(number) %% 90) - 45 AS %s), number FROM numbers(2000)".formatted(type));
- for (int i = 0; i < 4; i++) {
-  List<String> members = new ArrayList<>(sql("SELECT k FROM t ORDER BY intHash32(v + %d) LIMIT 9".formatted(random.nextInt(1000))).lines().toList());
-  members.addAll(List.of("-1", "0", "300", "18446744073709551615"));
-  members.replaceAll(member -> type.equals("String") ? "'" + member + "'" : member);
-  for (String not : List.of("", "NOT ")) {
-   String query = "SELECT count(), sum(v) FROM t WHERE " + not + "(k IN (%s)) SETTINGS use_query_condition_cache = 0";
-   String expected = sql(query.formatted(String.join(", ", members.subList(0, 6)) + ") OR k IN (" + String.join(", ", members.subList(6, 13))));
-   long rowsRead = session.read().rows();
-   assertThat(sql(query.formatted(String.join(", ", members)))).isEqualTo(expected).isEqualTo(sql("SELECT count(), sum(v) FROM (SELECT * FROM t LIMIT 9999) WHERE %s(k IN (%s))".formatted(not, String.join(", ", members))));
-   sql(query.formatted(String.join(", ", members)));
-   assertThat(session.read().rows()).isLessThanOrEqualTo(rowsRead).isLessThan(2000);
+  void theGroupsOfKnownCodesAreThoseOfTheirValues() throws IOException {
+    sql(
+        "CREATE TABLE t (id UInt32, a LowCardinality(String), b LowCardinality(String)) ENGINE = MergeTree ORDER BY id SETTINGS min_bytes_for_wide_part = 0");
+    sql(
+        "INSERT INTO t SELECT number, toString(number % 3), toString(if(number = 400000, 9, number % 5)) FROM numbers(450000)");
+    sql(
+        "INSERT INTO t SELECT number, toString(5 - number % 4), toString(number % 7) FROM numbers(100000)");
+    assertThat(sql("SELECT a, b, count(), sum(id) FROM t GROUP BY a, b"))
+        .isEqualTo(
+            sql(
+                "SELECT a, b, count(), sum(id) FROM (SELECT * FROM t LIMIT 1000000) GROUP BY a, b"));
   }
- }
-}
 
-@Test void twoBoundsOfAColumnKeepWhatEachKeeps() throws IOException {
+  @ParameterizedTest
+  @ValueSource(strings = {"Int8", "UInt8", "UInt32", "Int64", "UInt64", "String"})
+  void aLongListSkipsTheGranulesThatItsMembersSkip(String type) throws IOException {
+    sql(
+        "CREATE TABLE t (g UInt8, k %s, v UInt32) ENGINE = MergeTree ORDER BY (g, k, v) SETTINGS index_granularity = 7"
+            .formatted(type));
+    sql(
+        "INSERT INTO t SELECT number %% 3, CAST(toInt64(intHash32(number) %% 90) - 45 AS %s), number FROM numbers(2000)"
+            .formatted(type));
+    for (int i = 0; i < 4; i++) {
+      List<String> members =
+          new ArrayList<>(
+              sql("SELECT k FROM t ORDER BY intHash32(v + %d) LIMIT 9"
+                      .formatted(random.nextInt(1000)))
+                  .lines()
+                  .toList());
+      members.addAll(List.of("-1", "0", "300", "18446744073709551615"));
+      members.replaceAll(member -> type.equals("String") ? "'" + member + "'" : member);
+      for (String not : List.of("", "NOT ")) {
+        String query =
+            "SELECT count(), sum(v) FROM t WHERE "
+                + not
+                + "(k IN (%s)) SETTINGS use_query_condition_cache = 0";
+        String expected =
+            sql(
+                query.formatted(
+                    String.join(", ", members.subList(0, 6))
+                        + ") OR k IN ("
+                        + String.join(", ", members.subList(6, 13))));
+        long rowsRead = session.read().rows();
+        assertThat(sql(query.formatted(String.join(", ", members))))
+            .isEqualTo(expected)
+            .isEqualTo(
+                sql(
+                    "SELECT count(), sum(v) FROM (SELECT * FROM t LIMIT 9999) WHERE %s(k IN (%s))"
+                        .formatted(not, String.join(", ", members))));
+        sql(query.formatted(String.join(", ", members)));
+        assertThat(session.read().rows()).isLessThanOrEqualTo(rowsRead).isLessThan(2000);
+      }
+    }
+  }
+
+  @Test
+  void twoBoundsOfAColumnKeepWhatEachKeeps() throws IOException {
     fill();
     for (int i = 0; i < 60; i++) {
       String column = pick("i", "u", "d", "f", "n");

@@ -288,7 +288,8 @@ final class BaseFunctions {
 
   private static Resolved uniq(Call call) {
     List<DataType> types = some(call.name(), call.types());
-    return new Resolved(call.name(), PlainType.UINT64, allocator -> new Uniques(types));
+    return new Resolved(
+        call.name(), PlainType.UINT64, allocator -> new Uniques(types, call.states()));
   }
 
   private static Resolved sumCount(Call call) {

@@ -23,7 +23,7 @@ final class HashSample extends PlacedSet {
   private static final int FIRST_DEGREE = 4;
   private static final int LAST_DEGREE = 17;
   private static final int AHEAD = 128;
-private static final double HASHES = 1L << 32;
+  private static final double HASHES = 1L << 32;
 
   private int[] cells = Heap.ints(1 << FIRST_DEGREE);
   private int zeroBits;
@@ -53,29 +53,34 @@ private static final double HASHES = 1L << 32;
     added();
   }
 
-/** Adds the hashes of the values [from, to), which are overwritten. */
-void addAll(long[] values, int from, int to) {
- for (int first = from; first < to; first += AHEAD) {
-  int end = keepUnknown(values, first, Math.min(to, first + AHEAD));
-  for (int i = first; i < end; i++) { add((int) values[i]); }
- }
-}
+  /** Adds the hashes of the values [from, to), which are overwritten. */
+  void addAll(long[] values, int from, int to) {
+    for (int first = from; first < to; first += AHEAD) {
+      int end = keepUnknown(values, first, Math.min(to, first + AHEAD));
+      for (int i = first; i < end; i++) {
+        add((int) values[i]);
+      }
+    }
+  }
 
-/** Hashes values, and drops without a branch those that are not kept or are found in their first slot. Returns where the rest end. */
-private int keepUnknown(long[] values, int from, int to) {
- int[] table = cells;
- long dropped = (1L << zeroBits) - 1;
- int end = from;
- for (int i = from; i < to; i++) {
-  int hash = (int) IntHash.murmurFinalizer(values[i]);
-  long kept = (hash & dropped) - 1 >> 63;
-  long differs = (table[place(hash) & table.length - 1 & (int) kept] ^ hash) & 0xFFFFFFFFL;
-  long zero = (hash & 0xFFFFFFFFL) - 1;
-  values[end] = hash;
-  end += (int) (((-differs | zero) & kept) >>> 63);
- }
- return end;
-}
+  /**
+   * Hashes values, and drops without a branch those that are not kept or are found in their first
+   * slot. Returns where the rest end.
+   */
+  private int keepUnknown(long[] values, int from, int to) {
+    int[] table = cells;
+    long dropped = (1L << zeroBits) - 1;
+    int end = from;
+    for (int i = from; i < to; i++) {
+      int hash = (int) IntHash.murmurFinalizer(values[i]);
+      long kept = (hash & dropped) - 1 >> 63;
+      long differs = (table[place(hash) & table.length - 1 & (int) kept] ^ hash) & 0xFFFFFFFFL;
+      long zero = (hash & 0xFFFFFFFFL) - 1;
+      values[end] = hash;
+      end += (int) (((-differs | zero) & kept) >>> 63);
+    }
+    return end;
+  }
 
   private static int place(int hash) {
     return hash >>> 32 - LAST_DEGREE;
@@ -106,6 +111,14 @@ private int keepUnknown(long[] values, int from, int to) {
       gone -= goes;
     }
     removed(gone);
+  }
+
+  HashSample copy() {
+    HashSample copy = new HashSample();
+    copy.sizeOf(this);
+    copy.cells = Heap.copyOf(cells, cells.length);
+    copy.zeroBits = zeroBits;
+    return copy;
   }
 
   void merge(HashSample other) {

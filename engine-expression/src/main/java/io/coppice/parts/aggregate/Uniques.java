@@ -17,7 +17,8 @@ import org.apache.arrow.vector.FieldVector;
 final class Uniques extends Aggregator {
   private static final int LEAST_MEAN_RUN = 16;
 
-private final List<DataType> arguments;
+  private final List<DataType> arguments;
+  private final boolean states;
   private final boolean combined;
   private final RowHashes hashes;
   private HashSample[] samples = new HashSample[0];
@@ -25,8 +26,10 @@ private final List<DataType> arguments;
   private long slotBytes;
   private long[] longs = new long[0];
 
-  Uniques(List<DataType> arguments) {
+  /** With {@code states}, each hash gets the slot that it has in ClickHouse. */
+  Uniques(List<DataType> arguments, boolean states) {
     super(PlainType.UINT64);
+    this.states = states;
     this.arguments = arguments;
     this.hashes = new RowHashes(arguments);
     this.combined = arguments.size() > 1 || !ValueHashes.takes(arguments.get(0));
@@ -51,22 +54,32 @@ private final List<DataType> arguments;
         }
       }
     } else {
- ValueHashes.of(vectors.get(0), arguments.get(0), rows, longs);
- int first = addRuns(groups, rows);
- for (int i = 0, taken = first == rows ? 0 : order.sort(groups, rows, samples.length); i < taken; i++) { int row = order.row(i);
-  if (row >= first) { sample(groups[row]).add((int) IntHash.murmurFinalizer(longs[row])); } }
-} count(); }
+      ValueHashes.of(vectors.get(0), arguments.get(0), rows, longs);
+      int first = addRuns(groups, rows);
+      for (int i = 0, taken = first == rows ? 0 : order.sort(groups, rows, samples.length);
+          i < taken;
+          i++) {
+        int row = order.row(i);
+        if (row >= first) {
+          sample(groups[row]).add((int) IntHash.murmurFinalizer(longs[row]));
+        }
+      }
+    }
+    count();
+  }
 
-/** Adds the rows for as long as they come in runs of one group, and tells how many those were. */
-private int addRuns(int[] groups, int rows) {
- int from = 0;
- for (int runs = 0; from < rows && runs <= 1 + from / LEAST_MEAN_RUN; runs++) {
-  int to = BlockAggregator.endOfRun(groups, from, rows);
-  if (groups[from] >= 0) { sample(groups[from]).addAll(longs, from, to); }
-  from = to;
- }
- return from;
-}
+  /** Adds the rows for as long as they come in runs of one group, and tells how many those were. */
+  private int addRuns(int[] groups, int rows) {
+    int from = 0;
+    for (int runs = 0; from < rows && runs <= 1 + from / LEAST_MEAN_RUN; runs++) {
+      int to = BlockAggregator.endOfRun(groups, from, rows);
+      if (groups[from] >= 0) {
+        sample(groups[from]).addAll(longs, from, to);
+      }
+      from = to;
+    }
+    return from;
+  }
 
   private HashSample sample(int group) {
     if (samples[group] == null) {
@@ -86,8 +99,13 @@ private int addRuns(int[] groups, int rows) {
   void absorb(Aggregator other, int[] groups) {
     Uniques theirs = (Uniques) other;
     for (int i = 0; i < groups.length; i++) {
-      if (groups[i] >= 0 && theirs.samples[i] != null) {
+      if (groups[i] < 0 || theirs.samples[i] == null) {
+        continue;
+      }
+      if (states || samples[groups[i]] != null) {
         sample(groups[i]).merge(theirs.samples[i]);
+      } else {
+        samples[groups[i]] = theirs.samples[i].copy();
       }
     }
     count();
