@@ -225,6 +225,10 @@ final class AddressFunctions {
     }
 
     boolean has(Values.Strings texts, int row, IpText address) {
+      long four = six ? -1 : IpText.readIpv4(texts.bytes, texts.from(row), texts.to(row));
+      if (four >= 0) {
+        return (four ^ low & 0xFFFFFFFFL) >>> 128 - bits == 0;
+      }
       read(texts.bytes, texts.from(row), texts.to(row), address);
       long differences =
           (address.high ^ high) & ~hostBits(bits) | (address.low ^ low) & ~hostBits(bits - 64L);

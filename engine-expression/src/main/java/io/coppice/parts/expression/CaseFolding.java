@@ -1,7 +1,6 @@
 package io.coppice.parts.expression;
 
 import io.coppice.base.bytes.Digits;
-import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import java.util.function.IntUnaryOperator;
 
@@ -36,9 +35,10 @@ final class CaseFolding {
 
   /** Gives the 26 letters from {@code first} on the other case. */
   private static Values.Strings flipCase(Values.Strings strings, char first) {
-    byte[] bytes = Heap.copyOf(strings.bytes, strings.end() + Long.BYTES);
-    for (int at = 0; at < bytes.length - Long.BYTES; at += Long.BYTES) {
-      long word = Memory.getLong(bytes, at);
+    int end = strings.end();
+    byte[] bytes = RawBytes.scratch(end + (long) Slices.SHORT_BYTES);
+    for (int at = 0; at < end; at += Long.BYTES) {
+      long word = ByteScans.word(strings.bytes, at);
       Memory.putLong(bytes, at, word ^ Digits.between(word, first, first + 25) >>> 2);
     }
     return strings.withBytes(bytes);

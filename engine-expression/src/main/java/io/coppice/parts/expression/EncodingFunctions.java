@@ -115,7 +115,7 @@ final class EncodingFunctions {
 
   private static Values hexOfBytes(Values.Strings strings) {
     int end = strings.end();
-    byte[] digits = RawBytes.allocate(2L * end);
+    byte[] digits = RawBytes.scratch(2L * end);
     for (int at = 0; at < end; at += Integer.BYTES) {
       Memory.putLong(digits, 2 * at, Digits.hex((int) ByteScans.word(strings.bytes, at), 'A'));
     }

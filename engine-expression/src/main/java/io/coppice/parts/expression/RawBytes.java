@@ -67,21 +67,25 @@ final class RawBytes {
 
   /** Zeros for so many values of a width, with a word to spare. */
   static byte[] allocate(int count, int widthBytes) {
-    return allocate((long) count * widthBytes);
+    return Heap.bytes(withSpareWord((long) count * widthBytes));
   }
 
-  /** So many zeros, with a word to spare. */
-  static byte[] allocate(long sizeBytes) {
+  /** An array of {@link Scratch} for so many bytes and a word, which may hold anything. */
+  static byte[] scratch(long sizeBytes) {
+    return Scratch.bytes(withSpareWord(sizeBytes));
+  }
+
+  private static int withSpareWord(long sizeBytes) {
     if (sizeBytes > Integer.MAX_VALUE - 32) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_STRING_SIZE,
           "strings of one batch exceed 2 GiB; use smaller batches");
     }
-    return Heap.bytes((int) sizeBytes + Long.BYTES);
+    return (int) sizeBytes + Long.BYTES;
   }
 
   private static void putBigs(Values.Bigs bigs, int width, byte[] bytes) {
-    long[] words = bigs.words();
+    long[] words = bigs.storedWords();
     for (int i = 0; i < bigs.size(); i++) {
       for (int k = 0; k < width / Long.BYTES; k++) {
         long word =
@@ -108,7 +112,7 @@ final class RawBytes {
       return Values.Bigs.ofWords(words, values.constant());
     }
     if (Types.big(to)) {
-      return asBigs(of(values, from), to);
+      return to.widthBytes() == 16 ? asWords(of(values, from), to) : asBigs(of(values, from), to);
     }
     Values.Longs bits =
         fitWord(values)
@@ -126,6 +130,18 @@ final class RawBytes {
     return ByteScans.word(bytes, from) & ByteScans.mask(Math.max(0, to - from));
   }
 
+  private static Values asWords(Values.Strings strings, PlainType to) {
+    long[] words = WideIntegers.allocate(strings.size());
+    for (int i = 0; i < words.length; i++) {
+      words[i] =
+          word(
+              strings.bytes,
+              strings.offsets[i >> 1] + Long.BYTES * (i & 1),
+              strings.offsets[(i >> 1) + 1]);
+    }
+    return Values.Bigs.wrapped(words, to, strings.constant());
+  }
+
   private static Values asBigs(Values.Strings strings, PlainType to) {
     WideNumbers out = new WideNumbers(strings.size());
     int width = to.widthBytes();
@@ -134,8 +150,7 @@ final class RawBytes {
       int from = strings.offsets[i];
       int end = from + Math.min(width, strings.length(i));
       long high = word(bytes, from + 8, end);
-      if (to == PlainType.INT128
-          || (high >= 0 && (word(bytes, from + 16, end) | word(bytes, from + 24, end)) == 0)) {
+      if (high >= 0 && (word(bytes, from + 16, end) | word(bytes, from + 24, end)) == 0) {
         out.set(i, word(bytes, from, end), high);
       } else {
         byte[] reversed = new byte[width];

@@ -34,7 +34,7 @@ final class RepeatedStrings {
     int count = 0;
     for (int row = 0; row < rows; row++) {
       if (row == SAMPLE_ROWS) {
-        if (count > SAMPLE_ROWS - SAMPLE_ROWS / 8) {
+        if (count + emptyCount(offsets) > SAMPLE_ROWS - SAMPLE_ROWS / 8) {
           return kernel.run(args, rows);
         }
         firsts = Heap.copyOf(firsts, rows);
@@ -53,6 +53,15 @@ final class RepeatedStrings {
     Values[] fewer = args.clone();
     fewer[0] = strings.pick(firsts, count);
     return kernel.run(fewer, count).pick(codes, rows);
+  }
+
+  /** Empty strings in the sample, which cost little anyway. */
+  private static int emptyCount(int[] offsets) {
+    int count = 0;
+    for (int row = 0; row < SAMPLE_ROWS; row++) {
+      count += offsets[row] == offsets[row + 1] ? 1 : 0;
+    }
+    return count;
   }
 
   /** Of a long string only three words are hashed: a collision merely costs a repeat. */

@@ -28,19 +28,20 @@ final class Slices {
 
   /** The strings of a column of slices, each of which lies within the string of its row. */
   static Values.Strings cut(Values.Strings strings, Values.Longs slices) {
-    long[] ranges = slices.values();
-    int[] offsets = new int[ranges.length + 1];
+    long[] ranges = slices.buffer().longs;
+    int count = slices.size();
+    int[] offsets = new int[count + 1];
     long total = 0;
-    for (int i = 0; i < ranges.length; i++) {
+    for (int i = 0; i < count; i++) {
       total += to(ranges[i]) - from(ranges[i]);
       offsets[i + 1] = (int) total;
     }
-    if (ranges.length == strings.size() && total == strings.end() - strings.offsets[0]) {
+    if (count == strings.size() && total == strings.end() - strings.offsets[0]) {
       return new Values.Strings(strings.bytes, strings.offsets, slices.constant(), null);
     }
     byte[] bytes = strings.bytes;
-    byte[] out = RawBytes.allocate(total + SHORT_BYTES);
-    for (int i = 0; i < ranges.length; i++) {
+    byte[] out = RawBytes.scratch(total + SHORT_BYTES);
+    for (int i = 0; i < count; i++) {
       copy(bytes, from(ranges[i]), out, offsets[i], offsets[i + 1] - offsets[i]);
     }
     return new Values.Strings(out, offsets, slices.constant(), null);
@@ -57,7 +58,7 @@ final class Slices {
       offsets[i + 1] = (int) total;
     }
     byte[] bytes = strings.bytes;
-    byte[] out = RawBytes.allocate(total + SHORT_BYTES);
+    byte[] out = RawBytes.scratch(total + SHORT_BYTES);
     for (int i = 0; i < count; i++) {
       copy(bytes, source[rows[i] & mask], out, offsets[i], offsets[i + 1] - offsets[i]);
     }
@@ -71,7 +72,7 @@ final class Slices {
       total +=
           part.constant() ? (long) count * part.length(0) : part.offsets[count] - part.offsets[0];
     }
-    byte[] out = RawBytes.allocate(total + SHORT_BYTES);
+    byte[] out = RawBytes.scratch(total + SHORT_BYTES);
     int[] offsets = new int[count + 1];
     int at = 0;
     for (int row = 0; row < count; row++) {

@@ -164,7 +164,7 @@ final class StringFunctions {
   /** Each string is written in whole words, whose excess the next one overwrites. */
   private static Values reversed(Values.Strings strings) {
     int[] offsets = strings.offsets;
-    byte[] out = RawBytes.allocate(strings.end());
+    byte[] out = RawBytes.scratch(strings.end());
     for (int row = 0; row < strings.size(); row++) {
       int end = offsets[row + 1];
       for (int at = offsets[row]; at < offsets[row + 1]; at += Long.BYTES) {

@@ -47,7 +47,7 @@ final class TextLoops {
 
   /** An integer for each string. It has the width of its type, and wraps round. */
   static Values.Longs numbers(Values strings, DataType type, Measure function) {
-    NumberBuffer out = NumberBuffer.allocate(NumberBuffer.layoutOf(type), strings.size());
+    NumberBuffer out = NumberBuffer.forResults(NumberBuffer.layoutOf(type), strings.size());
     COPIES.of(function, out.size).numbers((Values.Strings) strings, out, function);
     Values.Longs numbers = new Values.Longs(out, null);
     return strings.constant() ? numbers.asConstant() : numbers;
@@ -55,7 +55,7 @@ final class TextLoops {
 
   /** The same for the lowest bytes of numbers, which the function sees as strings. */
   static Values.Longs numbers(Values.Longs words, int widthBytes, DataType type, Measure function) {
-    NumberBuffer out = NumberBuffer.allocate(NumberBuffer.layoutOf(type), words.size());
+    NumberBuffer out = NumberBuffer.forResults(NumberBuffer.layoutOf(type), words.size());
     COPIES.of(function, out.size).words(words.values(), widthBytes, out, function);
     Values.Longs numbers = new Values.Longs(out, null);
     return words.constant() ? numbers.asConstant() : numbers;
