@@ -5,6 +5,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.column.Gather;
 import io.coppice.parts.table.ArrowMapping;
 import java.util.BitSet;
 import java.util.LinkedHashSet;
@@ -122,8 +123,18 @@ public abstract sealed class TypedExpression {
   }
 
   private FieldVector evaluate(Batch batch, Field field, BufferAllocator allocator) {
-    int rows = batch.rows();
-    Values result = valuesOf(batch);
+    Batch.Coded coded = type.bare() == PlainType.STRING ? batch.codedColumn(this) : null;
+    Values distinct = coded == null ? null : coded.distinct(this);
+    if (distinct == null || distinct.constant()) {
+      return vectorOf(valuesOf(batch), batch.rows(), field, allocator);
+    }
+    // The strings go from the dictionary's results into the vector, without a copy between.
+    try (FieldVector few = vectorOf(distinct, distinct.size(), field, allocator)) {
+      return Gather.take(few, coded.codes, batch.rows(), allocator);
+    }
+  }
+
+  private FieldVector vectorOf(Values result, int rows, Field field, BufferAllocator allocator) {
     FieldVector vector = field.createVector(allocator);
     boolean done = false;
     try {
@@ -246,7 +257,16 @@ public abstract sealed class TypedExpression {
     private final Map<String, Coded> coded = new java.util.HashMap<>();
 
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record Coded(Batch dictionary, int[] codes) {}
+    private record Coded(Batch dictionary, int[] codes) {
+      /** A function's values for the dictionary; null if it fails. */
+      Values distinct(TypedExpression function) {
+        try {
+          return dictionary.scratch.lendingTo(() -> function.values(dictionary));
+        } catch (EngineException e) {
+          return null; // perhaps no row has the value at fault
+        }
+      }
+    }
 
     /** A batch, which is borrowed. */
     public Batch(VectorSchemaRoot root) {
@@ -303,18 +323,16 @@ public abstract sealed class TypedExpression {
 
     /** A function's values by way of a dictionary; null where that fails or gains nothing. */
     private Values byDictionary(TypedExpression function) {
+      Coded column = codedColumn(function);
+      Values results = column == null ? null : column.distinct(function);
+      return results == null || results.constant() ? results : results.pick(column.codes, rows);
+    }
+
+    /** The column on whose dictionary a function is worth computing, or null. */
+    private Coded codedColumn(TypedExpression function) {
       Coded column =
           coded.isEmpty() ? null : function.dictionaryColumn().map(coded::get).orElse(null);
-      if (column == null || column.dictionary.rows > rows) {
-        return null;
-      }
-      try {
-        Values results =
-            column.dictionary.scratch.lendingTo(() -> function.values(column.dictionary));
-        return results.constant() ? results : results.pick(column.codes, rows);
-      } catch (EngineException e) {
-        return null; // perhaps no row has the value at fault
-      }
+      return column == null || column.dictionary.rows > rows ? null : column;
     }
 
     boolean isRetry() {
