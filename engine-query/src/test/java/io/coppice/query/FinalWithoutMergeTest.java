@@ -91,14 +91,23 @@ class FinalWithoutMergeTest {
   }
 
   @ParameterizedTest
-@ValueSource(strings = {"Float64 DEFAULT if(n < 2, nan, n)", "Float32 DEFAULT multiIf(n = 0, -0., n = 1, 0., n)", "Nullable(UInt32) DEFAULT if(n < 2, NULL, n)", "LowCardinality(Nullable(String)) DEFAULT if(n < 2, NULL, toString(n))"})
-void keysWithDifferentBitsMayBeEqual(String key) throws IOException {
- sql("CREATE TABLE t (n UInt32, k " + key + ") ENGINE = ReplacingMergeTree ORDER BY k SETTINGS allow_nullable_key = 1");
- sql("INSERT INTO t (n) SELECT number FROM numbers(60000) SETTINGS optimize_on_insert = 0");
- compare("SELECT count(), sum(n) FROM t FINAL");
-}
+  @ValueSource(
+      strings = {
+        "Float64 DEFAULT if(n < 2, nan, n)",
+        "Float32 DEFAULT multiIf(n = 0, -0., n = 1, 0., n)",
+        "Nullable(UInt32) DEFAULT if(n < 2, NULL, n)",
+        "LowCardinality(Nullable(String)) DEFAULT if(n < 2, NULL, toString(n))"
+      })
+  void keysWithDifferentBitsMayBeEqual(String key) throws IOException {
+    sql(
+        "CREATE TABLE t (n UInt32, k "
+            + key
+            + ") ENGINE = ReplacingMergeTree ORDER BY k SETTINGS allow_nullable_key = 1");
+    sql("INSERT INTO t (n) SELECT number FROM numbers(60000) SETTINGS optimize_on_insert = 0");
+    compare("SELECT count(), sum(n) FROM t FINAL");
+  }
 
-/** Such a part has the level of a merged one. */
+  /** Such a part has the level of a merged one. */
   @Test
   void aPartThatAnotherEngineMergedIsMergedAgain() throws IOException {
     sql("CREATE TABLE plain " + COLUMNS + " ENGINE = MergeTree ORDER BY k");

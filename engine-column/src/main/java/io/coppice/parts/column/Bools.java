@@ -47,7 +47,9 @@ final class Bools extends Encoding {
   }
 
   /** Writes bits [at, at + n): set where the byte is not 0, or if inverted where it is. */
-  static void putBits(byte[] bytes, int n, long bits, int at, boolean inverted) { int flip = inverted ? -1 : 0; int i = 0;
+  static void putBits(byte[] bytes, int n, long bits, int at, boolean inverted) {
+    int flip = inverted ? -1 : 0;
+    int i = 0;
     for (; i < n && (at + i & 7) != 0; i++) {
       putBit(bits, at + i, (bytes[i] != 0) != inverted);
     }

@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.Heap;
 import java.util.Arrays;
+
 /** The numbered bins of a histogram, each with 64 bits that are 0 at first: an open hash table. */
 final class Bins {
   private static final long USED = 1L << 32;
@@ -11,7 +12,9 @@ final class Bins {
 
   private int size;
 
-  int size() { return size; }
+  int size() {
+    return size;
+  }
 
   /** Adds to a value that is a whole number. */
   void add(int bin, long count) {
@@ -25,15 +28,22 @@ final class Bins {
     slots[place] = Double.doubleToRawLongBits(Double.longBitsToDouble(slots[place]) + weight);
   }
 
-  long count(int bin) { return slots[find(slots, bin) + 1]; }
+  long count(int bin) {
+    return slots[find(slots, bin) + 1];
+  }
 
-  double weight(int bin) { return Double.longBitsToDouble(count(bin)); }
+  double weight(int bin) {
+    return Double.longBitsToDouble(count(bin));
+  }
 
   /** The place of a bin's value. */
   private int enter(int bin) {
     int slot = find(slots, bin);
     if (slots[slot] == 0) {
-      if (8L * ++size > 3L * slots.length) { grow(); slot = find(slots, bin); }
+      if (8L * ++size > 3L * slots.length) {
+        grow();
+        slot = find(slots, bin);
+      }
       slots[slot] = USED | Integer.toUnsignedLong(bin);
     }
     return slot + 1;
@@ -41,7 +51,9 @@ final class Bins {
 
   private static int find(long[] table, int bin) {
     int slot = bin * 0x9E3779B9 >>> Integer.numberOfLeadingZeros(table.length - 1) & -2;
-    while ((int) table[slot] != bin && table[slot] != 0) { slot = slot + 2 & table.length - 1; }
+    while ((int) table[slot] != bin && table[slot] != 0) {
+      slot = slot + 2 & table.length - 1;
+    }
     return slot;
   }
 
@@ -62,11 +74,15 @@ final class Bins {
     int[] numbers = Heap.ints(size);
     int found = 0;
     for (int slot = 0; slot < slots.length; slot += 2) {
-      if (slots[slot] != 0) { numbers[found++] = (int) slots[slot]; }
+      if (slots[slot] != 0) {
+        numbers[found++] = (int) slots[slot];
+      }
     }
     Arrays.sort(numbers);
     return numbers;
   }
 
-  long heapBytes() { return 40 + 8L * slots.length; }
+  long heapBytes() {
+    return 40 + 8L * slots.length;
+  }
 }

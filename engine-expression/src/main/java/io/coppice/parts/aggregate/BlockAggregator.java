@@ -53,7 +53,7 @@ abstract class BlockAggregator extends Aggregator {
   }
 
   /** The first row of (from, to] that is not of the group of row {@code from}. */
-static int endOfRun(int[] groups, int from, int to) {
+  static int endOfRun(int[] groups, int from, int to) {
     int differing =
         groups == ALL_OF_ONE ? -1 : Arrays.mismatch(groups, from, to - 1, groups, from + 1, to);
     return differing < 0 ? to : from + differing + 1;

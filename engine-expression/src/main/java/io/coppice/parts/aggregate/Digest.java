@@ -21,7 +21,7 @@ final class Digest implements Sketch {
   private static final double EPSILON = 0.01;
   private static final int MOST = 2048;
   private static final int MOST_LOOSE = 2048;
-private static final int FEWEST_FOR_RADIX = 100;
+  private static final int FEWEST_FOR_RADIX = 100;
 
   private float[] means = Heap.floats(8);
   private float[] weights = Heap.floats(8);
@@ -75,8 +75,13 @@ private static final int FEWEST_FOR_RADIX = 100;
       int bits = Float.floatToRawIntBits(means[i]);
       keys[i] = (long) (bits ^ (bits >> 31 & Integer.MAX_VALUE)) << 32 | i;
     }
-    if (size < FEWEST_FOR_RADIX) { Arrays.sort(keys); } else { sortByHighHalves(keys); }
-float[] oldMeans = Arrays.copyOf(means, size); float[] oldWeights = Arrays.copyOf(weights, size);
+    if (size < FEWEST_FOR_RADIX) {
+      Arrays.sort(keys);
+    } else {
+      sortByHighHalves(keys);
+    }
+    float[] oldMeans = Arrays.copyOf(means, size);
+    float[] oldWeights = Arrays.copyOf(weights, size);
     for (int i = 0; i < size; i++) {
       means[i] = oldMeans[(int) keys[i]];
       weights[i] = oldWeights[(int) keys[i]];
@@ -84,23 +89,31 @@ float[] oldMeans = Arrays.copyOf(means, size); float[] oldWeights = Arrays.copyO
   }
 
   /** A stable radix sort, a byte at a time. */
-private static void sortByHighHalves(long[] keys) {
- long[] spare = Heap.longs(keys.length);
- int[] starts = new int[256];
- sortByByte(keys, spare, starts, 32, 0);
- sortByByte(spare, keys, starts, 40, 0);
- sortByByte(keys, spare, starts, 48, 0);
- sortByByte(spare, keys, starts, 56, 0x80);
-}
+  private static void sortByHighHalves(long[] keys) {
+    long[] spare = Heap.longs(keys.length);
+    int[] starts = new int[256];
+    sortByByte(keys, spare, starts, 32, 0);
+    sortByByte(spare, keys, starts, 40, 0);
+    sortByByte(keys, spare, starts, 48, 0);
+    sortByByte(spare, keys, starts, 56, 0x80);
+  }
 
-private static void sortByByte(long[] from, long[] to, int[] starts, int shift, int sign) {
- Arrays.fill(starts, 0);
- for (long key : from) { starts[((int) (key >>> shift) ^ sign) & 0xFF]++; }
- for (int digit = 0, next = 0; digit < starts.length; digit++) { int count = starts[digit]; starts[digit] = next; next += count; }
- for (long key : from) { to[starts[((int) (key >>> shift) ^ sign) & 0xFF]++] = key; }
-}
+  private static void sortByByte(long[] from, long[] to, int[] starts, int shift, int sign) {
+    Arrays.fill(starts, 0);
+    for (long key : from) {
+      starts[((int) (key >>> shift) ^ sign) & 0xFF]++;
+    }
+    for (int digit = 0, next = 0; digit < starts.length; digit++) {
+      int count = starts[digit];
+      starts[digit] = next;
+      next += count;
+    }
+    for (long key : from) {
+      to[starts[((int) (key >>> shift) ^ sign) & 0xFF]++] = key;
+    }
+  }
 
-/** Melts neighbours where the two together are few enough for where they are. */
+  /** Melts neighbours where the two together are few enough for where they are. */
   private void meltNeighbours() {
     int left = 0;
     double before = 0;

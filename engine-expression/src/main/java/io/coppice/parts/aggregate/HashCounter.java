@@ -64,13 +64,18 @@ final class HashCounter {
   }
 
   /** Adds the first keys, cut by a mask. */
-void addAll(long[] keys, int size, long mask) {
- int i = 0;
- while (i < size && ranks == null) { add(keys[i++] & mask); }
- for (; i < size; i++) { ranks.add(form.hash(keys[i] & mask)); }
-}
+  void addAll(long[] keys, int size, long mask) {
+    int i = 0;
+    while (i < size && ranks == null) {
+      add(keys[i++] & mask);
+    }
+    for (; i < size; i++) {
+      ranks.add(form.hash(keys[i] & mask));
+    }
+  }
 
-void add(long key) { if (ranks != null) {
+  void add(long key) {
+    if (ranks != null) {
       ranks.add(form.hash(key));
       return;
     }

@@ -1,13 +1,10 @@
 package io.coppice.parts.aggregate;
 
-import java.util.Arrays;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
-import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.Arrays;
 
 /**
  * The sketch of {@code quantileDD} (Masson, Rim, Lee: DDSketch): counts in bins whose bounds grow
@@ -31,7 +28,6 @@ final class LogarithmicBins implements Sketch {
   private static final int ZEROS = 4;
   private static final int DENSE = 12;
   private static final int SPARSE = 4;
-  
 
   private final Bins positive = new Bins();
   private final Bins negative = new Bins();
@@ -57,25 +53,30 @@ final class LogarithmicBins implements Sketch {
       throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "quantileDD has no bin for %s", value);
     }
     if (size > Double.MIN_NORMAL * gamma) {
-      count(
-          value > 0 ? positive : negative,
-          bin(size),
-          (double) weight);
+      count(value > 0 ? positive : negative, bin(size), (double) weight);
     } else {
       zeros += weight;
     }
   }
 
-/** The fast logarithm may differ in its last bit, which matters only at the edge of a bin. */
-private int bin(double size) {
- double place = Math.log(size) * binsPerLog;
- boolean atEdge = Math.abs(place - Math.rint(place)) <= Math.abs(place) * 0x1p-45;
- return (int) (atEdge ? StrictMath.log(size) * binsPerLog : place);
-}
+  /** The fast logarithm may differ in its last bit, which matters only at the edge of a bin. */
+  private int bin(double size) {
+    double place = Math.log(size) * binsPerLog;
+    boolean atEdge = Math.abs(place - Math.rint(place)) <= Math.abs(place) * 0x1p-45;
+    return (int) (atEdge ? StrictMath.log(size) * binsPerLog : place);
+  }
 
-private static void count(Bins bins, int bin, double weight) { if (weight != 0) { bins.addWeight(bin, weight); } }
+  private static void count(Bins bins, int bin, double weight) {
+    if (weight != 0) {
+      bins.addWeight(bin, weight);
+    }
+  }
 
-private static void addAll(Bins from, Bins to) { for (int bin : from.numbers()) { to.addWeight(bin, from.weight(bin)); } }
+  private static void addAll(Bins from, Bins to) {
+    for (int bin : from.numbers()) {
+      to.addWeight(bin, from.weight(bin));
+    }
+  }
 
   @Override
   public void merge(Sketch sketch) {
@@ -91,13 +92,18 @@ private static void addAll(Bins from, Bins to) { for (int bin : from.numbers()) 
           ErrorCode.NOT_IMPLEMENTED,
           "states of quantileDD with different accuracies are not merged");
     }
-    addAll(other.positive, positive); addAll(other.negative, negative);
+    addAll(other.positive, positive);
+    addAll(other.negative, negative);
     zeros += other.zeros;
   }
 
-private boolean isEmpty() { return positive.size() == 0 && negative.size() == 0 && zeros == 0; }
+  private boolean isEmpty() {
+    return positive.size() == 0 && negative.size() == 0 && zeros == 0;
+  }
 
-private static double sum(Bins bins) { return Arrays.stream(bins.numbers()).mapToDouble(bins::weight).sum(); }
+  private static double sum(Bins bins) {
+    return Arrays.stream(bins.numbers()).mapToDouble(bins::weight).sum();
+  }
 
   @Override
   public double quantile(double level) {
@@ -117,7 +123,9 @@ private static double sum(Bins bins) { return Arrays.stream(bins.numbers()).mapT
   private double valueAt(Bins bins, double rank) {
     double seen = 0;
     int found = 0;
-    for (int bin : bins.numbers()) { seen += bins.weight(bin); found = bin;
+    for (int bin : bins.numbers()) {
+      seen += bins.weight(bin);
+      found = bin;
       if (seen > rank) {
         break;
       }
@@ -134,7 +142,9 @@ private static double sum(Bins bins) { return Arrays.stream(bins.numbers()).mapT
   }
 
   private static void save(Bins bins, ByteWriter to) {
-    int[] numbers = bins.numbers(); long first = numbers.length == 0 ? Integer.MAX_VALUE : numbers[0]; long range = numbers.length == 0 ? 0 : numbers[numbers.length - 1] - first + 1;
+    int[] numbers = bins.numbers();
+    long first = numbers.length == 0 ? Integer.MAX_VALUE : numbers[0];
+    long range = numbers.length == 0 ? 0 : numbers[numbers.length - 1] - first + 1;
     if ((range - bins.size()) * 8 <= 2L * bins.size()) {
       to.u8(DENSE).varUInt(range).varUInt(zigzag(first)).varUInt(zigzag(1));
       for (long bin = first; bin < first + range; bin++) {
@@ -144,7 +154,9 @@ private static double sum(Bins bins) { return Arrays.stream(bins.numbers()).mapT
     }
     to.u8(SPARSE).varUInt(bins.size());
     long last = 0;
-    for (int bin : numbers) { to.varUInt(zigzag(bin - last)).u64(Double.doubleToRawLongBits(bins.weight(bin))); last = bin;
+    for (int bin : numbers) {
+      to.varUInt(zigzag(bin - last)).u64(Double.doubleToRawLongBits(bins.weight(bin)));
+      last = bin;
     }
   }
 

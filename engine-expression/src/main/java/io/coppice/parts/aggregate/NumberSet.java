@@ -45,13 +45,29 @@ final class NumberSet extends PlacedSet {
 
   /** Adds a key of one word. */
   boolean add(long value) {
- if (value == 0) { return addZero(); }
- long[] table = cells;
- int slot = hashOfWord(value) & table.length - 1;
- while (table[slot] != 0) { if (table[slot] == value) { return false; } slot = slot + 1 & table.length - 1; }
- table[slot] = value; added(); return true; }
+    if (value == 0) {
+      return addZero();
+    }
+    long[] table = cells;
+    int slot = hashOfWord(value) & table.length - 1;
+    while (table[slot] != 0) {
+      if (table[slot] == value) {
+        return false;
+      }
+      slot = slot + 1 & table.length - 1;
+    }
+    table[slot] = value;
+    added();
+    return true;
+  }
 
-private int hashOfWord(long word) { return hashing == Hashing.OWN ? (int) word : hashing == Hashing.CHECKSUM ? Crc32c.update(-1, word) : (int) IntHash.murmurFinalizer(word); }
+  private int hashOfWord(long word) {
+    return hashing == Hashing.OWN
+        ? (int) word
+        : hashing == Hashing.CHECKSUM
+            ? Crc32c.update(-1, word)
+            : (int) IntHash.murmurFinalizer(word);
+  }
 
   /** Where a key is put for {@link #add()}. */
   long[] key() {
@@ -59,8 +75,11 @@ private int hashOfWord(long word) { return hashing == Hashing.OWN ? (int) word :
   }
 
   /** Adds the key that was put; whether it is new. */
-  boolean add() { if (words == 1) { return add(key[0]); }
-boolean zeros = true;
+  boolean add() {
+    if (words == 1) {
+      return add(key[0]);
+    }
+    boolean zeros = true;
     for (long word : key) {
       zeros &= word == 0;
     }
@@ -106,7 +125,10 @@ boolean zeros = true;
   }
 
   @Override
-  boolean free(int slot) { if (words == 1) { return cells[slot] == 0; }
+  boolean free(int slot) {
+    if (words == 1) {
+      return cells[slot] == 0;
+    }
     for (int word = slot * words; word < (slot + 1) * words; word++) {
       if (cells[word] != 0) {
         return false;
@@ -122,7 +144,10 @@ boolean zeros = true;
 
   @Override
   void move(int from, int to) {
-    for (int word = 0; word < words; word++) { cells[to * words + word] = cells[from * words + word]; cells[from * words + word] = 0; }
+    for (int word = 0; word < words; word++) {
+      cells[to * words + word] = cells[from * words + word];
+      cells[from * words + word] = 0;
+    }
   }
 
   @Override
@@ -141,7 +166,11 @@ boolean zeros = true;
       return;
     }
     if (other.slots() > slots()) {
-      reserve(size() + other.size()); } if (other.hasZero()) { addZero(); }
+      reserve(size() + other.size());
+    }
+    if (other.hasZero()) {
+      addZero();
+    }
     for (int slot = 0; slot < other.slots(); slot++) {
       if (!other.free(slot)) {
         System.arraycopy(other.cells, slot * words, key, 0, words);

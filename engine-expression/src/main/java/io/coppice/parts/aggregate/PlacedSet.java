@@ -70,9 +70,16 @@ abstract class PlacedSet {
 
   /** To be called when so many keys were taken out: others come nearer to where they belong. */
   final void removed(int keys) {
-    size -= keys; for (int slot = 0; slot < slots(); slot++) { if (!free(slot)) { replace(slot); } }
-// A key that was pushed round the end of the table may have a gap before it now.
-for (int slot = 0; slot < slots() && !free(slot); slot++) { replace(slot); }
+    size -= keys;
+    for (int slot = 0; slot < slots(); slot++) {
+      if (!free(slot)) {
+        replace(slot);
+      }
+    }
+    // A key that was pushed round the end of the table may have a gap before it now.
+    for (int slot = 0; slot < slots() && !free(slot); slot++) {
+      replace(slot);
+    }
   }
 
   /** Makes room for so many keys, as when their number is known beforehand. */

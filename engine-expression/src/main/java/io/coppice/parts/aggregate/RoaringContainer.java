@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.Heap;
 import java.util.Arrays;
+
 /** A set of numbers of 16 bits: a sorted list while they are few, and then a bitmap. */
 final class RoaringContainer {
   /** A longer list would take more than the bitmap. */
@@ -15,12 +16,17 @@ final class RoaringContainer {
   private int size;
 
   /** The numbers of a bitmap of 1,024 words, which is taken over. */
-static RoaringContainer of(long[] words) {
- RoaringContainer container = new RoaringContainer();
- container.bits = words; container.listed = null; container.size = Arrays.stream(words).mapToInt(Long::bitCount).sum();
- return container; }
+  static RoaringContainer of(long[] words) {
+    RoaringContainer container = new RoaringContainer();
+    container.bits = words;
+    container.listed = null;
+    container.size = Arrays.stream(words).mapToInt(Long::bitCount).sum();
+    return container;
+  }
 
-int size() { return size; }
+  int size() {
+    return size;
+  }
 
   void add(char value) {
     if (bits != null) {
@@ -28,42 +34,71 @@ int size() { return size; }
       bits[value >>> 6] |= 1L << value;
       return;
     }
-    int place = size == 0 || listed[size - 1] < value ? size : -Arrays.binarySearch(listed, 0, size, value) - 1;
-    if (place < 0) { return; }
-    if (size == MOST_LISTED) { makeBitmap(); add(value); return; }
-    if (size == listed.length) { listed = Arrays.copyOf(listed, 2 * size); }
+    int place =
+        size == 0 || listed[size - 1] < value
+            ? size
+            : -Arrays.binarySearch(listed, 0, size, value) - 1;
+    if (place < 0) {
+      return;
+    }
+    if (size == MOST_LISTED) {
+      makeBitmap();
+      add(value);
+      return;
+    }
+    if (size == listed.length) {
+      listed = Arrays.copyOf(listed, 2 * size);
+    }
     System.arraycopy(listed, place, listed, place + 1, size - place);
     listed[place] = value;
     size++;
   }
 
-  private void makeBitmap() { bits = words(); listed = null; }
+  private void makeBitmap() {
+    bits = words();
+    listed = null;
+  }
 
   void merge(RoaringContainer other) {
     if (other.bits == null) {
-      for (int i = 0; i < other.size; i++) { add(other.listed[i]); }
+      for (int i = 0; i < other.size; i++) {
+        add(other.listed[i]);
+      }
       return;
     }
-    if (bits == null) { makeBitmap(); }
+    if (bits == null) {
+      makeBitmap();
+    }
     size = 0;
-    for (int word = 0; word < bits.length; word++) { bits[word] |= other.bits[word]; size += Long.bitCount(bits[word]); }
+    for (int word = 0; word < bits.length; word++) {
+      bits[word] |= other.bits[word];
+      size += Long.bitCount(bits[word]);
+    }
   }
 
   /** The bitmap; not to be changed. */
   long[] words() {
-    if (bits != null) { return bits; }
+    if (bits != null) {
+      return bits;
+    }
     long[] words = Heap.longs(1024);
-    for (int i = 0; i < size; i++) { words[listed[i] >>> 6] |= 1L << listed[i]; }
+    for (int i = 0; i < size; i++) {
+      words[listed[i] >>> 6] |= 1L << listed[i];
+    }
     return words;
   }
 
   /** The numbers, ascending. */
   char[] values() {
-    if (bits == null) { return Arrays.copyOf(listed, size); }
+    if (bits == null) {
+      return Arrays.copyOf(listed, size);
+    }
     char[] values = new char[size];
     int found = 0;
     for (int word = 0; word < bits.length; word++) {
-      for (long left = bits[word]; left != 0; left &= left - 1) { values[found++] = (char) (word * 64 + Long.numberOfTrailingZeros(left)); }
+      for (long left = bits[word]; left != 0; left &= left - 1) {
+        values[found++] = (char) (word * 64 + Long.numberOfTrailingZeros(left));
+      }
     }
     return values;
   }
@@ -72,12 +107,19 @@ int size() { return size; }
   int runCount() {
     int runs = 0;
     if (bits == null) {
-      for (int i = 0; i < size; i++) { runs += i == 0 || listed[i] != listed[i - 1] + 1 ? 1 : 0; }
+      for (int i = 0; i < size; i++) {
+        runs += i == 0 || listed[i] != listed[i - 1] + 1 ? 1 : 0;
+      }
       return runs;
     }
-    for (int word = 0; word < bits.length; word++) { runs += Long.bitCount(bits[word] & ~(bits[word] << 1 | (word == 0 ? 0 : bits[word - 1] >>> 63))); }
+    for (int word = 0; word < bits.length; word++) {
+      runs +=
+          Long.bitCount(bits[word] & ~(bits[word] << 1 | (word == 0 ? 0 : bits[word - 1] >>> 63)));
+    }
     return runs;
   }
 
-  long heapBytes() { return 40 + (bits == null ? 2L * listed.length : 8L * bits.length); }
+  long heapBytes() {
+    return 40 + (bits == null ? 2L * listed.length : 8L * bits.length);
+  }
 }

@@ -1,12 +1,12 @@
 package io.coppice.parts.aggregate;
 
-import java.util.Arrays;
-import java.util.HashMap;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.SortedMap;
@@ -34,44 +34,62 @@ final class RoaringSet {
   private static final int COOKIE = 12346;
   private static final int COOKIE_RUNS = 12347;
   private static final int MOST_LISTED = RoaringContainer.MOST_LISTED;
-private static final int ENTRY_BYTES = 64;
+  private static final int ENTRY_BYTES = 64;
   private static final int BITS_BYTES = 8192;
   private static final int FEWEST_WITH_OFFSETS = 4;
   private static final int CONTAINERS = 1 << 16;
 
   private final Map<Long, RoaringContainer> containers = new HashMap<>();
-private long heapBytes;
+  private long heapBytes;
 
-void add(long value) {
- RoaringContainer container = container(value >>> 16);
- long before = container.heapBytes();
- container.add((char) value);
- grown(container.heapBytes() - before);
-}
+  void add(long value) {
+    RoaringContainer container = container(value >>> 16);
+    long before = container.heapBytes();
+    container.add((char) value);
+    grown(container.heapBytes() - before);
+  }
 
-private RoaringContainer container(long upperBits) {
- RoaringContainer container = containers.get(upperBits);
- if (container == null) { container = new RoaringContainer(); containers.put(upperBits, container); grown(ENTRY_BYTES + container.heapBytes()); }
- return container;
-}
+  private RoaringContainer container(long upperBits) {
+    RoaringContainer container = containers.get(upperBits);
+    if (container == null) {
+      container = new RoaringContainer();
+      containers.put(upperBits, container);
+      grown(ENTRY_BYTES + container.heapBytes());
+    }
+    return container;
+  }
 
-private void grown(long sizeBytes) { if (sizeBytes != 0) { Heap.taking(sizeBytes); heapBytes += sizeBytes; } }
+  private void grown(long sizeBytes) {
+    if (sizeBytes != 0) {
+      Heap.taking(sizeBytes);
+      heapBytes += sizeBytes;
+    }
+  }
 
-void merge(RoaringSet other) { other.containers.forEach(this::merge); }
+  void merge(RoaringSet other) {
+    other.containers.forEach(this::merge);
+  }
 
-private void merge(long upperBits, RoaringContainer other) {
- RoaringContainer container = container(upperBits);
- long before = container.heapBytes();
- container.merge(other);
- grown(container.heapBytes() - before);
-}
+  private void merge(long upperBits, RoaringContainer other) {
+    RoaringContainer container = container(upperBits);
+    long before = container.heapBytes();
+    container.merge(other);
+    grown(container.heapBytes() - before);
+  }
 
-long size() { return containers.values().stream().mapToLong(RoaringContainer::size).sum(); }
+  long size() {
+    return containers.values().stream().mapToLong(RoaringContainer::size).sum();
+  }
 
-long heapBytes() { return heapBytes; }
+  long heapBytes() {
+    return heapBytes;
+  }
 
-/** Appends the set; {@code wide} for numbers of 64 bits. */
-  void save(boolean wide, ByteWriter to) { TreeMap<Long, RoaringContainer> sorted = new TreeMap<>(containers); if (!wide) { save(sorted, to);
+  /** Appends the set; {@code wide} for numbers of 64 bits. */
+  void save(boolean wide, ByteWriter to) {
+    TreeMap<Long, RoaringContainer> sorted = new TreeMap<>(containers);
+    if (!wide) {
+      save(sorted, to);
       return;
     }
     long halves = containers.keySet().stream().map(key -> key >>> 16).distinct().count();
@@ -83,8 +101,6 @@ long heapBytes() { return heapBytes; }
       key = sorted.ceilingKey(next);
     }
   }
-
-
 
   private static int plainBytes(int count) {
     return count <= MOST_LISTED ? 2 * count : BITS_BYTES;
@@ -136,16 +152,26 @@ long heapBytes() { return heapBytes; }
     }
   }
 
-private static void save(RoaringContainer numbers, boolean asRuns, ByteWriter to) {
- if (asRuns) {
-  to.u16(numbers.runCount());
-  char[] values = numbers.values();
-  for (int start = 0, end = 1; start < values.length; start = end++) {
-   while (end < values.length && values[end] == values[end - 1] + 1) { end++; }
-   to.u16(values[start]).u16(end - start - 1);
+  private static void save(RoaringContainer numbers, boolean asRuns, ByteWriter to) {
+    if (asRuns) {
+      to.u16(numbers.runCount());
+      char[] values = numbers.values();
+      for (int start = 0, end = 1; start < values.length; start = end++) {
+        while (end < values.length && values[end] == values[end - 1] + 1) {
+          end++;
+        }
+        to.u16(values[start]).u16(end - start - 1);
+      }
+    } else if (numbers.size() <= MOST_LISTED) {
+      for (char value : numbers.values()) {
+        to.u16(value);
+      }
+    } else {
+      for (long word : numbers.words()) {
+        to.u64(word);
+      }
+    }
   }
- } else if (numbers.size() <= MOST_LISTED) { for (char value : numbers.values()) { to.u16(value); } }
- else { for (long word : numbers.words()) { to.u64(word); } } }
 
   static RoaringSet read(boolean wide, ByteReader from) {
     RoaringSet read = new RoaringSet();
@@ -184,25 +210,31 @@ private static void save(RoaringContainer numbers, boolean asRuns, ByteWriter to
     }
   }
 
-private static RoaringContainer read(int size, boolean asRuns, ByteReader from) {
- RoaringContainer numbers = new RoaringContainer();
- if (asRuns) {
-  long listed = 0;
-  for (int runs = from.u16(); runs > 0; runs--) {
-   int start = from.u16();
-   int end = start + from.u16() + 1;
-   listed += end - start;
-   check(end <= CONTAINERS && listed <= size, "count of numbers", size);
-   for (int value = start; value < end; value++) { numbers.add((char) value); }
+  private static RoaringContainer read(int size, boolean asRuns, ByteReader from) {
+    RoaringContainer numbers = new RoaringContainer();
+    if (asRuns) {
+      long listed = 0;
+      for (int runs = from.u16(); runs > 0; runs--) {
+        int start = from.u16();
+        int end = start + from.u16() + 1;
+        listed += end - start;
+        check(end <= CONTAINERS && listed <= size, "count of numbers", size);
+        for (int value = start; value < end; value++) {
+          numbers.add((char) value);
+        }
+      }
+    } else if (size <= MOST_LISTED) {
+      for (int i = 0; i < size; i++) {
+        numbers.add((char) from.u16());
+      }
+    } else {
+      long[] words = Heap.longs(BITS_BYTES / 8);
+      Arrays.setAll(words, word -> from.u64());
+      numbers = RoaringContainer.of(words);
+    }
+    check(numbers.size() == size, "count of numbers", size);
+    return numbers;
   }
- } else if (size <= MOST_LISTED) { for (int i = 0; i < size; i++) { numbers.add((char) from.u16()); } }
- else {
-  long[] words = Heap.longs(BITS_BYTES / 8);
-  Arrays.setAll(words, word -> from.u64());
-  numbers = RoaringContainer.of(words);
- }
- check(numbers.size() == size, "count of numbers", size);
- return numbers; }
 
   private static void check(boolean right, String what, long number) {
     if (!right) {

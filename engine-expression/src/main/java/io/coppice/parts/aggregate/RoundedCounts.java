@@ -1,12 +1,8 @@
 package io.coppice.parts.aggregate;
 
-import java.util.Arrays;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
-import io.coppice.base.bytes.Heap;
-import java.util.Comparator;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.Arrays;
 
 /**
  * The sketch of {@code quantileBFloat16}: how often each value occurs after it is cut to a
@@ -24,28 +20,39 @@ final class RoundedCounts implements Sketch {
   private final Bins counts = new Bins();
 
   /** From the 16 bits of a value to the number of its bin, and back. */
-  private static int ordered(int bits) { return bits ^ (bits >> 31 & 0x7FFF); }
+  private static int ordered(int bits) {
+    return bits ^ (bits >> 31 & 0x7FFF);
+  }
 
-  private static float value(int bin) { return Float.intBitsToFloat(ordered(bin) << 16); }
+  private static float value(int bin) {
+    return Float.intBitsToFloat(ordered(bin) << 16);
+  }
 
   @Override
-  public void add(double value, long weight) { counts.add(ordered(Float.floatToIntBits((float) value) >> 16), weight); }
+  public void add(double value, long weight) {
+    counts.add(ordered(Float.floatToIntBits((float) value) >> 16), weight);
+  }
 
   @Override
   public void merge(Sketch other) {
     Bins theirs = ((RoundedCounts) other).counts;
-    for (int bin : theirs.numbers()) { counts.add(bin, theirs.count(bin)); }
+    for (int bin : theirs.numbers()) {
+      counts.add(bin, theirs.count(bin));
+    }
   }
 
   @Override
   public double quantile(double level) {
     int[] bins = counts.numbers();
-    double total = Arrays.stream(bins).mapToDouble(bin -> DoubleSums.unsigned(counts.count(bin))).sum();
+    double total =
+        Arrays.stream(bins).mapToDouble(bin -> DoubleSums.unsigned(counts.count(bin))).sum();
     double wanted = Math.ceil(total * level);
     double seen = 0;
     for (int bin : bins) {
       seen += DoubleSums.unsigned(counts.count(bin));
-      if (seen >= wanted) { return value(bin); }
+      if (seen >= wanted) {
+        return value(bin);
+      }
     }
     return bins.length == 0 ? Double.NaN : value(bins[bins.length - 1]);
   }
@@ -53,7 +60,9 @@ final class RoundedCounts implements Sketch {
   @Override
   public void save(ByteWriter to) {
     to.varUInt(counts.size());
-    for (int bin : counts.numbers()) { to.u16(ordered(bin) & 0xFFFF).u64(counts.count(bin)); }
+    for (int bin : counts.numbers()) {
+      to.u16(ordered(bin) & 0xFFFF).u64(counts.count(bin));
+    }
   }
 
   @Override
@@ -64,5 +73,7 @@ final class RoundedCounts implements Sketch {
   }
 
   @Override
-  public long heapBytes() { return 24 + counts.heapBytes(); }
+  public long heapBytes() {
+    return 24 + counts.heapBytes();
+  }
 }

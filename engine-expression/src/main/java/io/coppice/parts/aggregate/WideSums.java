@@ -108,20 +108,27 @@ final class WideSums extends BlockAggregator {
     }
   }
 
-@Override
-boolean masksRows() { return words == 2; }
+  @Override
+  boolean masksRows() {
+    return words == 2;
+  }
 
-/** Rows that are left out add 0 to group 0. The high word of a sum seldom changes. */
-private void addPairs(int[] groups, int first, int from, int to) {
- long[] all = sums; long data = block;
- for (int i = from; i < to; i++) {
-  int taken = ~groups[first + i] >> 31;
-  int place = (groups[first + i] & taken) * 2;
-  long low = Memory.getLong(data + i * 16L) & taken;
-  long before = all[place];
-  all[place] = before + low;
-  long high = (Memory.getLong(data + i * 16L + 8) & taken) + carry(before, low);
-  if (high != 0) { all[place + 1] += high; } } }
+  /** Rows that are left out add 0 to group 0. The high word of a sum seldom changes. */
+  private void addPairs(int[] groups, int first, int from, int to) {
+    long[] all = sums;
+    long data = block;
+    for (int i = from; i < to; i++) {
+      int taken = ~groups[first + i] >> 31;
+      int place = (groups[first + i] & taken) * 2;
+      long low = Memory.getLong(data + i * 16L) & taken;
+      long before = all[place];
+      all[place] = before + low;
+      long high = (Memory.getLong(data + i * 16L + 8) & taken) + carry(before, low);
+      if (high != 0) {
+        all[place + 1] += high;
+      }
+    }
+  }
 
   /** Adds a value of the block. One of 64 bits has a sign. */
   private void addValue(int group, int i) {
@@ -141,17 +148,20 @@ private void addPairs(int[] groups, int first, int from, int to) {
     return (a & b | (a | b) & ~(a + b)) >>> 63;
   }
 
-private long add(int place, long value, long carry) {
- long before = sums[place];
- sums[place] = before + value + carry;
- return carry(before, value) + carry(before + value, carry); }
+  private long add(int place, long value, long carry) {
+    long before = sums[place];
+    sums[place] = before + value + carry;
+    return carry(before, value) + carry(before + value, carry);
+  }
 
   @Override
   void absorb(Aggregator other, int[] groups) {
     WideSums theirs = (WideSums) other;
     for (int i = 0; i < groups.length; i++) {
       if (groups[i] >= 0) {
-        if (average) { counts[groups[i]] += theirs.counts[i]; }
+        if (average) {
+          counts[groups[i]] += theirs.counts[i];
+        }
         long carry = 0;
         for (int word = 0; word < words; word++) {
           carry = add(groups[i] * words + word, theirs.sums[i * words + word], carry);

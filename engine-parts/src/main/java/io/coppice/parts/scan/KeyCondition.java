@@ -1,7 +1,5 @@
 package io.coppice.parts.scan;
 
-import java.util.Collections;
-import java.util.HashSet;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -18,6 +16,8 @@ import io.coppice.parts.skip.IndexAnswer;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -106,7 +106,7 @@ final class KeyCondition {
 
   private record IsNull(int column) implements Node {}
 
-private record Members(int column, KeyMembers members) implements Node {}
+  private record Members(int column, KeyMembers members) implements Node {}
 
   /** A condition over {@code columns} that is evaluated where they have one value. */
   private record Exact(TypedExpression filter, List<Integer> columns) implements Node {}
@@ -670,13 +670,19 @@ private record Members(int column, KeyMembers members) implements Node {}
                 && (values.name().equals("tuple") || values.name().equals("array"))
             ? values.arguments()
             : List.of(set);
-List<Integer> keys = keysOver(side);
-if (keys.isEmpty() && !elements.isEmpty()) { return UNKNOWN; }
-if (keys.size() == 1 && texts.get(keys.get(0)).equals(plain(side)) && plain(space.expressions().get(keys.get(0))).equals(plain(side))) {
- Optional<KeyMembers> members = KeyMembers.of(space.types().get(keys.get(0)), elements);
- if (members.isPresent()) { return new Members(keys.get(0), members.get()); }
-}
-if (elements.size() > MOST_SET_ELEMENTS
+    List<Integer> keys = keysOver(side);
+    if (keys.isEmpty() && !elements.isEmpty()) {
+      return UNKNOWN;
+    }
+    if (keys.size() == 1
+        && texts.get(keys.get(0)).equals(plain(side))
+        && plain(space.expressions().get(keys.get(0))).equals(plain(side))) {
+      Optional<KeyMembers> members = KeyMembers.of(space.types().get(keys.get(0)), elements);
+      if (members.isPresent()) {
+        return new Members(keys.get(0), members.get());
+      }
+    }
+    if (elements.size() > MOST_SET_ELEMENTS
         || elements.stream().anyMatch(e -> constant(e).isEmpty())) {
       return UNKNOWN;
     }
@@ -691,19 +697,21 @@ if (elements.size() > MOST_SET_ELEMENTS
   }
 
   /** The keys that share a column with an expression. */
-private List<Integer> keysOver(Expression expression) {
- Set<String> names = new HashSet<>();
- expression.collectNames(names);
- List<Integer> keys = new ArrayList<>();
- for (int i = 0; i < space.size(); i++) {
-  Set<String> ofKey = new HashSet<>();
-  space.expressions().get(i).collectNames(ofKey);
-  if (!Collections.disjoint(names, ofKey)) { keys.add(i); }
- }
- return keys;
-}
+  private List<Integer> keysOver(Expression expression) {
+    Set<String> names = new HashSet<>();
+    expression.collectNames(names);
+    List<Integer> keys = new ArrayList<>();
+    for (int i = 0; i < space.size(); i++) {
+      Set<String> ofKey = new HashSet<>();
+      space.expressions().get(i).collectNames(ofKey);
+      if (!Collections.disjoint(names, ofKey)) {
+        keys.add(i);
+      }
+    }
+    return keys;
+  }
 
-private Optional<byte[]> constantText(Expression expression) {
+  private Optional<byte[]> constantText(Expression expression) {
     return expression.bare() instanceof Literal.StringLiteral s
         ? Optional.of(s.bytes())
         : Optional.empty();
@@ -841,8 +849,11 @@ private Optional<byte[]> constantText(Expression expression) {
       if (node instanceof Known known) {
         return known.answer();
       }
-      if (node instanceof Members set) { return set.members().ask(values.get(set.column()), box, set.column()); }
-if (node instanceof IsNull isNull) { return askNull(isNull.column(), box);
+      if (node instanceof Members set) {
+        return set.members().ask(values.get(set.column()), box, set.column());
+      }
+      if (node instanceof IsNull isNull) {
+        return askNull(isNull.column(), box);
       }
       return node instanceof Exact exact ? ask(exact, box) : ask((Atom) node, box);
     }

@@ -1,19 +1,23 @@
 package io.coppice.parts.scan;
 
-import io.coppice.language.type.DataType;
-import org.apache.arrow.vector.FieldVector;
-import java.util.Optional;
 import io.coppice.language.expression.Expression;
-import java.util.stream.Stream;
-import java.util.List;
-import io.coppice.language.type.PlainType;
-import java.util.Arrays;
-import io.coppice.parts.skip.IndexAnswer;
-import org.apache.arrow.vector.BaseVariableWidthVector;
 import io.coppice.language.expression.Literal;
-import org.apache.arrow.vector.BaseIntVector;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.skip.IndexAnswer;
 import java.nio.ByteBuffer;
-/** The constants of an IN on a key of integers or strings, sorted, so that a range is answered by a binary search. Immutable. */
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.apache.arrow.vector.BaseIntVector;
+import org.apache.arrow.vector.BaseVariableWidthVector;
+import org.apache.arrow.vector.FieldVector;
+
+/**
+ * The constants of an IN on a key of integers or strings, sorted, so that a range is answered by a
+ * binary search. Immutable.
+ */
 final class KeyMembers {
   /** A shorter list is as quickly asked member by member. */
   private static final int FEWEST = 8;
@@ -32,15 +36,30 @@ final class KeyMembers {
   /** The members, if they are literals of the key's own kind and the key has no NULL. */
   static Optional<KeyMembers> of(DataType key, List<Expression> elements) {
     DataType type = key.withoutLowCardinality();
-    if (elements.size() < FEWEST) { return Optional.empty(); }
-    if (type == PlainType.STRING && elements.stream().allMatch(Literal.StringLiteral.class::isInstance)) {
-      return Optional.of(new KeyMembers(elements.stream().map(element -> ((Literal.StringLiteral) element).bytes()), null));
+    if (elements.size() < FEWEST) {
+      return Optional.empty();
     }
-    if (type instanceof PlainType plain && plain.isNativeInteger() && elements.stream().allMatch(Literal.IntegerLiteral.class::isInstance)) {
+    if (type == PlainType.STRING
+        && elements.stream().allMatch(Literal.StringLiteral.class::isInstance)) {
+      return Optional.of(
+          new KeyMembers(
+              elements.stream().map(element -> ((Literal.StringLiteral) element).bytes()), null));
+    }
+    if (type instanceof PlainType plain
+        && plain.isNativeInteger()
+        && elements.stream().allMatch(Literal.IntegerLiteral.class::isInstance)) {
       int bits = 8 * plain.widthBytes();
-      return Optional.of(new KeyMembers(elements.stream().map(element -> ((Literal.IntegerLiteral) element).value())
-        .filter(value -> plain.signed() ? value.bitLength() < bits : value.signum() >= 0 && value.bitLength() <= bits)
-        .map(value -> ordered(value.longValue(), plain)), plain));
+      return Optional.of(
+          new KeyMembers(
+              elements.stream()
+                  .map(element -> ((Literal.IntegerLiteral) element).value())
+                  .filter(
+                      value ->
+                          plain.signed()
+                              ? value.bitLength() < bits
+                              : value.signum() >= 0 && value.bitLength() <= bits)
+                  .map(value -> ordered(value.longValue(), plain)),
+              plain));
     }
     return Optional.empty();
   }
@@ -50,7 +69,9 @@ final class KeyMembers {
   }
 
   private byte[] valueAt(FieldVector keys, int row) {
-    if (integers == null) { return ((BaseVariableWidthVector) keys).get(row); }
+    if (integers == null) {
+      return ((BaseVariableWidthVector) keys).get(row);
+    }
     return ordered(((BaseIntVector) keys).getValueAsLong(row), integers);
   }
 
@@ -60,12 +81,17 @@ final class KeyMembers {
     byte[] high = box.high[column] < 0 ? null : valueAt(keys, box.high[column]);
     int first = low == null ? 0 : countBelow(low, !box.lowIncluded[column]);
     int end = high == null ? members.length : countBelow(high, box.highIncluded[column]);
-    return new IndexAnswer(first < end, first >= end || !isOneValue(low, box.lowIncluded[column], high, box.highIncluded[column]));
+    return new IndexAnswer(
+        first < end,
+        first >= end || !isOneValue(low, box.lowIncluded[column], high, box.highIncluded[column]));
   }
 
   private boolean isOneValue(byte[] low, boolean withLow, byte[] high, boolean withHigh) {
-    if (low == null || high == null || integers == null) { return low != null && Arrays.equals(low, high); }
-    return ByteBuffer.wrap(high).getLong() - ByteBuffer.wrap(low).getLong() == (withLow ? 0 : 1) + (withHigh ? 0 : 1);
+    if (low == null || high == null || integers == null) {
+      return low != null && Arrays.equals(low, high);
+    }
+    return ByteBuffer.wrap(high).getLong() - ByteBuffer.wrap(low).getLong()
+        == (withLow ? 0 : 1) + (withHigh ? 0 : 1);
   }
 
   private int countBelow(byte[] value, boolean orEqual) {
@@ -73,7 +99,11 @@ final class KeyMembers {
     int to = members.length;
     while (from < to) {
       int middle = (from + to) >>> 1;
-      if (Arrays.compareUnsigned(members[middle], value) < (orEqual ? 1 : 0)) { from = middle + 1; } else { to = middle; }
+      if (Arrays.compareUnsigned(members[middle], value) < (orEqual ? 1 : 0)) {
+        from = middle + 1;
+      } else {
+        to = middle;
+      }
     }
     return from;
   }

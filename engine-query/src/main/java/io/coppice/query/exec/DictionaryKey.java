@@ -1,6 +1,5 @@
 package io.coppice.query.exec;
 
-import io.coppice.parts.scan.DictionaryRows;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
@@ -10,6 +9,7 @@ import io.coppice.parts.aggregate.Groups;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.scan.DictionaryRows;
 import io.coppice.parts.table.ArrowMapping;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
@@ -44,9 +44,11 @@ final class DictionaryKey implements AutoCloseable {
     this.numbers = ArrowMapping.field("key", TYPE).createVector(allocator);
   }
 
-  DictionaryRows rows() { return column.rows(); }
+  DictionaryRows rows() {
+    return column.rows();
+  }
 
-/** Whether {@link #ofCodes} serves the column's present rows. */
+  /** Whether {@link #ofCodes} serves the column's present rows. */
   boolean translates() {
     if (!column.dictionary().equals(dictionary)) {
       dictionary = column.dictionary();

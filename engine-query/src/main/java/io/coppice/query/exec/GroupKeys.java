@@ -1,13 +1,13 @@
 package io.coppice.query.exec;
 
-import java.util.Objects;
-import java.util.Arrays;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.Groups;
 import io.coppice.parts.expression.TypedExpression;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
@@ -25,8 +25,8 @@ final class GroupKeys implements AutoCloseable {
 
   private Groups groups;
 
-/** Null unless every key has a dictionary. */
-private GroupsByCodes byCodes;
+  /** Null unless every key has a dictionary. */
+  private GroupsByCodes byCodes;
 
   GroupKeys(Grouping grouping, BufferAllocator allocator) {
     this.grouping = grouping;
@@ -48,7 +48,10 @@ private GroupsByCodes byCodes;
     }
     groups.close();
     groups = new Groups(types, allocator);
-if (Arrays.stream(dictionaries).allMatch(Objects::nonNull)) { byCodes = new GroupsByCodes(dictionaries); } }
+    if (Arrays.stream(dictionaries).allMatch(Objects::nonNull)) {
+      byCodes = new GroupsByCodes(dictionaries);
+    }
+  }
 
   /** Whether a key of the present batch can be had from the codes of its column. */
   boolean translates(int key) {
@@ -57,16 +60,21 @@ if (Arrays.stream(dictionaries).allMatch(Objects::nonNull)) { byCodes = new Grou
 
   /** As {@link Groups#of}; a key may be null if it {@link #translates}. */
   int[] of(List<FieldVector> keys, int rows, int most) {
-if (byCodes == null || keys.stream().anyMatch(Objects::nonNull)) { return lookUp(keys, rows, most); }
-int[] found = byCodes.find(rows);
-if (found == null) {
- int before = count();
- found = lookUp(keys, rows, most);
- if (count() == before && before <= most) { byCodes.note(found, rows); }
-}
-return found; }
+    if (byCodes == null || keys.stream().anyMatch(Objects::nonNull)) {
+      return lookUp(keys, rows, most);
+    }
+    int[] found = byCodes.find(rows);
+    if (found == null) {
+      int before = count();
+      found = lookUp(keys, rows, most);
+      if (count() == before && before <= most) {
+        byCodes.note(found, rows);
+      }
+    }
+    return found;
+  }
 
-private int[] lookUp(List<FieldVector> keys, int rows, int most) {
+  private int[] lookUp(List<FieldVector> keys, int rows, int most) {
     List<FieldVector> vectors = new ArrayList<>(keys);
     for (int key = 0; key < dictionaries.length; key++) {
       DictionaryKey dictionary = dictionaries[key];
@@ -106,7 +114,10 @@ private int[] lookUp(List<FieldVector> keys, int rows, int most) {
 
   /** Forgets all groups and keeps the memory. */
   void clear() {
-    groups.clear(); if (byCodes != null) { byCodes.clear(); }
+    groups.clear();
+    if (byCodes != null) {
+      byCodes.clear();
+    }
     eachDictionary(DictionaryKey::clear);
   }
 

@@ -41,7 +41,7 @@ public final class GroupStates implements BatchSink {
 
   private static final long CACHED_BYTES = 1 << 20;
 
-private static final int FEW_GROUPS = 64;
+  private static final int FEW_GROUPS = 64;
 
   private final Grouping grouping;
   private final BufferAllocator allocator;
