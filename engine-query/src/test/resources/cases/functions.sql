@@ -16,6 +16,23 @@ SELECT user, props, site FROM events ORDER BY user;
 -- 	{}	
 -- Zoë	{'n':'1','s':'x'}	example.org
 
+-- case strings_of_dictionaries: a function of a LowCardinality column gives the strings of the plain column
+CREATE TABLE t (i UInt32, a LowCardinality(String), b LowCardinality(Nullable(String)), c String, d Nullable(String)) ENGINE = MergeTree ORDER BY i;
+INSERT INTO t SELECT number, repeat('é-x', number % 30) AS s, if(number % 7 = 0, NULL, s) AS n, s, n FROM numbers(20000);
+SELECT countIf(a1 = c1), countIf(b1 = d1), countIf(b1 IS NULL) FROM (SELECT hex(a) AS a1, hex(c) AS c1, left(b, 4) AS b1, left(d, 4) AS d1 FROM t ORDER BY cityHash64(i) LIMIT 30000);
+-- expect:
+-- 20000	17142	2858
+
+-- case random_values_of_batches: the generator of a large batch repeats nothing and keeps the bits of the version
+SELECT uniqExact(u), min(substring(toString(u), 15, 1) = '4'), uniqExact(substring(toString(u), 20, 1)), uniqExact(r) FROM (SELECT generateUUIDv4() AS u, rand64() AS r FROM numbers(5000)) SETTINGS max_block_size = 777;
+-- expect:
+-- 5000	1	4	5000
+
+-- case parts_of_strings: these were wrong: a start before the string, a huge length, zeros at the end, an invalid escape, the integer -0 and half of a surrogate pair
+SELECT substring('hello', -7), substring('hello', 2, 9223372036854775807), hex(reinterpretAsString('a\0')), decodeURLComponent('%%41%41'), JSONExtractFloat('-0'), isValidJSON('"\\ud83d"');
+-- expect:
+-- hello	ello	6100	%%41A	0	0
+
 -- case aggregates_of_maps: the combinator Map aggregates key by key, also through stored states
 SELECT number % 2 AS g, sumMap(map('n', number, toString(number % 3), 1)), maxMap(map(number % 2, toString(number))), avgMap(map('n', number)) FROM numbers(5) GROUP BY g ORDER BY g;
 SELECT sumMap(map('n', number)) FROM numbers(0);
