@@ -42,7 +42,7 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  *
  * <pre>
  * bench/run Sharding [--inserts N] [--files N] [--scale S] [--backlog N] [--warmup N] [--rounds N]
- *                    [--no-server]
+ *                    [--no-server] [--only-batching]
  * </pre>
  */
 public final class Sharding {
@@ -63,9 +63,17 @@ public final class Sharding {
    * @param scale of lineitem; 1 is 6 million rows
    * @param backlog files, compared with a tenth of them
    * @param warmup rounds of Coppice before anything counts, for the JIT
+   * @param onlyBatching whether only the drain beside a batching 18.16.1 is measured
    */
   record Options(
-      int inserts, int files, double scale, int backlog, int warmup, int rounds, boolean server) {
+      int inserts,
+      int files,
+      double scale,
+      int backlog,
+      int warmup,
+      int rounds,
+      boolean server,
+      boolean onlyBatching) {
     static Options of(String... arguments) {
       int inserts = 200;
       int files = 10_000;
@@ -74,6 +82,7 @@ public final class Sharding {
       int warmup = 1;
       int rounds = 3;
       boolean server = true;
+      boolean onlyBatching = false;
       for (Iterator<String> words = List.of(arguments).iterator(); words.hasNext(); ) {
         String word = words.next();
         switch (word) {
@@ -84,10 +93,11 @@ public final class Sharding {
           case "--warmup" -> warmup = Integer.parseInt(words.next());
           case "--rounds" -> rounds = Integer.parseInt(words.next());
           case "--no-server" -> server = false;
+          case "--only-batching" -> onlyBatching = true;
           default -> throw new IllegalArgumentException("unknown option " + word);
         }
       }
-      return new Options(inserts, files, scale, backlog, warmup, rounds, server);
+      return new Options(inserts, files, scale, backlog, warmup, rounds, server, onlyBatching);
     }
   }
 
@@ -129,9 +139,18 @@ public final class Sharding {
             start("front", Shard.of(Replica.thisEngine()), shard(second), shard(third))) {
       Trio ours = new Trio(port(front), port(second), port(third));
       for (int round = 0; round < options.warmup(); round++) {
-        round(ours, lineitem);
+        if (options.onlyBatching()) {
+          drain(ours, "warm-up");
+        } else {
+          round(ours, lineitem);
+        }
       }
       figures.clear();
+      if (options.onlyBatching()) {
+        besideBatchingServers(ours);
+        figures.print(out);
+        return;
+      }
       if (options.server()) {
         besideServers(ours, lineitem);
       } else {
@@ -156,6 +175,10 @@ public final class Sharding {
         round(Trio.of(peer), lineitem);
       }
     }
+    besideBatchingServers(ours);
+  }
+
+  private void besideBatchingServers(Trio ours) throws IOException {
     try (ClickHousePeer peer = servers("batching", "1")) {
       for (int round = 0; round < options.rounds(); round++) {
         for (Trio trio : List.of(ours, Trio.of(peer))) {
