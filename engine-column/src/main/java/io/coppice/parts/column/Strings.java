@@ -24,11 +24,12 @@ final class Strings extends Encoding {
 
   private final Optional<Substream> sizes;
   private final Substream bytes;
-  private final byte[] chunk = new byte[SIZES_AT_ONCE * 8];
+  private final byte[] chunk;
 
   Strings(Optional<Substream> sizes, Substream bytes) {
     this.sizes = sizes;
     this.bytes = bytes;
+    this.chunk = new byte[sizes.isPresent() ? SIZES_AT_ONCE * 8 : 0];
   }
 
   @Override

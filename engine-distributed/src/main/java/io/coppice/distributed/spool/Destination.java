@@ -124,7 +124,7 @@ public record Destination(String name) {
 
   /** A path or message without the passwords that names of directories may hold. */
   public static String masked(String text) {
-    return text.replaceAll(":[\\w%]+@", ":*@");
+    return text.indexOf('@') < 0 ? text : text.replaceAll(":[\\w%]+@", ":*@");
   }
 
   /** The name without passwords. */

@@ -20,6 +20,10 @@ public final class ByteText {
 
   /** The text of {@code bytes}. */
   public static String of(byte[] bytes) {
+    String valid = new String(bytes, StandardCharsets.UTF_8);
+    if (valid.indexOf(0xFFFD) < 0) { // no byte was replaced
+      return valid;
+    }
     CharsetDecoder decoder =
         StandardCharsets.UTF_8
             .newDecoder()
