@@ -49,8 +49,11 @@ import java.util.stream.Collectors;
 public final class Functions {
   private static final String COMPARED_ROWS = " WHERE id < 3000";
 
-  /** The result for NULL is what happens to lie under it, in ClickHouse as here. */
-  private static final String UNSPECIFIED = "assumeNotNull";
+  /**
+   * For NULL, ClickHouse gives what happens to lie under it, or a Nullable tuple, which Coppice
+   * lacks.
+   */
+  private static final String DIFFERENT_FOR_NULL = "assumeNotNull.*|IPv[46]CIDRToRange.*, nullable";
 
   private final PrintStream out;
   private long rows = 2_000_000;
@@ -202,7 +205,7 @@ public final class Functions {
     if (peer != null
         && withAnswers
         && one.function().deterministic()
-        && !one.function().name().equals(UNSPECIFIED)
+        && !one.label().matches(DIFFERENT_FOR_NULL)
         && !Answers.equal(few, session, engine.allocator(), peer, out)) {
       out.println("  in " + few);
       unequal.add(one.label());
