@@ -19,7 +19,6 @@ import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
-import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Field;
 import org.apache.arrow.vector.types.pojo.Schema;
@@ -52,6 +51,7 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
   private final Deque<CompletableFuture<S>> running = new ArrayDeque<>();
   private final ConcurrentLinkedDeque<GranuleReader> free = new ConcurrentLinkedDeque<>();
   private final ConcurrentLinkedDeque<GranuleReader> all = new ConcurrentLinkedDeque<>();
+  private final ConcurrentLinkedDeque<VectorSchemaRoot> spare = new ConcurrentLinkedDeque<>();
   private final LongAdder computedRows = new LongAdder();
   private final LongAdder computedBytes = new LongAdder();
   private Stage stage = (batch, to, stop) -> to.add(batch);
@@ -261,6 +261,7 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
               : CompletableFuture.completedFuture(work(run)));
     }
     if (running.isEmpty()) {
+      dropSpare();
       return Optional.empty();
     }
     S done = ParallelBatches.await(running.peek());
@@ -274,9 +275,10 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
     Map<String, CodedColumn> coded = staged ? Map.of() : sink.coded();
     List<Field> fields =
         schema.getFields().stream().filter(f -> !coded.containsKey(f.getName())).toList();
-    List<FieldVector> vectors = fields.stream().map(f -> f.createVector(allocator)).toList();
     boolean done = false;
-    try (VectorSchemaRoot root = new VectorSchemaRoot(fields, vectors, 0)) {
+    VectorSchemaRoot root = null;
+    try {
+      root = batchOf(fields);
       sink.begin(number);
       GranuleReader reader = free.pollFirst();
       if (reader == null) {
@@ -309,10 +311,28 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
               ? "merging parts"
               : "reading part " + run.get(0).task().part().name());
     } finally {
+      if (root != null && done) {
+        spare.addFirst(root);
+      } else if (root != null) {
+        root.close();
+      }
       if (!done) {
         sink.close();
       }
     }
+  }
+
+  /** The vectors of an earlier run have grown to the size of a batch already. */
+  private VectorSchemaRoot batchOf(List<Field> fields) {
+    VectorSchemaRoot used = spare.pollFirst();
+    if (used != null && used.getSchema().getFields().equals(fields)) {
+      return used;
+    }
+    if (used != null) {
+      used.close();
+    }
+    return new VectorSchemaRoot(
+        fields, fields.stream().map(f -> f.createVector(allocator)).toList(), 0);
   }
 
   private void compute(RunPiece.Computed piece, S sink) throws IOException {
@@ -344,6 +364,12 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
     return Limits.report(chosen, rows, 0, compressed, uncompressed);
   }
 
+  private void dropSpare() {
+    for (VectorSchemaRoot root = spare.poll(); root != null; root = spare.poll()) {
+      root.close();
+    }
+  }
+
   private void stop() {
     stopped = true;
     for (CompletableFuture<S> future : running) {
@@ -354,6 +380,7 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
       }
     }
     running.clear();
+    dropSpare();
   }
 
   @Override

@@ -34,7 +34,7 @@ public final class Optimizer {
                 : node -> node,
             new ReadTopRows(),
             new LimitPushdown(),
-            new ReadSizes(),
+            new ReadSizes(compilers),
             new ColumnPruning());
     PlanNode plan = JoinRewrite.of(analyzed);
     for (Rule rule : rules) {

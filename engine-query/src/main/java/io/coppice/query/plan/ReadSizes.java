@@ -3,17 +3,40 @@ package io.coppice.query.plan;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.scan.SizeColumns;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 
-/** Lets an aggregation read the sizes of strings and arrays instead of computing their length. */
+/**
+ * Lets an aggregation or a projection read the sizes of strings and arrays instead of computing
+ * their length.
+ */
 final class ReadSizes implements Rule {
+  private static final Map<String, String> WITH_ZERO =
+      Map.of("empty", "equals", "notEmpty", "notEquals");
+
+  private final Function<Map<String, DataType>, ExpressionCompiler> compilers;
+
+  ReadSizes(Function<Map<String, DataType>, ExpressionCompiler> compilers) {
+    this.compilers = compilers;
+  }
+
   @Override
   public PlanNode apply(PlanNode node) {
+    if (node instanceof PlanNode.Project project
+        && project.input() instanceof PlanNode.Read read
+        && read.order().isEmpty()
+        && read.source().storedTable().isPresent()) {
+      return projection(project, read);
+    }
     if (!(node instanceof PlanNode.Aggregate groups
         && groups.method() == PlanNode.Aggregate.Method.ROWS
         && groups.input() instanceof PlanNode.Read read
@@ -31,15 +54,36 @@ final class ReadSizes implements Rule {
     if (sizes.isEmpty() || !distinct) {
       return node;
     }
-    PlanNode.Read sized =
-        new PlanNode.Read(
-            source.withSizes(sizes),
-            read.name(),
-            read.names(),
-            read.prewhere(),
-            read.where(),
-            read.order());
-    return new PlanNode.Aggregate(sized, keys, calls, groups.columns(), groups.method());
+    return new PlanNode.Aggregate(
+        sized(read, sizes), keys, calls, groups.columns(), groups.method());
+  }
+
+  private PlanNode projection(PlanNode.Project project, PlanNode.Read read) {
+    Set<String> sizes = new LinkedHashSet<>();
+    List<Expression> rewritten =
+        project.expressions().stream().map(one -> rewrite(one, read.source(), sizes)).toList();
+    if (sizes.isEmpty() || !rewritten.stream().allMatch(Expressions::deterministic)) {
+      return project;
+    }
+    PlanNode.Read sized = sized(read, sizes);
+    ExpressionCompiler compiler = compilers.apply(sized.source().types());
+    List<PlanNode.Project.Item> items = new ArrayList<>();
+    for (Expression expression : rewritten) {
+      items.add(
+          new PlanNode.Project.Item(
+              project.columns().get(items.size()), expression, compiler.compile(expression)));
+    }
+    return new PlanNode.Project(sized, items);
+  }
+
+  private static PlanNode.Read sized(PlanNode.Read read, Set<String> sizes) {
+    return new PlanNode.Read(
+        read.source().withSizes(sizes),
+        read.name(),
+        read.names(),
+        read.prewhere(),
+        read.where(),
+        read.order());
   }
 
   /** Lambdas are left alone, since their parameters may hide columns. */
@@ -47,16 +91,21 @@ final class ReadSizes implements Rule {
     if (!(expression.bare() instanceof FunctionCall call)) {
       return expression;
     }
+    String name = ExpressionCompiler.canonicalName(call.name());
     Optional<String> size =
-        ExpressionCompiler.canonicalName(call.name()).equals("length")
+        (name.equals("length") || WITH_ZERO.containsKey(name))
                 && call.arguments().size() == 1
                 && call.arguments().get(0).bare() instanceof Identifier column
             ? SizeColumns.name(column.name(), source.types())
             : Optional.empty();
     size.ifPresent(sizes::add);
-    return size.isPresent()
-        ? Identifier.of(size.get())
-        : withRewrittenArguments(call, source, sizes);
+    if (size.isEmpty()) {
+      return withRewrittenArguments(call, source, sizes);
+    }
+    Expression length = Identifier.of(size.get());
+    return name.equals("length")
+        ? length
+        : FunctionCall.of(WITH_ZERO.get(name), length, Literal.IntegerLiteral.of(0));
   }
 
   private static FunctionCall withRewrittenArguments(
