@@ -50,6 +50,7 @@ class BatchSizesTest {
     for (String statement : SampleColumns.table("samples", 1100)) {
       sql(statement);
     }
+    sql("SET session_timezone = 'America/Sao_Paulo'"); // its clocks have changed at midnight
     for (FunctionDeclaration function : Functions.all()) {
       if (function.kind() != FunctionDeclaration.Kind.SCALAR
           || !function.deterministic()
@@ -89,7 +90,9 @@ class BatchSizesTest {
     long held = engine.allocator().getAllocatedMemory();
     for (String items :
         List.of(
-            "id + 1, id, id, concat(w, n), upper(n), a, arraySum(a)", "w, length(w), n IS NULL")) {
+            "id + 1, id, id, concat(w, n), upper(n), a, arraySum(a)",
+            "w, length(w), n IS NULL",
+            "length(a), empty(a), notEmpty(a) + id")) {
       for (String where : List.of("", " WHERE id % 90000 < 2 OR w = 'x'", " WHERE w = 'none'")) {
         // A function that is not deterministic keeps the projection on the query's thread.
         assertThat(sql("SELECT " + items + ", 0 FROM t" + where))

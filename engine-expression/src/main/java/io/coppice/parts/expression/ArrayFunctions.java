@@ -104,18 +104,33 @@ final class ArrayFunctions {
             }
             offsets[i + 1] = (int) total;
           }
-          Heap.taking(total * element.widthBytes());
-          int[] owners = Offsets.owners(offsets);
-          Values elements =
-              Loops.rows(
-                  (int) total,
-                  false,
-                  Types.integerOf(!unsigned, element.widthBytes()),
-                  j ->
-                      number(starts, owners[j])
-                          + (j - offsets[owners[j]]) * number(steps, owners[j]));
-          return new Values.Lists(offsets, elements, Families.allConstant(args), null);
+          return new Values.Lists(
+              offsets,
+              sequences(offsets, starts, steps, element),
+              Families.allConstant(args),
+              null);
         });
+  }
+
+  private static Values sequences(
+      int[] offsets, Values.Longs starts, Values.Longs steps, DataType type) {
+    int total = offsets[offsets.length - 1];
+    Heap.taking((long) total * type.widthBytes());
+    int[] places = Offsets.ranges(new int[offsets.length], offsets);
+    DataType result = Types.integerOf(Types.signed(type), type.widthBytes());
+    Values positions = new Values.Longs(NumberBuffer.of(places, total), null);
+    int[] owners = starts.constant() && steps.constant() ? null : Offsets.owners(offsets);
+    Values distances =
+        Loops.longs(
+            positions,
+            steps.constant() ? steps : steps.pick(owners, total),
+            result,
+            (x, y) -> x * y);
+    return Loops.longs(
+        distances,
+        starts.constant() ? starts : starts.pick(owners, total),
+        result,
+        (x, y) -> x + y);
   }
 
   private static long number(Values.Longs values, int row) {
@@ -188,12 +203,13 @@ final class ArrayFunctions {
         onlyArray(call),
         lists -> {
           int[] offsets = lists.offsets;
-          int[] places = Offsets.owners(offsets);
-          for (int j = 0; j < places.length - 1; j++) {
-            places[j] = offsets[places[j]] + offsets[places[j] + 1] - 1 - j;
+          int[] lasts = new int[lists.size()];
+          for (int i = 0; i < lasts.length; i++) {
+            lasts[i] = offsets[i + 1] - 1;
           }
+          int[] places = Offsets.sequences(lasts, -1, offsets);
           return new Values.Lists(
-              offsets, lists.elements.pick(places, places.length - 1), false, null);
+              offsets, lists.elements.pick(places, lists.elements.size()), false, null);
         });
   }
 
@@ -241,18 +257,37 @@ final class ArrayFunctions {
           int[] bases = Concatenation.starts(columns);
           int[] starts = Heap.ints(ValueSizes.elementCount((long) count * args.length));
           int[] pieces = Heap.ints(starts.length + 1);
-          int[] offsets = new int[count + 1];
-          for (int i = 0, piece = 0; i < count; i++) {
-            for (int k = 0; k < args.length; k++, piece++) {
-              Values.Lists lists = (Values.Lists) args[k];
-              starts[piece] = bases[k] + lists.from(i);
-              pieces[piece + 1] = ValueSizes.elementCount((long) pieces[piece] + lists.length(i));
-            }
-            offsets[i + 1] = pieces[piece];
+          for (int k = 0; k < args.length; k++) {
+            addPieces((Values.Lists) args[k], bases[k], starts, pieces, k, args.length);
           }
+          int[] offsets = joined(pieces, args.length);
           Values elements =
               Concatenation.of(columns).pick(Offsets.ranges(starts, pieces), offsets[count]);
           return new Values.Lists(offsets, elements, Families.allConstant(args), null);
         });
+  }
+
+  /** Notes the start of each array, and its size behind its place among the pieces. */
+  private static void addPieces(
+      Values.Lists lists, int base, int[] starts, int[] pieces, int first, int step) {
+    for (int i = 0, piece = first; piece < starts.length; i++, piece += step) {
+      starts[piece] = base + lists.from(i);
+      pieces[piece + 1] = lists.length(i);
+    }
+  }
+
+  /** Turns the sizes of pieces into their offsets, and gives those of the rows. */
+  private static int[] joined(int[] pieces, int perRow) {
+    long total = 0;
+    for (int piece = 1; piece < pieces.length; piece++) {
+      total += pieces[piece];
+      pieces[piece] = (int) total;
+    }
+    ValueSizes.elementCount(total);
+    int[] offsets = new int[(pieces.length - 1) / perRow + 1];
+    for (int i = 0; i < offsets.length; i++) {
+      offsets[i] = pieces[i * perRow];
+    }
+    return offsets;
   }
 }

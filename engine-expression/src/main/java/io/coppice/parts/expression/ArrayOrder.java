@@ -44,7 +44,7 @@ final class ArrayOrder {
             best[i] = offsets[i] | (offsets[i + 1] - offsets[i] - 1) >> 31;
           }
           int[] owners = Offsets.owners(offsets);
-          for (int j = 0; j < owners.length - 1; j++) {
+          for (int j = 0; j < offsets[best.length]; j++) {
             int other = best[owners[j]];
             best[owners[j]] = (int) Bits.select(order.before(j, other), j, other);
           }

@@ -39,13 +39,7 @@ final class Concatenation {
 
   private static Values withoutNulls(Values sample, Values[] columns, int[] starts, int total) {
     if (sample instanceof Values.Longs) {
-      long[] all = Heap.longs(total);
-      for (int c = 0; c < columns.length; c++) {
-        if (columns[c] instanceof Values.Longs longs) {
-          System.arraycopy(longs.values(), 0, all, starts[c], longs.size());
-        }
-      }
-      return new Values.Longs(all);
+      return integers(columns, starts, total);
     }
     if (sample instanceof Values.Doubles) {
       double[] all = Heap.doubles(total);
@@ -76,6 +70,31 @@ final class Concatenation {
     return sample instanceof Values.Lists
         ? lists(columns, starts, total)
         : Values.Nothings.of(total, false);
+  }
+
+  /** They keep their width if all have the same. */
+  private static Values integers(Values[] columns, int[] starts, int total) {
+    NumberBuffer[] buffers = new NumberBuffer[columns.length];
+    int layout = -1;
+    for (int c = 0; c < columns.length; c++) {
+      buffers[c] =
+          (columns[c] instanceof Values.Longs longs ? longs : Values.Longs.constant(0)).buffer();
+      layout =
+          layout < 0 || layout == buffers[c].heapLayout()
+              ? buffers[c].heapLayout()
+              : NumberBuffer.INT64;
+    }
+    Heap.taking(8L * total);
+    NumberBuffer all = NumberBuffer.forResults(layout, total);
+    long[] chunk = new long[Math.min(total, 512)];
+    for (int c = 0; c < columns.length; c++) {
+      for (int at = 0; at < columns[c].size(); at += chunk.length) {
+        int count = Math.min(chunk.length, columns[c].size() - at);
+        NumberWidths.read(buffers[c], at, chunk, count);
+        NumberWidths.write(chunk, all, starts[c] + at, count);
+      }
+    }
+    return new Values.Longs(all, null);
   }
 
   private static Values rows(Values values, int count) {
@@ -120,7 +139,7 @@ final class Concatenation {
           ErrorCode.TOO_LARGE_STRING_SIZE,
           "strings of one batch exceed 2 GiB; use smaller batches");
     }
-    byte[] bytes = Heap.bytes((int) sizeBytes + 16);
+    byte[] bytes = Scratch.bytes((int) sizeBytes + 16);
     int[] offsets = Heap.ints(total + 1);
     for (int c = 0; c < columns.length; c++) {
       int[] own =

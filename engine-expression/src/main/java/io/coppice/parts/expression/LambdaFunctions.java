@@ -270,7 +270,7 @@ final class LambdaFunctions {
             double[] values = ((Values.Doubles) results).values();
             int[] owners = Offsets.owners(array.offsets);
             double[] out = new double[array.size()];
-            for (int j = 0; j < owners.length - 1; j++) {
+            for (int j = 0; j < values.length; j++) {
               out[owners[j]] += values[j];
             }
             return new Values.Doubles(out, false, null);
@@ -298,10 +298,10 @@ final class LambdaFunctions {
     long[] running =
         Loops.copy(
                 ((Values.Longs) numbers).buffer(),
-                NumberBuffer.allocate(NumberBuffer.INT64, numbers.size()))
+                NumberBuffer.forResults(NumberBuffer.INT64, numbers.size()))
             .longs;
     long total = 0;
-    for (int j = 0; j < running.length; j++) {
+    for (int j = 0; j < numbers.size(); j++) {
       total += running[j];
       running[j] = total;
     }
@@ -319,7 +319,7 @@ final class LambdaFunctions {
     long[] words = WideIntegers.of(numbers, type).words();
     int[] owners = Offsets.owners(offsets);
     long[] sums = WideIntegers.allocate(offsets.length - 1);
-    for (int j = 0; j < owners.length - 1; j++) {
+    for (int j = 0; j < numbers.size(); j++) {
       int at = 2 * owners[j];
       WideIntegers.add(sums[at], sums[at + 1], words[2 * j], words[2 * j + 1], sums, at);
     }

@@ -19,7 +19,9 @@ final class Matches {
   Matches(Values.Lists lists, boolean[] flags) {
     this.lists = lists;
     this.flags = flags;
-    int[] running = Heap.ints(flags.length + 1);
+    Heap.taking(8L * flags.length);
+    int[] running = Scratch.ints(flags.length + 1);
+    running[0] = 0;
     int count = 0;
     for (int j = 0; j < flags.length; j++) {
       count += flags[j] ? 1 : 0;
@@ -55,7 +57,7 @@ final class Matches {
 
   /** The places of all that pass, and one more entry. */
   private int[] places() {
-    int[] places = Heap.ints(before[lists.size()] + 1);
+    int[] places = Scratch.ints(before[lists.size()] + 1);
     int count = 0;
     for (int j = 0; j < flags.length; j++) {
       places[count] = j;

@@ -71,6 +71,11 @@ final class NumberBuffer {
     return new NumberBuffer(INT32, values.length, 0, values);
   }
 
+  /** The first numbers of an array. */
+  static NumberBuffer of(int[] values, int size) {
+    return new NumberBuffer(INT32, Objects.checkIndex(size, values.length + 1), 0, values);
+  }
+
   static NumberBuffer of(boolean[] flags) {
     return new NumberBuffer(FLAGS, flags.length, 0, flags);
   }

@@ -3,8 +3,9 @@ package io.coppice.parts.expression;
 import io.coppice.base.bytes.Heap;
 
 /**
- * Numbers for each element of many arrays, whose offsets begin with 0. The loops run over all
- * elements at once, because the processor mispredicts the end of each short array. Stateless.
+ * Numbers for each element of many arrays, whose offsets begin with 0. Each array is written eight
+ * elements at a time, because the processor would mispredict the end of a short one. So a result is
+ * longer than the number of elements. Stateless.
  */
 final class Offsets {
   private Offsets() {}
@@ -18,29 +19,40 @@ final class Offsets {
     return numbers;
   }
 
-  /** The row that each element is in. One more entry lies behind them. */
+  /** The row that each element is in. */
   static int[] owners(int[] offsets) {
-    int rows = offsets.length - 1;
-    int[] owners = Heap.ints(offsets[rows] + 1);
-    for (int i = 0; i <= rows; i++) {
-      owners[offsets[i]] = i; // of the arrays that begin at one place, only the last has elements
-    }
-    int owner = 0;
-    for (int j = 0; j < owners.length; j++) {
-      int marked = owners[j];
-      owner += (marked - owner) & -marked >> 31;
-      owners[j] = owner;
-    }
-    return owners;
+    return sequences(null, 0, offsets);
   }
 
-  /** For each array, the numbers from its start on. One more entry lies behind them. */
+  /** For each array, the numbers from its start on. */
   static int[] ranges(int[] starts, int[] offsets) {
-    int[] places = owners(offsets);
-    for (int j = 0; j < places.length - 1; j++) {
-      places[j] = starts[places[j]] + j - offsets[places[j]];
+    return sequences(starts, 1, offsets);
+  }
+
+  /** For each array, the numbers from its start on by a step. Without starts, each is its row. */
+  static int[] sequences(int[] starts, int step, int[] offsets) {
+    int rows = offsets.length - 1;
+    Heap.taking(4L * offsets[rows]);
+    int[] out = Scratch.ints(offsets[rows] + 8);
+    for (int i = 0; i < rows; i++) {
+      int value = starts == null ? i : starts[i];
+      eight(out, offsets[i], value, step);
+      for (int j = offsets[i] + 8; j < offsets[i + 1]; j += 8) {
+        eight(out, j, value + (j - offsets[i]) * step, step);
+      }
     }
-    return places;
+    return out;
+  }
+
+  private static void eight(int[] out, int at, int value, int step) {
+    out[at + 7] = value + 7 * step;
+    out[at] = value;
+    out[at + 1] = value + step;
+    out[at + 2] = value + 2 * step;
+    out[at + 3] = value + 3 * step;
+    out[at + 4] = value + 4 * step;
+    out[at + 5] = value + 5 * step;
+    out[at + 6] = value + 6 * step;
   }
 
   /** The offsets of arrays of one size. */

@@ -310,14 +310,16 @@ final class TimeFunctions {
       String name = call.name();
       Families.count(call, 1, 2);
       moment(call);
-      boolean ofDay = name.equals("toHour") || name.equals("toMinute") || name.equals("toSecond");
-      if (ofDay && call.type(0).isDateOrDate32()) {
+      boolean ofClock = name.equals("toHour") || name.equals("toMinute") || name.equals("toSecond");
+      if (ofClock && call.type(0).isDateOrDate32()) {
         throw Families.illegal(call, 0);
       }
       Calendar calendar = calendar(call, 1);
       return new Resolved(
           result,
-          each(call, result, calendar, part),
+          ofClock || result == PlainType.UINT64
+              ? each(call, result, calendar, part)
+              : daily(call, result, calendar, part),
           monotonic ? counting(call.type(0), name, calendar) : within(call, name, calendar));
     };
   }
@@ -366,6 +368,11 @@ final class TimeFunctions {
     };
   }
 
+  /** A function of the first argument that is the same throughout a day. */
+  static Kernel daily(Call call, DataType result, Calendar calendar, Part part) {
+    return new DayTable(call.type(0), result, calendar, part);
+  }
+
   /** A function of the first argument. */
   static Kernel each(Call call, DataType result, Calendar calendar, Part part) {
     LongUnaryOperator function = part.on(new WallClock(call.type(0), calendar));
@@ -381,7 +388,7 @@ final class TimeFunctions {
     long first = (mode & 3) == 0 || (mode & 3) == 3 ? 1 : 0;
     return new Resolved(
         PlainType.UINT8,
-        each(
+        daily(
             call,
             PlainType.UINT8,
             calendar,

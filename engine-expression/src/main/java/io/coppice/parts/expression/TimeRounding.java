@@ -50,7 +50,7 @@ final class TimeRounding {
     if (longUnit(unit)) {
       return new Resolved(
           wide ? PlainType.DATE32 : PlainType.DATE,
-          TimeFunctions.each(
+          TimeFunctions.daily(
               call,
               wide ? PlainType.DATE32 : PlainType.DATE,
               calendar,
@@ -67,9 +67,11 @@ final class TimeRounding {
           ErrorCode.ARGUMENT_OUT_OF_BOUND, "%s: an interval of %d is too long", call.name(), count);
     }
     long spans = span * count;
+    TimeFunctions.Part first = firstSecond(unit, count, new Divisor(spans), wide);
     Kernel kernel =
-        TimeFunctions.each(
-            call, result, calendar, firstSecond(unit, count, new Divisor(spans), wide));
+        unit == Unit.DAY
+            ? TimeFunctions.daily(call, result, calendar, first)
+            : TimeFunctions.each(call, result, calendar, first);
     if (wide) {
       return new Resolved(result, kernel, MonotonicityRule.INCREASING);
     }
@@ -202,7 +204,7 @@ final class TimeRounding {
     TimeFunctions.moment(call);
     return new Resolved(
         PlainType.DATE,
-        TimeFunctions.each(
+        TimeFunctions.daily(
             call,
             PlainType.DATE,
             TimeFunctions.calendar(call, 1),
@@ -218,7 +220,7 @@ final class TimeRounding {
     TimeFunctions.moment(call);
     return new Resolved(
         PlainType.DATE,
-        TimeFunctions.each(
+        TimeFunctions.daily(
             call,
             PlainType.DATE,
             TimeFunctions.calendar(call, 1),
@@ -233,7 +235,7 @@ final class TimeRounding {
     long sunday = ~mode & 1;
     return new Resolved(
         PlainType.DATE,
-        TimeFunctions.each(
+        TimeFunctions.daily(
             call,
             PlainType.DATE,
             TimeFunctions.calendar(call, 2),
