@@ -32,6 +32,7 @@ import java.util.stream.Collectors;
  */
 final class SpoolRun {
   private static final int INSERTS = 25;
+  private static final int BACKLOG_FILES = 560;
 
   private final SimWorld world;
   private final SplittableRandom random;
@@ -99,6 +100,23 @@ final class SpoolRun {
         machine.start();
       }
     }
+    check();
+  }
+
+  /** A backlog that is long enough for a large batch drains while the network fails. */
+  void playBacklog() {
+    SimReplica front = initiators.get(0);
+    front.sql("CREATE OR REPLACE TABLE d (k Int64) ENGINE = Distributed(c, default, t, k)");
+    front.sql("SYSTEM STOP DISTRIBUTED SENDS d");
+    for (long key = 1; key < 6 * BACKLOG_FILES; key += 6) {
+      front.sql("INSERT INTO d VALUES (" + key + ")");
+      attempted.add(key);
+      acknowledged.add(key);
+    }
+    world.shards().setFaultRate(0.5);
+    front.sql("SYSTEM START DISTRIBUTED SENDS d");
+    world.runUntil(Duration.ofMinutes(10), () -> total("data_files") == 0);
+    world.shards().setFaultRate(0);
     check();
   }
 

@@ -7,6 +7,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.seed.Seeds;
 import io.coppice.distributed.link.BlockIds;
 import io.coppice.distributed.link.ShardConnection;
+import io.coppice.distributed.link.ShardConnection.Request;
 import io.coppice.distributed.link.ShardConnector;
 import io.coppice.fixtures.Sweep;
 import io.coppice.simulation.SimShardNetwork.Fault;
@@ -112,6 +113,54 @@ class SpoolSimulationTest {
                               }
                             }))
         .hasMessageContaining("doubled rows");
+  }
+
+  @Test
+  void aTableThatDeduplicatesRefusesALargeBatchAndGetsEachRowOnce() {
+    List<Request> large = new ArrayList<>();
+    Seeds.until(Seeds.count(Sweep.size(1, 3)), () -> !large.isEmpty())
+        .forEach(
+            seed ->
+                backlog(
+                    seed,
+                    request -> {
+                      large.add(request);
+                      return request;
+                    }));
+    assertThat(large).as("large batches").isNotEmpty();
+  }
+
+  @Test
+  void takingALargeBatchWithoutIdsIsCaught() {
+    UnaryOperator<Request> withoutIds =
+        request -> {
+          Map<String, String> settings = new HashMap<>(request.settings());
+          settings.remove(BlockIds.SETTING);
+          settings.put("insert_deduplicate", "0");
+          return new Request(request.query(), settings, request.user(), request.depth());
+        };
+    assertThatThrownBy(() -> LongStream.range(0, 20).forEach(seed -> backlog(seed, withoutIds)))
+        .hasMessageContaining("doubled rows");
+  }
+
+  /** Drains a backlog; the request of each large batch passes through a function. */
+  private static void backlog(long seed, UnaryOperator<Request> ofLarge) {
+    try (SimWorld world = new SimWorld(seed)) {
+      UnaryOperator<ShardConnector> watched =
+          sound ->
+              replica ->
+                  new Flawed(sound.connect(replica)) {
+                    @Override
+                    public List<Column> begin(Request request) {
+                      boolean large =
+                          BlockIds.NONE.equals(request.settings().get(BlockIds.SETTING));
+                      return super.begin(large ? ofLarge.apply(request) : request);
+                    }
+                  };
+      new SpoolRun(world, watched).playBacklog();
+    } catch (AssertionError | RuntimeException e) {
+      throw new AssertionError("-Dcoppice.seed=" + seed + ": " + e.getMessage(), e);
+    }
   }
 
   /** A connection of which a test overrides one step. */
