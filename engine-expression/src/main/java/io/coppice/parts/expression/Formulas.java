@@ -34,7 +34,7 @@ final class Formulas {
         "arrayEnumerate(Array(Int32))",
         "The positions of the elements.",
         "arrayEnumerate([7, 7]) => [1,2]",
-        of(1, "arrayMap(x -> toUInt32(x + 1), range(length(a)))"));
+        of(1, "range(1, toUInt32(length(a) + 1))"));
     family.add(
         "arrayPushBack(Array(Int32), Int32)",
         "Appends an element.",

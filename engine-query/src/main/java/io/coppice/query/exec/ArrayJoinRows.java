@@ -1,6 +1,7 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.parts.column.Defaults;
@@ -10,6 +11,7 @@ import io.coppice.parts.expression.TypedExpression;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -36,6 +38,7 @@ public final class ArrayJoinRows implements Rows {
   private Evaluation evaluation;
   private List<FieldVector> kept = List.of();
   private List<ListVector> lists = List.of();
+  private int[][] offsets;
   private int rowCount;
   private int row;
   private int element;
@@ -110,6 +113,12 @@ public final class ArrayJoinRows implements Rows {
     rowCount = input.getRowCount();
     evaluation = new Evaluation(input, allocator);
     lists = evaluation.of(arrays).stream().map(ListVector.class::cast).toList();
+    offsets = new int[lists.size()][rowCount + 1];
+    for (int i = 0; i < offsets.length && rowCount > 0; i++) {
+      Objects.checkFromIndexSize(
+          0, 4L * offsets[i].length, lists.get(i).getOffsetBuffer().capacity());
+      Memory.copy(Vectors.offsets(lists.get(i)), offsets[i], offsets[i].length);
+    }
     kept = columns.subList(0, keptCount).stream().map(one -> input.getVector(one.name())).toList();
     mostRows =
         (int) Math.max(1, Math.min(batchRows, BATCH_BYTES / new Block(kept, rowCount).rowBytes()));
@@ -137,23 +146,23 @@ public final class ArrayJoinRows implements Rows {
   }
 
   private int size(int at) {
-    int size = size(lists.get(0), at);
-    for (int i = 1; i < lists.size(); i++) {
-      if (size(lists.get(i), at) != size) {
+    int size = size(offsets[0], at);
+    for (int i = 1; i < offsets.length; i++) {
+      if (size(offsets[i], at) != size) {
         throw EngineException.of(
             ErrorCode.SIZES_OF_ARRAYS_DONT_MATCH,
             "ARRAY JOIN: %s has %d elements in a row, and %s has %d",
             arrays.get(0).text(),
             size,
             arrays.get(i).text(),
-            size(lists.get(i), at));
+            size(offsets[i], at));
       }
     }
     return size;
   }
 
-  private static int size(ListVector list, int at) {
-    return list.getElementEndIndex(at) - list.getElementStartIndex(at);
+  private static int size(int[] offsets, int at) {
+    return offsets[at + 1] - offsets[at];
   }
 
   /**
