@@ -13,6 +13,7 @@ import io.coppice.fixtures.RandomTables;
 import io.coppice.fixtures.peer.ChdbPeer;
 import io.coppice.fixtures.peer.PeerException;
 import io.coppice.parts.format.SerializationFile;
+import io.coppice.parts.name.FileNames;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.nativeformat.NativeWriter;
 import io.coppice.parts.scan.BatchStream;
@@ -79,7 +80,8 @@ class MergePeerTest {
    * skp_idx.packed, and Coppice gives it files of its own. All other files must be equal.
    */
   private static boolean isOnlyPackedOtherwise(
-      String create, Merges.Result result, List<String> differences) {
+      String create, Merges.Result result, List<String> lines) {
+    List<String> differences = lines.stream().map(MergePeerTest::withIndexNames).toList();
     return result.vertical()
         && create.contains("packed_skip_index_max_bytes")
         && differences.stream().anyMatch(line -> line.startsWith("only ours: skp_idx_"))
@@ -88,6 +90,15 @@ class MergePeerTest {
                 line ->
                     line.matches(
                         "only ours: skp_idx_.*|checksums\\.txt differs .*|.*skp_idx\\.packed.*"));
+  }
+
+  /** Under a small max_file_name_length, the files of an index are named by a hash. */
+  private static String withIndexNames(String line) {
+    String named = line;
+    for (int i = 0; i < 10; i++) {
+      named = named.replace(FileNames.ofStream("skp_idx_i" + i, 1), "skp_idx_i" + i);
+    }
+    return named;
   }
 
   @Tag("kept")
