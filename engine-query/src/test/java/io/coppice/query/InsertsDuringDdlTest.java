@@ -633,7 +633,8 @@ class InsertsDuringDdlTest {
     TableName table = TableName.of("t");
     a.engine.distribution().receive(table, InsertSettings.DEFAULT, options).close();
     a.run("ALTER TABLE t MODIFY SETTING non_replicated_deduplication_window = 100000");
-    assertThatThrownBy(() -> a.engine.distribution().receive(table, InsertSettings.DEFAULT, options))
+    assertThatThrownBy(
+            () -> a.engine.distribution().receive(table, InsertSettings.DEFAULT, options))
         .isInstanceOfSatisfying(
             EngineException.class,
             e -> assertThat(e.code()).isEqualTo(ErrorCode.TOO_MANY_ROWS_OR_BYTES));

@@ -217,8 +217,9 @@ final class TimeFields {
     if (at - from == 1 && (bytes[from] | ' ') == 't') {
       return day >= 0 && hour < 0 && digit(peek(0));
     }
-    String word = new String(bytes, from, at - from, StandardCharsets.US_ASCII).toLowerCase(Locale.ROOT);
-    
+    String word =
+        new String(bytes, from, at - from, StandardCharsets.US_ASCII).toLowerCase(Locale.ROOT);
+
     if (word.equals("am") || word.equals("pm")) {
       boolean first = halfOfDay.isEmpty();
       halfOfDay = word;

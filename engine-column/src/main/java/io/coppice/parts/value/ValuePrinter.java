@@ -4,7 +4,6 @@ import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.text.ByteText;
-import io.coppice.language.text.FloatText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.DecimalType;
@@ -13,10 +12,7 @@ import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
-import java.math.BigDecimal;
-import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
-import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
@@ -471,13 +467,15 @@ public abstract class ValuePrinter {
         case 4 -> to.putLong(signed ? Memory.getInt(at) : Memory.getInt(at) & 0xFFFFFFFFL);
         default -> {
           long value = Memory.getLong(at);
-          if (signed) { to.putLong(value); } else { to.putUnsigned(value); }
+          if (signed) {
+            to.putLong(value);
+          } else {
+            to.putUnsigned(value);
+          }
         }
       }
     }
   }
-
-
 
   private static final class WideIntegerText extends ValuePrinter {
     private final PlainType type;
@@ -546,10 +544,7 @@ public abstract class ValuePrinter {
     }
   }
 
-  
   private static final long MOST_TIME_SECONDS = 3_599_999; // 999:59:59
-
-
 
   private static final class DateText extends ValuePrinter {
     @Override
@@ -557,8 +552,6 @@ public abstract class ValuePrinter {
       ScalarText.date(Memory.getInt(data(vector) + row * 4L), to);
     }
   }
-
-
 
   private static long tenTo(int scale) {
     long power = 1;
@@ -572,14 +565,16 @@ public abstract class ValuePrinter {
     private final int scale;
     private final long ticks;
     private final int width;
-    private final ZoneOffsets zone; private final char between;
+    private final ZoneOffsets zone;
+    private final char between;
     private final String behind;
 
     DateTimeText(int scale, int width, ZoneId zone, char between, String behind) {
       this.scale = scale;
       this.ticks = tenTo(scale);
       this.width = width;
-      this.zone = ZoneOffsets.of(zone); this.between = between;
+      this.zone = ZoneOffsets.of(zone);
+      this.between = between;
       this.behind = behind;
     }
 
@@ -590,7 +585,7 @@ public abstract class ValuePrinter {
               ? Memory.getInt(data(vector) + row * 4L) & 0xFFFFFFFFL
               : Memory.getLong(data(vector) + row * 8L);
       long seconds = scale == 0 ? value : Math.floorDiv(value, ticks);
-ScalarText.dateTime(seconds, zone, between, to);
+      ScalarText.dateTime(seconds, zone, between, to);
       if (scale > 0) {
         to.put('.');
         to.putPadded(value - seconds * ticks, scale);
@@ -676,7 +671,8 @@ ScalarText.dateTime(seconds, zone, between, to);
     @Override
     public void append(FieldVector vector, int row, TextBytes to) {
       long at = data(vector) + row * 16L;
-      ScalarText.ipv6(Long.reverseBytes(Memory.getLong(at)), Long.reverseBytes(Memory.getLong(at + 8)), to);
+      ScalarText.ipv6(
+          Long.reverseBytes(Memory.getLong(at)), Long.reverseBytes(Memory.getLong(at + 8)), to);
     }
   }
 

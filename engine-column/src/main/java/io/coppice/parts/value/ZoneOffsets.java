@@ -1,13 +1,13 @@
 package io.coppice.parts.value;
 
-import java.util.concurrent.ConcurrentHashMap;
-import java.time.ZoneId;
-import java.util.Map;
 import java.time.Instant;
 import java.time.LocalDateTime;
+import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.zone.ZoneOffsetTransition;
 import java.time.zone.ZoneRules;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
 /**
@@ -51,7 +51,9 @@ public final class ZoneOffsets {
   /** Seconds east of UTC at a moment. */
   int at(long second) {
     int offset = known(second);
-    return offset != NEAR_CHANGE ? offset : rules.getOffset(Instant.ofEpochSecond(second)).getTotalSeconds();
+    return offset != NEAR_CHANGE
+        ? offset
+        : rules.getOffset(Instant.ofEpochSecond(second)).getTotalSeconds();
   }
 
   /**
