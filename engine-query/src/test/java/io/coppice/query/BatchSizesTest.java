@@ -102,6 +102,10 @@ class BatchSizesTest {
     assertThat(answer("SELECT intDiv(1, id - 200000) FROM t")).isEqualTo("error ILLEGAL_DIVISION");
     assertThat(answer("SELECT DISTINCT intDiv(1, id - 100000) FROM t LIMIT 1")).isEqualTo("0");
     assertThat(answer("SELECT toUInt8(w) FROM t WHERE id % 270000 = 1")).isEqualTo("1");
+    // The dictionary's empty string is no number, but no row has it.
+    assertThat(answer("SELECT sum(toUInt8(w) + length(w)) FROM t WHERE id < 110000"))
+        .isEqualTo("670000");
+    assertThat(answer("SELECT sum(toUInt8(w)) FROM t")).startsWith("error CANNOT_PARSE");
     assertThat(answer("SELECT id + 1 FROM t SETTINGS max_bytes_to_read = 1000"))
         .isEqualTo("error TOO_MANY_BYTES");
     assertThat(engine.allocator().getAllocatedMemory()).isEqualTo(held);

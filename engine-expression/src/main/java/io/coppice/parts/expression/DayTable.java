@@ -1,7 +1,6 @@
 package io.coppice.parts.expression;
 
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Function.Kernel;
 import java.util.function.LongUnaryOperator;
 
@@ -14,15 +13,11 @@ final class DayTable implements Kernel {
   /** A smaller batch does not pay for the table. */
   private static final int LEAST_ROWS = 1024;
 
-  /** Earlier days may begin before 1970, where some functions depend on the time. */
-  private static final int FIRST_DAY = 2;
-
   private static final int DAYS = 1 << 16;
 
   private final DataType result;
   private final WallClock clock;
-  private final LongUnaryOperator ofValue;
-  private final LongUnaryOperator ofDay;
+  private final LongUnaryOperator function;
 
   /** The result for each day with its top bit flipped, or 0 if it is not known. */
   private int[] table;
@@ -30,14 +25,13 @@ final class DayTable implements Kernel {
   DayTable(DataType type, DataType result, Calendar calendar, TimeFunctions.Part part) {
     this.result = result;
     this.clock = new WallClock(type, calendar);
-    this.ofValue = part.on(clock);
-    this.ofDay = part.on(new WallClock(PlainType.DATE32, calendar));
+    this.function = part.on(clock);
   }
 
   @Override
   public Values run(Values[] arguments, int rows) {
     if (arguments[0].size() < LEAST_ROWS || result.widthBytes() > Integer.BYTES) {
-      return Loops.longs(arguments[0], result, ofValue);
+      return Loops.longs(arguments[0], result, function);
     }
     int[] known = table;
     int[] days = known != null ? known : new int[DAYS];
@@ -46,18 +40,18 @@ final class DayTable implements Kernel {
         arguments[0],
         result,
         value -> {
-          long day = clock.day(value);
-          int stored = day >>> 16 == 0 ? days[(int) day] : 0;
-          return stored != 0 ? stored ^ Integer.MIN_VALUE : missed(days, day, value);
+          // West of Greenwich, 1970 begins on day -1. Before it, some functions depend on the time.
+          long slot = (clock.day(value) + 1) | value >> 63;
+          int stored = slot >>> 16 == 0 ? days[(int) slot] : 0;
+          return stored != 0 ? stored ^ Integer.MIN_VALUE : missed(days, slot, value);
         });
   }
 
-  private long missed(int[] days, long day, long value) {
-    if (day < FIRST_DAY || day >= DAYS) {
-      return ofValue.applyAsLong(value);
+  private long missed(int[] days, long slot, long value) {
+    long computed = function.applyAsLong(value);
+    if (slot >>> 16 == 0) {
+      days[(int) slot] = (int) computed ^ Integer.MIN_VALUE;
     }
-    int computed = (int) ofDay.applyAsLong(day);
-    days[(int) day] = computed ^ Integer.MIN_VALUE;
     return computed;
   }
 }

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.apache.arrow.memory.ArrowBuf;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.BaseVariableWidthVector;
@@ -325,7 +326,37 @@ public abstract sealed class TypedExpression {
     private Values byDictionary(TypedExpression function) {
       Coded column = codedColumn(function);
       Values results = column == null ? null : column.distinct(function);
-      return results == null || results.constant() ? results : results.pick(column.codes, rows);
+      if (results == null) {
+        return column == null ? null : byUsedValues(function, column);
+      }
+      return results.constant() ? results : results.pick(column.codes, rows);
+    }
+
+    /** Perhaps no row has the value at fault, which often is the dictionary's empty string. */
+    private Values byUsedValues(TypedExpression function, Coded column) {
+      int[] places = new int[column.dictionary.rows];
+      for (int row = 0; row < rows; row++) {
+        places[column.codes[row]] = 1;
+      }
+      int[] used = IntStream.range(0, places.length).filter(code -> places[code] != 0).toArray();
+      for (int i = 0; i < used.length; i++) {
+        places[used[i]] = i;
+      }
+      int[] codes = Scratch.ints(rows);
+      for (int row = 0; row < rows; row++) {
+        codes[row] = places[column.codes[row]];
+      }
+      String name = function.dictionaryColumn().orElseThrow();
+      Values all =
+          column.dictionary.scratch.lendingTo(
+              () -> column.dictionary.column(name, function.columnTypes().get(0)));
+      try {
+        Values results =
+            function.values(new Batch(Map.of(name, all.pick(used, used.length)), used.length));
+        return results.constant() ? results : results.pick(codes, rows);
+      } catch (EngineException e) {
+        return null; // the rows tell which one it is
+      }
     }
 
     /** The column on whose dictionary a function is worth computing, or null. */
