@@ -82,8 +82,7 @@ final class ShardAccess implements ShardFunctions.Environment, ShippedSets.Envir
   @Override
   public Cluster cluster(String name) {
     // ClickHouse is shipped with this cluster, and dashboards name it.
-    if (name.equals("default")
-        && context.engine().config().distribution().clusters().all().isEmpty()) {
+    if (name.equals("default") && context.engine().distribution().clusters().all().isEmpty()) {
       return new Cluster(name, List.of(Cluster.Shard.of(Cluster.Replica.thisEngine())));
     }
     return context.engine().distribution().cluster(name);

@@ -14,6 +14,7 @@ import io.coppice.engine.runtime.ThreadScheduler;
 import io.coppice.language.statement.TableName;
 import io.coppice.protocol.Endpoint;
 import io.coppice.protocol.Timeouts;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +33,7 @@ public final class Distribution {
   private static final Pattern MACRO = Pattern.compile("\\{([^{}]+)}");
 
   private final Supplier<TableRegistry> tables;
-  private final Clusters clusters;
+  private final Map<String, Supplier<Optional<Cluster>>> provided = new ConcurrentHashMap<>();
   private final Map<String, String> macros = new HashMap<>();
   private final NativeConnector network;
   private final Optional<ThreadScheduler> threads;
@@ -41,6 +42,7 @@ public final class Distribution {
   /** The tables whose senders may be running. */
   private final Set<UUID> spools = ConcurrentHashMap.newKeySet();
 
+  private volatile Clusters configured;
   private volatile boolean closing;
 
   Distribution(EngineResources resources, Supplier<TableRegistry> tables) {
@@ -48,7 +50,7 @@ public final class Distribution {
     DistributionConfig config = engine.distribution();
 
     this.tables = tables;
-    clusters = config.clusters();
+    configured = config.clusters();
     engine.replication().ifPresent(replication -> macros.putAll(replication.macros()));
     macros.putAll(config.macros());
     network =
@@ -89,9 +91,37 @@ public final class Distribution {
     };
   }
 
-  /** The configured clusters. */
+  /** The clusters of this moment: the configured ones, and those that databases provide. */
   public Clusters clusters() {
-    return clusters;
+    Clusters now = configured;
+    List<Cluster> all = new ArrayList<>(now.all());
+    provided.forEach(
+        (name, source) -> {
+          if (now.find(name).isEmpty()) {
+            source.get().ifPresent(all::add);
+          }
+        });
+    return new Clusters(all);
+  }
+
+  /**
+   * Replaces the configured clusters. Running statements keep the cluster that they began with.
+   * Later statements, and the files in spools, go to the new one.
+   */
+  public void replaceClusters(Clusters clusters) {
+    configured = clusters;
+  }
+
+  /**
+   * Adds a cluster that does not come from the configuration, such as that of a Replicated
+   * database. A configured cluster of the same name hides it. Internal.
+   *
+   * @param source asked at each use, for a cluster of this name; must not wait
+   * @return what removes it again
+   */
+  public Runnable provideCluster(String name, Supplier<Optional<Cluster>> source) {
+    provided.put(name, source);
+    return () -> provided.remove(name, source);
   }
 
   /**
@@ -100,12 +130,16 @@ public final class Distribution {
    * @throws EngineException CLUSTER_DOESNT_EXIST
    */
   public Cluster cluster(String name) {
-    return clusters.require(
+    String expanded =
         MACRO
             .matcher(name)
             .replaceAll(
                 macro ->
-                    Matcher.quoteReplacement(macros.getOrDefault(macro.group(1), macro.group()))));
+                    Matcher.quoteReplacement(macros.getOrDefault(macro.group(1), macro.group())));
+    return configured
+        .find(expanded)
+        .or(() -> provided.getOrDefault(expanded, Optional::empty).get())
+        .orElseGet(() -> clusters().require(expanded));
   }
 
   /** The open Distributed tables, by database and name. */
