@@ -2,7 +2,6 @@ package io.coppice.server;
 
 import io.coppice.backup.BackupConfig;
 import io.coppice.base.error.EngineException;
-import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.DdlConfig;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
@@ -16,7 +15,6 @@ import io.coppice.server.admission.Admission;
 import io.coppice.server.http.HttpInterface;
 import io.coppice.server.http.HttpSettings;
 import io.coppice.server.http.HttpWarmUp;
-import io.coppice.server.http.User;
 import io.coppice.server.listen.Port;
 import io.coppice.server.tcp.TcpInterface;
 import io.coppice.server.tcp.TcpSettings;
@@ -37,8 +35,6 @@ import java.util.regex.Pattern;
  * ZooKeeper, its interserver port. Thread-safe; its owner closes it.
  */
 public final class CoppiceServer implements AutoCloseable {
-  private static final String DEFAULT = "default";
-
   /** What a stop has for ports and tables, beyond the time of running statements. */
   private static final int CLOSING_SECONDS = 5;
 
@@ -173,7 +169,7 @@ public final class CoppiceServer implements AutoCloseable {
     }
     return new HttpSettings(
         ports,
-        users(config),
+        UsersSection.read(config),
         config.count("max_connections", 4096),
         config.count("max_concurrent_queries", 200),
         config.number("max_request_size", 64L << 30, 1, Long.MAX_VALUE),
@@ -222,37 +218,6 @@ public final class CoppiceServer implements AutoCloseable {
     }
     return new TcpSettings(
         ports, shared.mostConnections(), shared.mostRequestBytes(), shared.grace());
-  }
-
-  private static Map<String, User> users(ServerConfig config) {
-    Map<String, User> users = new TreeMap<>();
-    for (String name : config.names("users")) {
-      String key = "users/" + name + "/";
-      String hash =
-          config
-              .text(key + "password_sha256_hex")
-              .or(() -> config.text(key + "password").map(User::hash))
-              .filter(hex -> hex.matches("\\p{XDigit}{64}"))
-              .orElseThrow(
-                  () ->
-                      config.text(key + "password_sha256_hex").isPresent()
-                          ? config.wrong(key + "password_sha256_hex", "64 hexadecimal digits")
-                          : EngineException.of(
-                              ErrorCode.INVALID_CONFIG_PARAMETER,
-                              "user %s has neither password nor password_sha256_hex; for none write password: ''",
-                              name));
-      String profile = config.text(key + "profile").orElse(DEFAULT);
-      if (!profile.equals(DEFAULT) && !config.names("profiles").contains(profile)) {
-        throw config.wrong(key + "profile", "one of " + config.names("profiles"));
-      }
-      Map<String, String> settings = config.below("profiles/" + DEFAULT);
-      settings.putAll(config.below("profiles/" + profile));
-      users.put(name, new User(name, hash, false, settings));
-    }
-    return users.isEmpty()
-        ? Map.of(
-            DEFAULT, new User(DEFAULT, User.hash(""), true, config.below("profiles/" + DEFAULT)))
-        : users;
   }
 
   /** Its engine, which it closes. */

@@ -60,10 +60,10 @@ public final class Admission {
   private final Engine engine;
   private final ServerState server;
   private final QuerySlots slots;
-  private final Map<String, Account> users = new HashMap<>();
+  private volatile Map<String, Known> users = Map.of();
 
-  /** What the sessions of each user begin as; only copied. */
-  private final Map<String, Session> fresh = new HashMap<>();
+  /** A user, and what the user's sessions begin as; that is only copied. */
+  private record Known(Account user, Session fresh) {}
 
   /**
    * Borrows the engine.
@@ -75,6 +75,17 @@ public final class Admission {
     this.engine = engine;
     this.server = server;
     this.slots = new QuerySlots(mostQueries);
+    prepareUsers(accounts).run();
+  }
+
+  /**
+   * Checks other configured users, and changes nothing yet.
+   *
+   * @return the step that replaces the configured users at once; it cannot fail
+   * @throws EngineException when a user has a setting that does not exist or is refused
+   */
+  public Runnable prepareUsers(Collection<? extends Account> accounts) {
+    Map<String, Known> next = new HashMap<>();
     for (Account user : accounts) {
       Session session = new Session(engine);
       try {
@@ -82,9 +93,9 @@ public final class Admission {
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
-      users.put(user.name(), user);
-      fresh.put(user.name(), session);
+      next.put(user.name(), new Known(user, session));
     }
+    return () -> users = next;
   }
 
   /** A user's settings without those that are refused but may stand in a profile. */
@@ -121,7 +132,7 @@ public final class Admission {
    * @throws EngineException AUTHENTICATION_FAILED
    */
   public Account login(String name, String password, InetAddress from) {
-    Account known = users.get(name);
+    Account known = Optional.ofNullable(users.get(name)).map(Known::user).orElse(null);
     if (known != null && known.admits(password, from)) {
       return known;
     }
@@ -145,7 +156,11 @@ public final class Admission {
 
   /** A new session with a user's settings. */
   public Session session(Account user) {
-    return fresh.get(user.name()).copy();
+    Known known = users.get(user.name());
+    if (known == null) {
+      throw EngineException.of(ErrorCode.AUTHENTICATION_FAILED, "%s: no such user", user.name());
+    }
+    return known.fresh().copy();
   }
 
   /** A slot for one statement; TOO_MANY_SIMULTANEOUS_QUERIES when there is none. Never waits. */
