@@ -168,6 +168,8 @@ class StatementFaultsTest {
           "its table is in memory",
           "DropReplica SyncReplica OnCluster FetchPartition ForgetPartition",
           "they change znodes; ReplicaFaultsTest and ExactlyOnceTest have them",
+          "DropDatabaseReplica RestoreDatabaseReplica SyncDatabaseReplica",
+          "they change znodes; DatabaseSimulationTest and DatabaseReplicasTest have them",
           "SetStatistics",
           "it is refused");
 

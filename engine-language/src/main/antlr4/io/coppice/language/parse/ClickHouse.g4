@@ -314,7 +314,7 @@ tableName: (identifier '.')? identifier;
 
 databaseStatement
   : (CREATE | ATTACH) DATABASE (IF NOT EXISTS)? identifier (UUID STRING)? onCluster?
-    (ENGINE '='? function)? (COMMENT STRING)?                                  # createDatabase
+    (ENGINE '='? function)? (SETTINGS setting (',' setting)*)? (COMMENT STRING)? # createDatabase
   | DROP DATABASE (IF EXISTS)? identifier onCluster? (SYNC | NO DELAY)?
     (SETTINGS setting (',' setting)*)?                                         # dropDatabase
   | DETACH DATABASE (IF EXISTS)? identifier onCluster? PERMANENTLY?            # detachDatabase
@@ -436,6 +436,11 @@ otherStatement
   | SET ID (ALL | DEFAULT | identifier) (',' identifier)*                       # setRole
   | SYSTEM SYNC ID (onCluster tableName | tableName onCluster?) (IF EXISTS)?
     (ID (FROM STRING (',' STRING)*)?)?                                         # syncReplica
+  | SYSTEM (SYNC | RESTORE) DATABASE ID
+    (onCluster identifier | identifier onCluster?) ID?                         # databaseReplica
+  | SYSTEM DROP DATABASE ID STRING (FROM ID STRING)?
+    (FROM (DATABASE identifier | ID STRING))? (WITH TABLES)?
+    onCluster?                                                                 # dropDatabaseReplica
   | SYSTEM DROP ID STRING
     (FROM (TABLE tableName | DATABASE identifier | ID STRING))? onCluster?     # dropReplica
   | SYSTEM ID DICTIONARY onCluster? STRING                                     # reloadNamed

@@ -15,6 +15,7 @@ import io.coppice.language.statement.DeleteRows;
 import io.coppice.language.statement.DescribeTable;
 import io.coppice.language.statement.Detach;
 import io.coppice.language.statement.Drop;
+import io.coppice.language.statement.DropDatabaseReplica;
 import io.coppice.language.statement.DropFunction;
 import io.coppice.language.statement.DropReplica;
 import io.coppice.language.statement.ExchangeTables;
@@ -27,10 +28,12 @@ import io.coppice.language.statement.OptimizeTable;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Rename;
+import io.coppice.language.statement.RestoreDatabaseReplica;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.SetSettings;
 import io.coppice.language.statement.Show;
 import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.SyncDatabaseReplica;
 import io.coppice.language.statement.SyncReplica;
 import io.coppice.language.statement.SystemCommand;
 import io.coppice.language.statement.TableKind;
@@ -254,7 +257,8 @@ final class StatementBuilder {
                   .map(new CreateTableBuilder(expressions)::definition),
               create.COMMENT() == null
                   ? Optional.empty()
-                  : Optional.of(TreeBuilder.string(create.STRING(strings).getSymbol()))));
+                  : Optional.of(TreeBuilder.string(create.STRING(strings).getSymbol())),
+              expressions.settings(create.setting())));
     }
     if (node instanceof ClickHouseParser.DropDatabaseContext drop) {
       return on(
@@ -892,6 +896,12 @@ final class StatementBuilder {
     if (node instanceof ClickHouseParser.SyncReplicaContext sync) {
       return on(sync.onCluster(), syncReplica(sync));
     }
+    if (node instanceof ClickHouseParser.DatabaseReplicaContext replica) {
+      return on(replica.onCluster(), databaseReplica(replica));
+    }
+    if (node instanceof ClickHouseParser.DropDatabaseReplicaContext drop) {
+      return on(drop.onCluster(), dropDatabaseReplica(drop));
+    }
     if (node instanceof ClickHouseParser.DropReplicaContext drop) {
       return on(drop.onCluster(), dropReplica(drop));
     }
@@ -936,6 +946,45 @@ final class StatementBuilder {
         node.EXISTS() != null,
         mode,
         node.STRING().stream().map(name -> TreeBuilder.string(name.getSymbol())).toList());
+  }
+
+  private static Statement databaseReplica(ClickHouseParser.DatabaseReplicaContext node) {
+    word(node.ID(0), "REPLICA");
+    String database = TreeBuilder.name(node.identifier());
+    if (node.ID(1) != null) {
+      if (node.SYNC() == null) {
+        throw SyntaxErrors.error(node.ID(1).getSymbol(), "the end of the statement");
+      }
+      word(node.ID(1), "STRICT");
+    }
+    return node.SYNC() == null
+        ? new RestoreDatabaseReplica(database)
+        : new SyncDatabaseReplica(database, node.ID(1) != null);
+  }
+
+  private static Statement dropDatabaseReplica(ClickHouseParser.DropDatabaseReplicaContext node) {
+    word(node.ID(0), "REPLICA");
+    Optional<String> shard = Optional.empty();
+    Optional<String> path = Optional.empty();
+    for (int i = 1; i < node.ID().size(); i++) {
+      Optional<String> value = Optional.of(TreeBuilder.string(node.STRING(i).getSymbol()));
+      boolean last = i == node.ID().size() - 1 && node.identifier() == null;
+      String[] expected =
+          i == 2
+              ? new String[] {"ZKPATH"}
+              : last ? new String[] {"SHARD", "ZKPATH"} : new String[] {"SHARD"};
+      if (word(node.ID(i), expected).equals("SHARD")) {
+        shard = value;
+      } else {
+        path = value;
+      }
+    }
+    return new DropDatabaseReplica(
+        TreeBuilder.string(node.STRING(0).getSymbol()),
+        shard,
+        Optional.ofNullable(node.identifier()).map(TreeBuilder::name),
+        path,
+        node.TABLES() != null);
   }
 
   private static Statement dropReplica(ClickHouseParser.DropReplicaContext node) {

@@ -1,6 +1,10 @@
 package io.coppice.language.statement;
 
+import io.coppice.language.expression.Literal;
 import io.coppice.language.text.Identifiers;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -14,8 +18,29 @@ public record CreateDatabase(
     String database,
     Optional<String> uuid,
     Optional<Definition> engine,
-    Optional<String> comment)
+    Optional<String> comment,
+    Map<String, Literal> settings)
     implements Statement {
+  public CreateDatabase {
+    settings = Collections.unmodifiableMap(new LinkedHashMap<>(settings));
+  }
+
+  /** A statement without SETTINGS. */
+  public CreateDatabase(
+      boolean attach,
+      boolean ifNotExists,
+      String database,
+      Optional<String> uuid,
+      Optional<Definition> engine,
+      Optional<String> comment) {
+    this(attach, ifNotExists, database, uuid, engine, comment, Map.of());
+  }
+
+  /** The same for a database of another name and UUID. */
+  public CreateDatabase named(String name, Optional<String> newUuid) {
+    return new CreateDatabase(attach, ifNotExists, name, newUuid, engine, comment, settings);
+  }
+
   @Override
   public String text() {
     return (attach ? "ATTACH DATABASE " : "CREATE DATABASE ")
@@ -23,6 +48,7 @@ public record CreateDatabase(
         + Identifiers.backQuoteIfNeeded(database)
         + uuid.map(u -> " UUID " + StatementText.quoted(u)).orElse("")
         + engine.map(e -> "\nENGINE = " + e.text()).orElse("")
+        + StatementText.settings("\nSETTINGS ", settings)
         + comment.map(c -> "\nCOMMENT " + StatementText.quoted(c)).orElse("");
   }
 }

@@ -48,6 +48,9 @@ final class OnClusterText {
     Matcher subject = SUBJECT.matcher(text);
     if (statement instanceof SyncReplica) {
       end = "SYSTEM SYNC REPLICA".length();
+    } else if (statement instanceof SyncDatabaseReplica
+        || statement instanceof RestoreDatabaseReplica) {
+      end = text.indexOf(" REPLICA") + " REPLICA".length();
     } else if (statement instanceof SystemCommand system) {
       end = ("SYSTEM " + system.command()).length();
     } else if (!(statement instanceof Rename) && subject.lookingAt()) {
