@@ -2,6 +2,8 @@ package io.coppice.engine;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.merge.run.MergeOptions;
 import io.coppice.merge.select.MergeSettings;
 import io.coppice.parts.name.PartName;
@@ -12,53 +14,93 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
- * Group commit for the small inserts into one plain table. While {@link #WRITERS} parts of a
- * partition are being written, further inserts queue. The first of them then writes the rows of all
- * as one part. That part has a block number for each insert and level 1, so the table is as if
- * their own parts had been merged at once. No insert waits for others to arrive.
+ * Group commit for the small inserts into one table. While some parts of a partition are being
+ * written, further inserts queue. The first of them then writes the rows of all as one part. No
+ * insert waits for others to arrive.
  *
- * <p>Thread-safe.
+ * <p>In a plain table that part has a block number for each insert and level 1, so the table is as
+ * if their own parts had been merged at once. Thread-safe.
  */
 final class InsertGroups {
-  /** One part can be built while another waits for its syncs. */
-  static final int WRITERS = 2;
-
   private static final int MOST_INSERTS = 64;
   private static final int MOST_ROWS_EACH = 8192;
   private static final long MOST_BYTES_EACH = 1 << 20;
 
-  private final Target target;
+  private final int writers;
+  private final Function<Group, TableInsert> target;
+  private final Consumer<CompletableFuture<?>> waiting;
 
   @GuardedBy("this")
   private final Map<String, Queue> partitions = new HashMap<>();
 
-  /** The table. */
-  interface Target {
-    /** Begins an insert whose only part will have that many block numbers. */
-    TableInsert beginGroup(TableState.Present begun, int blocks);
-  }
-
   /**
-   * An insert that is ready to finish. The group only reads its builder.
+   * Inserts that get one part.
    *
-   * @param alone finishes it without others
-   * @param next what its thread does when its wait ends
+   * @param ids of those that are deduplicated
+   * @param known where a commit that does not take the part puts the ids that the table has
    */
-  private record Member(
-      TableState.Present begun,
-      PartBuilder builder,
-      TableInsert.Finish alone,
-      CompletableFuture<TableInsert.Finish> next) {
+  record Group(TableState.Present begun, int insertCount, List<String> ids, Set<String> known) {}
+
+  /** An insert that is ready to finish. The group only reads its builder. */
+  private static final class Member {
+    final TableState.Present begun;
+    final PartBuilder builder;
+    final long rows;
+    final Optional<String> id;
+
+    /** Finishes it without others. */
+    final TableInsert.Finish alone;
+
+    /** What its thread does when its wait ends. */
+    final CompletableFuture<TableInsert.Finish> next = new CompletableFuture<>();
+
+    @GuardedBy("this")
+    private boolean copied;
+
+    @GuardedBy("this")
+    private boolean left;
+
+    Member(
+        TableState.Present begun,
+        PartBuilder builder,
+        Optional<String> id,
+        TableInsert.Finish alone) {
+      this.begun = begun;
+      this.builder = builder;
+      this.rows = builder.rowCount();
+      this.id = id;
+      this.alone = alone;
+    }
+
     @SuppressWarnings("ReferenceEquality") // each change of a table makes a new entry
     boolean fits(Member other) {
       return begun.entry() == other.begun.entry()
           && begun.lastMutation() == other.begun.lastMutation();
+    }
+
+    /** False if its thread has stopped waiting. */
+    synchronized boolean copyTo(TableInsert joint) throws IOException {
+      if (!left) {
+        copied = true;
+        joint.addPending(builder);
+      }
+      return !left;
+    }
+
+    /** Returns whether a group has its rows. */
+    synchronized boolean leave() {
+      left = true;
+      return copied;
     }
   }
 
@@ -67,12 +109,24 @@ final class InsertGroups {
     int writers;
   }
 
-  InsertGroups(Target target) {
+  /**
+   * @param writers how many parts of a partition are written at once
+   * @param target begins the insert of a group
+   * @param waiting waits for a future; what it throws ends the insert
+   */
+  InsertGroups(
+      int writers, Function<Group, TableInsert> target, Consumer<CompletableFuture<?>> waiting) {
+    this.writers = writers;
     this.target = target;
+    this.waiting = waiting;
   }
 
   /** Finishes an insert into a table whose merges run, with others if there are any. */
-  InsertResult finish(TableState.Present begun, PartBuilder builder, TableInsert.Finish alone)
+  InsertResult finish(
+      TableState.Present begun,
+      PartBuilder builder,
+      Optional<TableInsert.PendingId> id,
+      TableInsert.Finish alone)
       throws IOException {
     Optional<String> partition =
         mergesOnlySort(begun)
@@ -81,9 +135,32 @@ final class InsertGroups {
     if (partition.isEmpty()) {
       return alone.run();
     }
-    Member self = new Member(begun, builder, alone, new CompletableFuture<>());
+    Optional<String> own =
+        id.isPresent() ? Optional.of(id.get().in(partition.get())) : Optional.empty();
+    Member self = new Member(begun, builder, own, alone);
     enqueue(partition.get(), self);
-    return self.next().join().run();
+    try {
+      waiting.accept(self.next);
+    } catch (EngineException cancelled) {
+      if (withdraw(partition.get(), self)) {
+        throw self.leave() ? unknown(cancelled) : cancelled;
+      }
+    }
+    return self.next.join().run();
+  }
+
+  private static EngineException unknown(EngineException cancelled) {
+    return new EngineException(
+        ErrorCode.UNKNOWN_STATUS_OF_INSERT,
+        "the insert may have been committed; retry it, a duplicate is deduplicated: "
+            + cancelled.getMessage(),
+        cancelled);
+  }
+
+  /** False if its wait is over. It may have to write for others then. */
+  private synchronized boolean withdraw(String partition, Member member) {
+    Optional.ofNullable(partitions.get(partition)).ifPresent(queue -> queue.waiting.remove(member));
+    return !member.next.isDone();
   }
 
   /** Whether a group's part may be merged, and would be the same as a merge's. */
@@ -101,7 +178,7 @@ final class InsertGroups {
   private synchronized void enqueue(String partition, Member member) {
     Queue queue = partitions.computeIfAbsent(partition, any -> new Queue());
     queue.waiting.add(member);
-    if (queue.writers < WRITERS) {
+    if (queue.writers < writers) {
       queue.writers++;
       handOver(partition);
     }
@@ -118,84 +195,95 @@ final class InsertGroups {
     }
     Member first = queue.waiting.getFirst();
     List<Member> group = new ArrayList<>();
+    Set<String> ids = new HashSet<>();
     while (group.size() < MOST_INSERTS
         && !queue.waiting.isEmpty()
-        && queue.waiting.getFirst().fits(first)) {
+        && queue.waiting.getFirst().fits(first)
+        && queue.waiting.getFirst().id.map(ids::add).orElse(true)) {
       group.add(queue.waiting.removeFirst());
     }
-    first.next().complete(() -> lead(partition, group));
+    first.next.complete(() -> lead(partition, group));
   }
 
   private InsertResult lead(String partition, List<Member> group) throws IOException {
-    Optional<InsertResult> own;
+    Member self = group.get(0);
+    Map<Member, TableInsert.Finish> answers = new HashMap<>();
     try {
-      own = group.size() == 1 ? Optional.of(group.get(0).alone().run()) : writeTogether(group);
+      if (group.size() == 1) {
+        return self.alone.run();
+      }
+      // A KILL of the first insert is not meant for the others.
+      try (Cancellation.Binding shielded = Cancellation.shield()) {
+        List<Member> open = new ArrayList<>(group);
+        while (writeTogether(open, answers) && !open.isEmpty()) {
+          // again, without those that have their answers or have left
+        }
+      }
     } finally {
-      // Only a failure before the commit leaves any waiting. Each then finds out its own error.
-      group.forEach(member -> member.next().complete(member.alone()));
       handOver(partition);
+      // After a failure before the commit, each finds out its own error.
+      group.forEach(member -> member.next.complete(answers.getOrDefault(member, member.alone)));
     }
-    return own.isPresent() ? own.get() : group.get(0).alone().run();
+    return answers.getOrDefault(self, self.alone).run();
   }
 
-  /** The result of the first insert; empty if the part could not be built. */
-  private Optional<InsertResult> writeTogether(List<Member> group) throws IOException {
-    boolean built = false;
-    // A KILL of the first insert is not meant for the others.
-    try (Cancellation.Binding shielded = Cancellation.shield();
-        TableInsert joint = target.beginGroup(group.get(0).begun(), group.size())) {
-      for (Member member : group) {
-        joint.addPending(member.builder());
+  /** Removes the members that it is through with, and returns whether there were any. */
+  private boolean writeTogether(List<Member> open, Map<Member, TableInsert.Finish> answers) {
+    Group group =
+        new Group(
+            open.get(0).begun,
+            open.size(),
+            open.stream().flatMap(member -> member.id.stream()).toList(),
+            new HashSet<>());
+    try (TableInsert joint = target.apply(group)) {
+      for (Member member : open) {
+        if (!member.copyTo(joint)) {
+          return open.remove(member);
+        }
       }
       joint.prepare();
-      built = true;
-      return Optional.of(commit(joint, group));
-    } catch (IOException | RuntimeException e) {
-      if (built) {
-        throw e;
-      }
-      return Optional.empty();
+      commit(joint, group, open, answers);
+    } catch (IOException | RuntimeException unbuilt) {
+      return false;
     }
+    return open.removeIf(answers::containsKey);
   }
 
-  /** After a failure here the part may be on the disk, so no insert may write its rows again. */
-  private static InsertResult commit(TableInsert joint, List<Member> group) throws IOException {
-    List<InsertResult> results;
+  /** After a failure here the part may be in the table, so no insert may write its rows again. */
+  private static void commit(
+      TableInsert joint, Group group, List<Member> open, Map<Member, TableInsert.Finish> answers) {
     try {
-      results = shares(joint.commit(), group);
-    } catch (IOException | RuntimeException | Error e) {
-      for (Member member : group) {
-        member
-            .next()
-            .complete(
-                () -> {
-                  throw e;
-                });
+      InsertResult all = joint.commit();
+      for (int i = 0; i < open.size(); i++) {
+        Member member = open.get(i);
+        if (!all.parts().isEmpty()) {
+          InsertResult share = share(all, i, member.rows);
+          answers.put(member, () -> share);
+        } else if (member.id.filter(group.known()::contains).isPresent()) {
+          answers.put(
+              member, () -> new InsertResult(0, List.of(), 0, member.rows, all.roundTrips()));
+        }
       }
-      throw e;
+    } catch (IOException | RuntimeException | Error e) {
+      for (Member member : open) {
+        answers.put(
+            member,
+            () -> {
+              throw e;
+            });
+      }
     }
-    for (int i = 1; i < group.size(); i++) {
-      InsertResult result = results.get(i);
-      group.get(i).next().complete(() -> result);
-    }
-    return results.get(0);
   }
 
-  /** Each result names the insert's own block, so that DROP PART by it drops no rows of others. */
-  private static List<InsertResult> shares(InsertResult all, List<Member> group) {
+  /** Names the insert's own block if it has one, so that DROP PART by it drops no other rows. */
+  private static InsertResult share(InsertResult all, int index, long rows) {
     PartName part = all.parts().get(0);
-    List<InsertResult> shares = new ArrayList<>();
-    for (Member member : group) {
-      long block = part.minBlock() + shares.size();
-      long rows = member.builder().rowCount();
-      shares.add(
-          new InsertResult(
-              rows,
-              List.of(new PartName(part.partition(), block, block, 0)),
-              all.sizeBytes() * rows / all.rows(),
-              0,
-              0));
-    }
-    return shares;
+    long block = Math.min(part.maxBlock(), part.minBlock() + index);
+    return new InsertResult(
+        rows,
+        List.of(new PartName(part.partition(), block, block, 0)),
+        all.sizeBytes() * rows / all.rows(),
+        0,
+        all.roundTrips());
   }
 }

@@ -24,6 +24,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -32,9 +33,13 @@ import java.util.function.UnaryOperator;
 final class MergeTreeStorage extends AbstractMergeTreeStorage {
   private static final int PARTS_PER_UNSEEN_INSERT = 32;
 
+  /** One part can be built while another waits for its syncs. */
+  static final int GROUP_WRITERS = 2;
+
   private final LocalInserts localInserts;
   private final BlockOrigins origins;
-  private final InsertGroups groups = new InsertGroups(this::beginGroup);
+  private final InsertGroups groups =
+      new InsertGroups(GROUP_WRITERS, this::beginGroup, CompletableFuture::join);
   private final AtomicInteger unseenInserts = new AtomicInteger();
 
   MergeTreeStorage(TableState table, StorageContext context) throws IOException {
@@ -106,10 +111,12 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
       }
 
       @Override
-      public InsertResult finish(PartBuilder builder, TableInsert.Finish alone) throws IOException {
+      public InsertResult finish(
+          PartBuilder builder, Optional<TableInsert.PendingId> id, TableInsert.Finish alone)
+          throws IOException {
         boolean merging = context.resources().config().backgroundThreads() > 0 && !merges.stopped();
-        return merging && inserts().underWay() > InsertGroups.WRITERS
-            ? groups.finish(begun, builder, alone)
+        return merging && id.isEmpty() && inserts().underWay() > GROUP_WRITERS
+            ? groups.finish(begun, builder, id, alone)
             : alone.run();
       }
 
@@ -128,14 +135,16 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
     };
   }
 
-  private TableInsert beginGroup(TableState.Present begun, int count) {
+  private TableInsert beginGroup(InsertGroups.Group group) {
+    TableState.Present begun = group.begun();
     return inserts()
         .beginGroup(
             begun,
             temporary ->
                 (written, blocks) ->
                     offered(
-                        localInserts.commitGroup(temporary, written, count, begun.lastMutation()),
+                        localInserts.commitGroup(
+                            temporary, written, group.insertCount(), begun.lastMutation()),
                         blocks,
                         begun));
   }

@@ -53,7 +53,7 @@ final class ReplicatedInsertBatch {
   /** One insert: its ids and how many rows it has, by partition. */
   private static final class Member {
     final AsyncInsertBatch.Entry entry;
-    final Map<String, List<String>> ids = new LinkedHashMap<>();
+    final Map<String, DedupIds.Ids> ids = new LinkedHashMap<>();
     Map<String, Integer> rows = Map.of();
     long duplicateRows;
 
@@ -93,7 +93,7 @@ final class ReplicatedInsertBatch {
     member.ids.forEach(
         (partition, own) -> {
           open.computeIfAbsent(partition, any -> new HashSet<>());
-          if (!ids.addAll(own)) {
+          if (!ids.addAll(own.all())) {
             leaveOut(member, partition);
           }
         });
@@ -113,7 +113,7 @@ final class ReplicatedInsertBatch {
       member.ids.put(
           partition,
           DedupIds.of(
-              replica.store().settings(),
+              replica.protocol().tenures().replica(),
               key.settings().replicated().version(),
               true,
               separate,
@@ -185,10 +185,10 @@ final class ReplicatedInsertBatch {
               shape.history(),
               header ->
                   with.stream()
-                      .flatMap(
+                      .map(
                           member ->
-                              member.ids.getOrDefault(part.name().partition(), List.of()).stream())
-                      .toList()));
+                              member.ids.getOrDefault(part.name().partition(), DedupIds.Ids.NONE))
+                      .reduce(DedupIds.Ids.NONE, DedupIds.Ids::and)));
     }
     InsertCommit.Result result =
         new InsertCommit(replica.protocol().tenures(), key.settings().replicated()).run(fresh);
@@ -206,7 +206,7 @@ final class ReplicatedInsertBatch {
         with.stream()
             .filter(
                 member ->
-                    member.ids.getOrDefault(partition, List.of()).stream()
+                    member.ids.getOrDefault(partition, DedupIds.Ids.NONE).all().stream()
                         .anyMatch(outcome.known()::containsKey))
             .forEach(member -> leaveOut(member, partition));
       }

@@ -1,6 +1,8 @@
 package io.coppice.engine;
 
 import io.coppice.base.disk.Disk;
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.duty.Signal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.SessionLostException;
@@ -32,6 +34,7 @@ import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.ReplicaSettings;
 import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.replica.SharedParts;
+import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.shared.Leases;
 import io.coppice.replicated.table.MutationStatus;
@@ -42,11 +45,13 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -61,6 +66,10 @@ final class ReplicatedStorage extends AbstractMergeTreeStorage implements Replic
   private final Replica replica;
   private final ReplicatedTable protocol;
   private final ReplicatedPartitions partitions;
+
+  /** One writer, so that its commits follow each other and can reserve their block numbers. */
+  private final InsertGroups groups = new InsertGroups(1, this::beginGroup, this::awaitGroup);
+
   private volatile Optional<Origin> origin = Optional.empty();
 
   /** What is added to the names of parts, as it was read in a tenure. */
@@ -251,9 +260,68 @@ final class ReplicatedStorage extends AbstractMergeTreeStorage implements Replic
   @Override
   public TableInsert.Commit commit(
       String temporary, TableState.Present begun, InsertSettings settings) {
-    return (written, blocks) ->
-        insert(
-            temporary + "_", written, blocks, begun.history().orElseThrow(), settings.replicated());
+    ReplicatedInsert asked = settings.replicated();
+    return new TableInsert.Commit() {
+      @Override
+      public TableInsert.Committed run(List<WrittenPart> written, TableInsert.Blocks blocks)
+          throws IOException {
+        return insert(temporary + "_", written, blocks, begun.history().orElseThrow(), asked);
+      }
+
+      @Override
+      public InsertResult finish(
+          PartBuilder builder, Optional<TableInsert.PendingId> id, TableInsert.Finish alone)
+          throws IOException {
+        return mayGroup(asked, id.isPresent())
+            ? groups.finish(begun, builder, id, alone)
+            : alone.run();
+      }
+    };
+  }
+
+  private boolean mayGroup(ReplicatedInsert asked, boolean deduplicated) {
+    return inserts().underWay() > 1
+        && replica.allCurrent()
+        && !replica.loader()
+        && replica.services().merging()
+        && !replica.stopped().contains(Activity.MERGES)
+        && (asked.quorum() == 0 || asked.quorum() == 1)
+        && asked.patience().equals(ReplicatedInsert.DEFAULT.patience())
+        && (!deduplicated || DedupIds.unifiedSuffices(replica, asked.version()));
+  }
+
+  private void awaitGroup(CompletableFuture<?> turn) {
+    Signal signal = replica.services().scheduler().signal();
+    CompletableFuture<?> unused = turn.thenRun(signal::raise);
+    while (!turn.isDone()) {
+      Cancellation.current().await(signal, Duration.ofMinutes(1), turn::isDone);
+    }
+  }
+
+  private TableInsert beginGroup(InsertGroups.Group group) {
+    return inserts()
+        .beginGroup(
+            group.begun(),
+            temporary -> (written, blocks) -> commitGroup(temporary + "_", written.get(0), group));
+  }
+
+  /** The part has one block number and the ids of all inserts, like that of async inserts. */
+  private TableInsert.Committed commitGroup(
+      String temporary, WrittenPart written, InsertGroups.Group group) throws IOException {
+    DedupIds.Ids ids =
+        new DedupIds.Ids(group.ids().stream().map(DedupIds::unified).toList(), List.of());
+    NewPart part;
+    try {
+      part = written(temporary, written, group.begun().history().orElseThrow(), header -> ids);
+    } catch (EngineException unfit) {
+      return new TableInsert.Committed(Collections.singletonList(null), List.of(), 0);
+    }
+    InsertCommit.Result result =
+        new InsertCommit(protocol.tenures(), ReplicatedInsert.DEFAULT).run(List.of(part));
+    InsertCommit.Outcome outcome = result.outcomes().get(0);
+    outcome.known().keySet().forEach(id -> group.known().add(TablePaths.name(id)));
+    return new TableInsert.Committed(
+        Collections.singletonList(outcome.part().orElse(null)), List.of(), result.roundTrips());
   }
 
   /**
@@ -289,21 +357,22 @@ final class ReplicatedStorage extends AbstractMergeTreeStorage implements Replic
         result.roundTrips());
   }
 
-  private List<String> ids(
+  private DedupIds.Ids ids(
       TableInsert.Blocks blocks,
       int index,
       String partition,
       PartHeader header,
       ReplicatedInsert asked) {
     if (blocks.ids().isEmpty()) {
-      return List.of();
+      return DedupIds.Ids.NONE;
     }
     long number = blocks.blocks().get(index).number();
     if (protocol.tenures().replica().loader()) {
-      return List.of(LoadIds.of(blocks.token().orElseThrow(), partition, number));
+      return new DedupIds.Ids(
+          List.of(LoadIds.of(blocks.token().orElseThrow(), partition, number)), List.of());
     }
     return DedupIds.of(
-        store.settings(),
+        replica,
         asked.version(),
         false,
         blocks
@@ -318,7 +387,7 @@ final class ReplicatedStorage extends AbstractMergeTreeStorage implements Replic
       String temporary,
       WrittenPart part,
       SchemaHistory history,
-      Function<PartHeader, List<String>> ids)
+      Function<PartHeader, DedupIds.Ids> ids)
       throws IOException {
     String directory = temporary + part.name();
     Disk files = table.directory().within(directory);
@@ -330,7 +399,16 @@ final class ReplicatedStorage extends AbstractMergeTreeStorage implements Replic
       new AlterPreflight(table).checkInserted(files, part.name());
     }
     PartHeader header = PartHeader.of(files);
-    return new NewPart(directory, part.name(), part.compact(), header, ids.apply(header), false);
+    DedupIds.Ids own = ids.apply(header);
+    return new NewPart(
+        directory,
+        part.name(),
+        part.compact(),
+        header,
+        own.written(),
+        false,
+        List.of(),
+        own.former());
   }
 
   // Altering

@@ -50,12 +50,22 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     InsertResult run() throws IOException;
   }
 
+  /** The id of rows that are all of one partition, and not written yet. */
+  interface PendingId {
+    String in(String partition) throws IOException;
+  }
+
   /** Puts parts that were written into the table. */
   interface Commit {
     Committed run(List<WrittenPart> written, Blocks blocks) throws IOException;
 
-    /** Finishes an insert that feeds no view and does not deduplicate; others may join it. */
-    default InsertResult finish(PartBuilder builder, Finish alone) throws IOException {
+    /**
+     * Finishes an insert that feeds no view; others may join it.
+     *
+     * @param id empty if the insert is not deduplicated
+     */
+    default InsertResult finish(PartBuilder builder, Optional<PendingId> id, Finish alone)
+        throws IOException {
       return alone.run();
     }
 
@@ -165,17 +175,25 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
   @Override
   public InsertResult finish() throws IOException {
     Check.argument(!grouped, "the insert is finished already");
-    if (built || deduplicated || views().isPresent()) {
+    if (built || views().isPresent()) {
       return finishAlone();
     }
     grouped = true;
     try {
-      return commit.finish(builder, this::finishAlone);
+      return commit.finish(
+          builder,
+          Optional.<PendingId>of(this::pendingId).filter(any -> deduplicated),
+          this::finishAlone);
     } finally {
       if (grouped) {
         closeBuilder();
       }
     }
+  }
+
+  private String pendingId(String partition) throws IOException {
+    Hash128 hash = token.isPresent() ? new Hash128(0, 0) : builder.pendingHash();
+    return blockId(partition, new PartBuilder.Block(0, hash), token);
   }
 
   private InsertResult finishAlone() throws IOException {

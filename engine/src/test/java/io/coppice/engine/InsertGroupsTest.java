@@ -86,7 +86,7 @@ class InsertGroupsTest {
   }
 
   private void holdWriters() throws InterruptedException {
-    for (int i = 0; i < InsertGroups.WRITERS; i++) {
+    for (int i = 0; i < MergeTreeStorage.GROUP_WRITERS; i++) {
       idle.add(table.insert());
     }
     for (long value : FIRST) {

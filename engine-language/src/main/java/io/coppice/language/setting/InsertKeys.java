@@ -165,8 +165,8 @@ public final class InsertKeys {
       KEYS.choice(
               "insert_deduplication_version",
               "String",
-              "compatible_double_hashes|old_separate_hashes|new_unified_hash",
-              "Which kinds of deduplication ids a replicated table writes.")
+              "auto|compatible_double_hashes|old_separate_hashes|new_unified_hash",
+              "Which kinds of deduplication ids a replicated table writes; auto for those that its replicas need.")
           .with(SENT_WITH_ROWS, ANY_CASE, OWN);
   public static final SettingKey<String> COPPICE_BLOCK_IDS =
       KEYS.text(

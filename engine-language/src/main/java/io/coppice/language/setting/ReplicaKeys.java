@@ -26,6 +26,12 @@ public final class ReplicaKeys {
               21_600,
               "Seconds between two searches for objects of a shared table that crashes have left.")
           .with(OWN);
+  public static final SettingKey<Long> REPLICATED_RESERVE_BLOCK_NUMBER_AFTER =
+      KEYS.count(
+              "replicated_reserve_block_number_after",
+              8,
+              "Consecutive block numbers of a replica's inserts after which each commit reserves the next; 0 for never.")
+          .with(OWN);
   public static final SettingKey<String> COMPATIBILITY =
       KEYS.text(
               "compatibility",

@@ -377,6 +377,12 @@ public final class PartBuilder implements AutoCloseable {
     }
   }
 
+  /** The hash that the block of a {@link #pendingPartition} will have. */
+  public Hash128 pendingHash() throws IOException {
+    BlockAccumulator block = pending(Integer.MAX_VALUE, Long.MAX_VALUE).orElseThrow();
+    return hash(block.finish(), block.rows());
+  }
+
   private Optional<BlockAccumulator> pending(int mostRows, long mostBytes) {
     return gatherer
         .pending(mostRows, mostBytes)

@@ -83,7 +83,8 @@ final class LostParts {
       return true;
     }
     int logVersion = tenure.log().pull();
-    long logEnd = tenure.log().pointer();
+    // Under steady inserts the others' stored pointers never reach the end of the log.
+    long logEnd = entry.firstMissedAt(tenure.log().pointer());
     List<Peer> others = tenure.others();
     List<Op> ops = new ArrayList<>(List.of(Op.set(paths.log(), "", logVersion)));
     others.forEach(peer -> ops.add(peer.unchanged()));

@@ -6,8 +6,6 @@ import io.coppice.coordination.MultiResult.Refused;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.SequentialName;
-import io.coppice.coordination.Znode;
-import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.queue.Activity;
@@ -24,12 +22,8 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -37,25 +31,13 @@ import java.util.stream.Stream;
  * a transaction that another was faster than is refused and left at that. Thread-safe.
  */
 public final class Cleanup {
-  /**
-   * The ids of one kind that are kept beside ClickHouse servers, whose windows no znode tells. The
-   * servers delete ids themselves; this limit is for those that they do not know, or while they are
-   * away.
-   */
-  private static final long IDS_BESIDE_SERVERS = 100_000;
-
   private final Tenure tenure;
   private final Replica replica;
   private final TablePaths paths;
   private final Duty duty;
   private final Runnable periodic;
 
-  /**
-   * When ids were made, by directory. Confined to the duty; a guess, read again before deleting.
-   */
-  private final Map<String, Map<String, Born>> births = new HashMap<>();
-
-  private record Born(long zxid, long millis) {}
+  private final List<IdWindow> windows;
 
   public Cleanup(Tenure tenure) {
     this(tenure, () -> {});
@@ -67,6 +49,8 @@ public final class Cleanup {
     this.tenure = tenure;
     this.replica = tenure.replica();
     this.paths = tenure.paths();
+    this.windows =
+        TablePaths.ID_DIRECTORIES.stream().map(one -> new IdWindow(tenure, one)).toList();
     this.duty = tenure.duty("clean up", Lane.COORDINATION, this::run);
   }
 
@@ -104,9 +88,9 @@ public final class Cleanup {
       trimLog(entries, peers, replicasVersion);
       trimMutations(peers);
     }
-    for (String directory : TablePaths.ID_DIRECTORIES) {
-      trimIds(directory, peers.stream().anyMatch(Peer::server));
-    }
+    windows.forEach(
+        ids -> ids.trim(peers.stream().anyMatch(Peer::server), this::coordinatorMillis));
+    replica.shard().lookForOldIds(tenure);
   }
 
   /**
@@ -180,70 +164,6 @@ public final class Cleanup {
             .filter(one -> one.getValue().alterVersion() <= oldest)
             .map(one -> Op.delete(paths.mutations() + "/" + one.getKey()))
             .toList());
-  }
-
-  private void trimIds(String directory, boolean besideServers) {
-    String path = paths.of(directory);
-    boolean gathered = directory.equals("async_blocks");
-    long window =
-        Math.max(
-            besideServers ? IDS_BESIDE_SERVERS : 0,
-            replica
-                .settings()
-                .number(
-                    gathered ? ReplicaSettings.ASYNC_DEDUP_WINDOW : ReplicaSettings.DEDUP_WINDOW));
-    // Listing so many is expensive, so it waits for a tenth more.
-    if (besideServers
-        && tenure.session().get(path).map(Znode::childCount).orElse(0) - window <= window / 10) {
-      return;
-    }
-    List<String> ids = tenure.session().children(path);
-    Map<String, Born> born = births.computeIfAbsent(directory, any -> new HashMap<>());
-    born.keySet().retainAll(new HashSet<>(ids));
-    if (ids.isEmpty()) {
-      return;
-    }
-    Znodes.data(tenure.session(), path, ids.stream().filter(id -> !born.containsKey(id)).toList())
-        .forEach((id, node) -> born.put(id, new Born(node.createdZxid(), node.createdMillis())));
-
-    long since =
-        besideServers
-            ? 0
-            : coordinatorMillis()
-                - replica
-                    .settings()
-                    .time(
-                        gathered
-                            ? ReplicaSettings.ASYNC_DEDUP_SECONDS
-                            : ReplicaSettings.DEDUP_SECONDS)
-                    .toMillis();
-    List<String> newestFirst =
-        ids.stream()
-            .filter(born::containsKey)
-            .sorted(Comparator.comparingLong(id -> -born.get(id).zxid()))
-            .toList();
-    List<String> old =
-        IntStream.range(0, newestFirst.size())
-            .filter(i -> i >= window || born.get(newestFirst.get(i)).millis() < since)
-            .mapToObj(newestFirst::get)
-            .toList();
-    if (old.isEmpty()) {
-      return;
-    }
-    int version = tenure.require(Read.data(paths.blocks())).version();
-    List<Op> deletions = new ArrayList<>();
-    Znodes.data(tenure.session(), path, old)
-        .forEach(
-            (id, node) -> {
-              if (born.remove(id).zxid() == node.createdZxid()) {
-                deletions.add(Op.delete(path + "/" + id));
-              }
-            });
-    for (List<Op> piece : tenure.pieces(deletions)) {
-      if (tenure.multi(DedupIds.guarded(paths, piece, version++)) instanceof Refused) {
-        return;
-      }
-    }
   }
 
   /** The coordinator tells its time only by what it writes. */

@@ -6,6 +6,7 @@ import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.queue.VirtualParts;
+import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.ReplicaSettings;
 import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Tenure;
@@ -30,7 +31,9 @@ public final class DedupIds {
     /** Both are looked for and written. */
     COMPATIBLE_DOUBLE_HASHES,
     /** By the rows of the whole block, in {@code deduplication_hashes}. */
-    NEW_UNIFIED_HASH
+    NEW_UNIFIED_HASH,
+    /** The unified id alone if all replicas read it, else both. */
+    AUTO
   }
 
   private DedupIds() {}
@@ -54,9 +57,52 @@ public final class DedupIds {
     String old = (gathered ? "async_blocks/" : "blocks/") + separate;
     return switch (version) {
       case OLD_SEPARATE_HASHES -> List.of(old);
-      case COMPATIBLE_DOUBLE_HASHES -> List.of(old, "deduplication_hashes/" + unified);
-      case NEW_UNIFIED_HASH -> List.of("deduplication_hashes/" + unified);
+      case COMPATIBLE_DOUBLE_HASHES, AUTO -> List.of(old, unified(unified));
+      case NEW_UNIFIED_HASH -> List.of(unified(unified));
     };
+  }
+
+  /** The ids of a part: those that its commit writes, and those that it only looks for. */
+  public record Ids(List<String> written, List<String> former) {
+    /** Those of rows that are not deduplicated. */
+    public static final Ids NONE = new Ids(List.of(), List.of());
+
+    /** The written ones, then the former ones. */
+    public List<String> all() {
+      return Stream.concat(written.stream(), former.stream()).toList();
+    }
+
+    /** The ids of two inserts that share a part. */
+    public Ids and(Ids other) {
+      return new Ids(
+          Stream.concat(written.stream(), other.written.stream()).toList(),
+          Stream.concat(former.stream(), other.former.stream()).toList());
+    }
+  }
+
+  /**
+   * The same for a replica as its shard is now. Where {@link Version#AUTO} no longer writes the old
+   * id, it still looks for it, so a retry is known after an upgrade.
+   */
+  public static Ids of(
+      Replica replica, Version version, boolean gathered, String separate, String unified) {
+    List<String> ids = of(replica.settings(), version, gathered, separate, unified);
+    if (version != Version.AUTO || !replica.allCurrent()) {
+      return new Ids(ids, List.of());
+    }
+    return new Ids(ids.subList(1, 2), ids.subList(0, 1));
+  }
+
+  /** Whether an insert needs no id that comes from the files of a part of its own. */
+  public static boolean unifiedSuffices(Replica replica, Version version) {
+    return !replica.settings().classic()
+        && (version == Version.NEW_UNIFIED_HASH
+            || (version == Version.AUTO && replica.allCurrent() && !replica.shard().hasOldIds()));
+  }
+
+  /** The path of an id in the new scheme. */
+  public static String unified(String id) {
+    return "deduplication_hashes/" + id;
   }
 
   /**

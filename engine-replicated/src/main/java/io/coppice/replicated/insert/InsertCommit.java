@@ -18,6 +18,7 @@ import io.coppice.replicated.replica.BlockLocks;
 import io.coppice.replicated.replica.PartRegistry;
 import io.coppice.replicated.replica.Quorums;
 import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.ReservedNumbers;
 import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Tenures;
@@ -42,6 +43,8 @@ import java.util.Set;
  *   2  [ ids, part, log entry, give the number back ]      refused: begin anew
  *                                                          no answer: the next tenure finds out
  * </pre>
+ *
+ * <p>A steady writer has its number from {@link ReservedNumbers}, and needs only the second.
  *
  * <p>Each part is committed by itself, as in ClickHouse: after an error some may be in the table,
  * and the same insert again adds the others. Confined to one thread, used once.
@@ -152,27 +155,51 @@ public final class InsertCommit {
     }
   }
 
+  /**
+   * The block number of a part in one attempt.
+   *
+   * @param lock its node, unless it was reserved
+   */
+  private record Numbered(
+      long number, Optional<BlockLocks.Lock> lock, ReservedNumbers.Commit reserving) {}
+
   private Void attempt(Tenure tenure, List<Slice> slices) throws IOException {
     replica.requireNotRestoredSince(schemaVersion);
-    Map<Slice, BlockLocks.Lock> numbered = new LinkedHashMap<>();
+    Map<Slice, ReservedNumbers.Commit> commits = new LinkedHashMap<>();
+    slices.forEach(
+        slice -> commits.put(slice, tenure.reserved().begin(slice.part.like().partition())));
+    Map<Slice, Numbered> numbered = new LinkedHashMap<>();
     BlockLocks locks = new BlockLocks(tenure);
     try (locks) {
+      commits.forEach(
+          (slice, commit) ->
+              commit
+                  .take()
+                  .ifPresent(
+                      number ->
+                          numbered.put(slice, new Numbered(number, Optional.empty(), commit))));
+      List<Slice> others = slices.stream().filter(slice -> !numbered.containsKey(slice)).toList();
       Iterator<Optional<BlockLocks.Lock>> taken =
           locks
-              .take(slices.stream().map(slice -> slice.part.wish(replica.paths())).toList())
-              .iterator(); // 1 RTT
-      slices.forEach(slice -> taken.next().ifPresent(lock -> numbered.put(slice, lock)));
+              .take(others.stream().map(slice -> slice.part.wish(replica.paths())).toList())
+              .iterator(); // 1 RTT, unless there are none
+      for (Slice slice : others) {
+        Optional<BlockLocks.Lock> lock = taken.next();
+        lock.ifPresent(
+            one -> numbered.put(slice, new Numbered(one.number(), lock, commits.get(slice))));
+      }
       if (!numbered.isEmpty()) {
         publish(tenure, numbered, locks);
       }
     } finally {
+      commits.values().forEach(ReservedNumbers.Commit::close);
       roundTrips += locks.roundTrips();
     }
     readKnown(tenure, slices.stream().filter(slice -> !numbered.containsKey(slice)).toList());
     return null;
   }
 
-  private void publish(Tenure tenure, Map<Slice, BlockLocks.Lock> numbered, BlockLocks locks)
+  private void publish(Tenure tenure, Map<Slice, Numbered> numbered, BlockLocks locks)
       throws IOException {
     List<Slice> slices = List.copyOf(numbered.keySet());
     List<PartName> names =
@@ -190,9 +217,11 @@ public final class InsertCommit {
                   .placeNew(tenure, slice.part.directory(), names.get(i), slice.part.sources()));
         } catch (EngineException e) {
           // Only a number that is not held any more can be inside another part.
-          if (tenure.session().get(numbered.get(slice).path()).isPresent()) {
+          Optional<BlockLocks.Lock> lock = numbered.get(slice).lock();
+          if (lock.flatMap(held -> tenure.session().get(held.path())).isPresent()) {
             throw e;
           }
+          numbered.get(slice).reserving().overtaken();
           return;
         }
         transactions.get(i).addAll(placed.get(i).publication());
@@ -203,14 +232,16 @@ public final class InsertCommit {
       List<PartRegistry.Placed> committed = new ArrayList<>();
       for (int i = 0; i < slices.size(); i++) {
         if (results.get(i) instanceof Committed) {
-          locks.used(numbered.get(slices.get(i)));
+          Numbered number = numbered.get(slices.get(i));
+          number.lock().ifPresentOrElse(locks::used, () -> replica.hit(Probe.NUMBER_RESERVED));
+          number.reserving().committed(number.number());
           committed.add(placed.get(i));
         }
       }
       replica.registry().accept(committed, Optional.empty());
       for (int i = 0; i < slices.size(); i++) {
         if (Znodes.answered(results.get(i)) instanceof Refused refused) {
-          explain(slices.get(i).part, transactions.get(i), refused);
+          explain(slices.get(i).part, numbered.get(slices.get(i)), transactions.get(i), refused);
         }
       }
       if (committed.size() < slices.size()) {
@@ -229,7 +260,7 @@ public final class InsertCommit {
     }
   }
 
-  private List<Op> transaction(NewPart part, PartName name, BlockLocks.Lock lock) {
+  private List<Op> transaction(NewPart part, PartName name, Numbered number) {
     Action action =
         part.attached() && !replica.settings().classic()
             ? new Action.AttachPart(name, part.header().totalChecksumHex())
@@ -253,15 +284,16 @@ public final class InsertCommit {
                 .withBlockId(id)
                 .withQuorum(quorum.required())
                 .withCompact(part.compact())));
-    ops.add(Op.delete(lock.path()));
+    number.lock().ifPresent(lock -> ops.add(Op.delete(lock.path())));
+    ops.addAll(number.reserving().reserving(number.number()));
     quorum.opening(name).ifPresent(ops::add);
     return ops;
   }
 
   /** Throws unless a refusal is one that another attempt gets over. */
-  private void explain(NewPart part, List<Op> ops, Refused refused) {
+  private void explain(NewPart part, Numbered number, List<Op> ops, Refused refused) {
     Op op = ops.get(refused.index());
-    if (refused.index() < part.ids().size() && refused.reason() == Reason.NODE_EXISTS) {
+    if (refused.index() < part.allIds().size() && refused.reason() == Reason.NODE_EXISTS) {
       replica.hit(Probe.INSERT_RACE_LOST);
     } else if (op.path().startsWith(replica.paths().shared().parts() + "/")
         && !part.sources().isEmpty()) {
@@ -269,6 +301,9 @@ public final class InsertCommit {
           ErrorCode.NO_SUCH_DATA_PART,
           "detached part %s was attached or dropped on another replica meanwhile",
           part.sources().get(0).part());
+    } else if (number.reserving().isRefused(op)) {
+      replica.hit(Probe.RESERVED_NUMBER_OVERTAKEN);
+      number.reserving().overtaken();
     } else if (op.kind() == Op.Kind.DELETE) {
       replica.hit(Probe.INSERT_NUMBER_TAKEN_AWAY);
     } else if (!op.path().equals(replica.paths().quorumStatus())) {
@@ -285,7 +320,7 @@ public final class InsertCommit {
     reads.add(Read.children(replica.paths().quorumFailed()));
     int first = reads.size();
     slices.forEach(
-        slice -> slice.part.ids().forEach(id -> reads.add(Read.data(replica.paths().of(id)))));
+        slice -> slice.part.allIds().forEach(id -> reads.add(Read.data(replica.paths().of(id)))));
     roundTrips++;
     List<Optional<Znode>> nodes = tenure.session().read(reads); // 1 RTT
     Set<String> waiting = new HashSet<>(Znodes.names(nodes.get(2)));
@@ -295,7 +330,7 @@ public final class InsertCommit {
     for (Slice slice : slices) {
       slice
           .part
-          .ids()
+          .allIds()
           .forEach(id -> ids.next().ifPresent(node -> slice.known.put(id, node.text())));
       // A server that gives a part up deletes only the id that its entry names.
       List<PartName> givenUp =

@@ -19,6 +19,7 @@ import java.util.List;
  * @param ids of its rows, see {@link DedupIds}: if one is there the part is not taken
  * @param attached whether it comes from {@code detached/}, where other replicas may have it too
  * @param sources the detached part of a shared table that it replaces, if any
+ * @param formerIds are looked for like {@code ids}, and not written
  */
 public record NewPart(
     String directory,
@@ -27,10 +28,24 @@ public record NewPart(
     PartHeader header,
     List<String> ids,
     boolean attached,
-    List<ListedPart> sources) {
+    List<ListedPart> sources,
+    List<String> formerIds) {
   public NewPart {
     ids = List.copyOf(ids);
     sources = List.copyOf(sources);
+    formerIds = List.copyOf(formerIds);
+  }
+
+  /** A part without former ids. */
+  public NewPart(
+      String directory,
+      PartName like,
+      boolean compact,
+      PartHeader header,
+      List<String> ids,
+      boolean attached,
+      List<ListedPart> sources) {
+    this(directory, like, compact, header, ids, attached, sources, List.of());
   }
 
   /** A part that replaces none. */
@@ -46,7 +61,12 @@ public record NewPart(
 
   /** This part in place of detached parts of a shared table. */
   public NewPart replacing(List<ListedPart> detached) {
-    return new NewPart(directory, like, compact, header, ids, attached, detached);
+    return new NewPart(directory, like, compact, header, ids, attached, detached, formerIds);
+  }
+
+  /** The ids that must not be there. */
+  List<String> allIds() {
+    return new DedupIds.Ids(ids, formerIds).all();
   }
 
   /** Its name with a block number. */
@@ -57,13 +77,14 @@ public record NewPart(
   /** The wish for that number, which is granted if none of its ids is there. */
   public BlockLocks.Wish wish(TablePaths paths) {
     return new BlockLocks.Wish(
-        like.partition(), true, ids.stream().map(paths::of).map(Op::checkAbsent).toList());
+        like.partition(), true, allIds().stream().map(paths::of).map(Op::checkAbsent).toList());
   }
 
   /** What makes its ids, which come first, and its znodes. */
   public List<Op> creation(Replica replica, PartName name) {
     List<Op> ops = new ArrayList<>();
     ids.forEach(id -> ops.add(Op.create(replica.paths().of(id), name.text())));
+    formerIds.forEach(id -> ops.add(Op.checkAbsent(replica.paths().of(id))));
     ops.addAll(PartRegistry.creation(replica, name, header));
     return ops;
   }

@@ -26,14 +26,10 @@ public record ReplicatedInsert(
   /** {@code insert_quorum = 'auto'}: more than half of all replicas. */
   public static final int MAJORITY = -1;
 
-  /** No quorum; ids of both kinds. */
+  /** No quorum; the ids that the replicas need. */
   public static final ReplicatedInsert DEFAULT =
       new ReplicatedInsert(
-          0,
-          Duration.ofMinutes(10),
-          true,
-          DedupIds.Version.COMPATIBLE_DOUBLE_HASHES,
-          Duration.ofSeconds(30));
+          0, Duration.ofMinutes(10), true, DedupIds.Version.AUTO, Duration.ofSeconds(30));
 
   public ReplicatedInsert {
     Check.argument(quorum >= MAJORITY, "a quorum of %d replicas", quorum);

@@ -14,6 +14,7 @@ import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.insert.NewPart;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.log.LogEntry;
+import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.queue.ReplicationQueue;
 import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.replica.BlockLocks;
@@ -25,6 +26,7 @@ import io.coppice.replicated.replica.SharedParts;
 import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Tenures;
+import io.coppice.replicated.replica.Znodes;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,6 +36,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
@@ -191,7 +194,7 @@ public final class Partitions {
     if (!tenures.await(
         replica.progress(),
         Awaited.DEFAULT.limit(),
-        tenure -> !tenure.queue().has(entry -> entry.action() instanceof Action.AttachPart))) {
+        tenure -> tenure.log().isThrough(entry -> entry.action() instanceof Action.AttachPart))) {
       throw replica.error(
           ErrorCode.TIMEOUT_EXCEEDED,
           "nothing was attached: another replica has attached parts, which may be the same, and they are still in system.replication_queue");
@@ -460,6 +463,7 @@ public final class Partitions {
                 Op.check(
                     paths.mutations(), tenure.require(Read.data(paths.mutations())).version()));
             tenure.log().pull();
+            tenure.log().store();
             long logEnd = tenure.log().pointer();
             List<String> mutations =
                 tenure.log().mutations().entries().entrySet().stream()
@@ -496,7 +500,7 @@ public final class Partitions {
   private void requireNothing(
       Coordinator session, Peer peer, String partition, long logEnd, List<String> mutations) {
     if (peer.lost()
-        || peer.logPointer() < logEnd
+        || (peer.logPointer() < logEnd && mayAwait(session, peer, partition, logEnd))
         || mutations.stream().anyMatch(name -> name.compareTo(peer.mutationPointer()) > 0)) {
       throw unforgettable(
           partition, "replica " + peer.name() + " is behind; SYSTEM SYNC REPLICA there");
@@ -508,6 +512,20 @@ public final class Partitions {
       throw unforgettable(
           partition, "replica " + peer.name() + " has or awaits parts of it; DROP PARTITION first");
     }
+  }
+
+  /** The stored pointer of a replica lags while other partitions get inserts. */
+  private boolean mayAwait(Coordinator session, Peer peer, String partition, long logEnd) {
+    if (!peer.active() || !replica.allCurrent()) {
+      return true;
+    }
+    List<String> unread =
+        LongStream.range(peer.logPointer(), logEnd)
+            .mapToObj(number -> TablePaths.name(paths.logEntry(number)))
+            .toList();
+    return Znodes.data(session, paths.log(), unread).values().stream()
+        .flatMap(node -> new QueueEntry("", node.text()).touches().stream())
+        .anyMatch(part -> part.partition().equals(partition));
   }
 
   private EngineException unforgettable(String partition, String why) {

@@ -62,7 +62,7 @@ public final class Waiting {
         what,
         tenure ->
             tenure.log().pointer() > entry.number()
-                && !tenure.queue().has(queued -> queued.text().equals(entry.text())));
+                && tenure.log().isThrough(queued -> queued.text().equals(entry.text())));
     everywhere(
         what,
         false,

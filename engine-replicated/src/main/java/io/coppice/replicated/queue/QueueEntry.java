@@ -12,7 +12,8 @@ import java.util.stream.Stream;
 
 /** An entry of a {@link ReplicationQueue}, which guards all that changes in it. */
 public final class QueueEntry {
-  private final String node;
+  private volatile String node;
+  private volatile boolean stored = true;
   private final String text;
   private final LogEntry entry;
   private final List<PartName> produces;
@@ -31,6 +32,7 @@ public final class QueueEntry {
   String postponeReason = "";
   long postponeMillis;
   volatile boolean cancelled;
+  private volatile long firstMissPointer = -1;
 
   /** The entry that the znode {@code queue/<node>} holds as {@code text}. */
   public QueueEntry(String node, String text) {
@@ -51,8 +53,45 @@ public final class QueueEntry {
                 : action.virtualParts();
   }
 
+  /** An entry of the log that has no znode in the queue yet. */
+  public static QueueEntry unstored(String logNode, String text, LogEntry entry) {
+    QueueEntry unstored = new QueueEntry(logNode, text, entry);
+    unstored.stored = false;
+    return unstored;
+  }
+
+  /** The name of its znode in the queue, or in the log until it has one. */
   public String node() {
     return node;
+  }
+
+  /** Whether it has a znode in the queue. */
+  public boolean stored() {
+    return stored;
+  }
+
+  /** Notes that it has got a znode in the queue. */
+  public void storedAs(String queueNode) {
+    node = queueNode;
+    stored = true;
+  }
+
+  /** Whether its znode is this one of the queue, or an earlier one. */
+  public boolean storedUpTo(String queueNode) {
+    return stored && node.compareTo(queueNode) <= 0;
+  }
+
+  /** Whether it came before another. An entry without a znode came after every barrier. */
+  boolean precedes(QueueEntry other) {
+    return stored && (!other.stored || node.compareTo(other.node) < 0);
+  }
+
+  /** The log pointer of the first call, which is made when no replica has the entry's part. */
+  public long firstMissedAt(long logPointer) {
+    if (firstMissPointer < 0) {
+      firstMissPointer = logPointer;
+    }
+    return firstMissPointer;
   }
 
   public String text() {
@@ -108,7 +147,7 @@ public final class QueueEntry {
   }
 
   /** Whether it is about one part, and so may be left out if the part is there or is dropped. */
-  boolean ofOnePart() {
+  public boolean ofOnePart() {
     return gets() || !sources().isEmpty();
   }
 

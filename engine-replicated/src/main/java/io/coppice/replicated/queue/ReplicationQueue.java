@@ -58,6 +58,9 @@ public final class ReplicationQueue {
   @GuardedBy("this")
   private final List<QueueEntry> done = new ArrayList<>();
 
+  @GuardedBy("this")
+  private long doneBarriers;
+
   /** How many open entries produce a part. */
   @GuardedBy("this")
   private final Map<PartName, Integer> awaited = new HashMap<>();
@@ -82,7 +85,10 @@ public final class ReplicationQueue {
     }
   }
 
-  /** Adds entries whose znodes are there. What runs inside a range that they drop is cancelled. */
+  /**
+   * Adds entries; a barrier only when it and all before it have znodes. What runs inside a range
+   * that they drop is cancelled.
+   */
   public void add(List<QueueEntry> entries) {
     synchronized (this) {
       for (QueueEntry entry : entries) {
@@ -253,7 +259,7 @@ public final class ReplicationQueue {
 
   /** Whether one entry has to be done before another, of which at least one is a barrier. */
   private static boolean before(QueueEntry first, QueueEntry second) {
-    boolean older = first.node().compareTo(second.node()) < 0;
+    boolean older = first.precedes(second);
     if (first.action() instanceof Action.AlterMetadata) {
       return older;
     }
@@ -289,7 +295,7 @@ public final class ReplicationQueue {
   private void close(QueueEntry entry) {
     end(entry);
     open.get(entry.lane()).remove(entry);
-    barriers.remove(entry);
+    doneBarriers += barriers.remove(entry) ? 1 : 0;
     for (PartName part : entry.produces()) {
       awaited.computeIfPresent(part, (name, count) -> count == 1 ? null : count - 1);
     }
@@ -350,9 +356,32 @@ public final class ReplicationQueue {
     return List.copyOf(done);
   }
 
+  /**
+   * What the znodes do not tell yet.
+   *
+   * @param done in the order in which they were done
+   * @param unstored open entries without a znode, in the order of the log
+   */
+  public record Changes(List<QueueEntry> done, List<QueueEntry> unstored) {}
+
+  /** The changes of this moment. */
+  public synchronized Changes changes() {
+    return new Changes(
+        List.copyOf(done),
+        open(entry -> !entry.stored()).stream()
+            .sorted(Comparator.comparing(QueueEntry::node))
+            .toList());
+  }
+
+  /** Whether a barrier is done and still has its znode. Statements elsewhere may wait for it. */
+  public synchronized boolean barrierDone() {
+    return doneBarriers > 0;
+  }
+
   /** The znodes of the first so many of {@link #done} are gone. */
   public void forget(int count) {
     synchronized (this) {
+      doneBarriers -= done.stream().limit(count).filter(entry -> !entry.ofOnePart()).count();
       done.subList(0, count).clear();
     }
     changed.run();
@@ -363,7 +392,7 @@ public final class ReplicationQueue {
     return open.values().stream().flatMap(Set::stream).filter(which).toList();
   }
 
-  /** Whether such an entry still has a znode. */
+  /** Whether such an entry is open, or done without the znodes telling so. */
   public synchronized boolean has(Predicate<QueueEntry> which) {
     return done.stream().anyMatch(which)
         || open.values().stream().anyMatch(lane -> lane.stream().anyMatch(which));
@@ -377,6 +406,7 @@ public final class ReplicationQueue {
   /** The name of the last znode; empty if there is none. */
   public synchronized String newest() {
     return Stream.concat(done.stream(), open(any -> true).stream())
+        .filter(QueueEntry::stored)
         .map(QueueEntry::node)
         .max(Comparator.naturalOrder())
         .orElse("");
@@ -419,7 +449,9 @@ public final class ReplicationQueue {
   public synchronized List<QueueInfo> info() {
     return open(any -> true).stream()
         .map(QueueEntry::info)
-        .sorted(Comparator.comparing(QueueInfo::node))
+        .sorted(
+            Comparator.comparing((QueueInfo info) -> info.node().startsWith("log-"))
+                .thenComparing(QueueInfo::node))
         .toList();
   }
 

@@ -17,7 +17,6 @@ import io.coppice.replicated.queue.MutationList;
 import io.coppice.replicated.queue.QueueEntry;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -25,17 +24,19 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Keeps the queue's znodes: copies entries from the log, together with moving the pointer, and
- * deletes those that are done. Mutations are read after the log, so that those are known which its
- * entries speak of. Thread-safe.
+ * Reads the log into the queue. Mutations are read after the log, so that those are known which its
+ * entries speak of.
+ *
+ * <p>Among {@link Replica#allCurrent current} replicas, entries about one part run before they have
+ * znodes, and {@link QueueZnodes} is written a few times a second. Any other entry is stored first,
+ * together with all before it. Thread-safe.
  */
 public final class LogPuller {
-  private static final int FIRST_BATCH = 16;
   private static final int LARGEST_BATCH = 1024;
 
   /** Listing the log costs by its length: the duty rests a millisecond for so many entries. */
@@ -48,6 +49,7 @@ public final class LogPuller {
   private final Tenure tenure;
   private final Replica replica;
   private final Turn turn;
+  private final QueueZnodes znodes;
   private final Duty pulling;
   private final Duty settling;
   private final Runnable watch = this::noticed;
@@ -59,25 +61,18 @@ public final class LogPuller {
   private volatile long pulledMillis;
   private volatile MutationList mutations = MutationList.NONE;
 
-  // Confined to the settling duty.
-  private long oldestOpen = -1;
-  private long newestDone;
-
   LogPuller(Tenure tenure) {
     this.tenure = tenure;
     this.replica = tenure.replica();
     this.turn = new Turn(replica.services().scheduler(), "pull the log");
+    this.znodes = new QueueZnodes(tenure);
     this.pulling = tenure.duty("pull the log", Lane.COORDINATION, this::pullUnlessStopped);
-    this.settling = tenure.duty("delete entries that are done", Lane.COORDINATION, this::settle);
+    this.settling = tenure.duty("store the queue", Lane.COORDINATION, this::store);
   }
 
   /** Reads pointer and queue; before anything else. */
   public void load() {
-    Znode node = tenure.require(Read.data(replica.own().logPointer()));
-    pointer = Znodes.number(Optional.of(node));
-    if (node.text().isEmpty()) {
-      tenure.commit(List.of(Op.set(replica.own().logPointer(), "0")));
-    }
+    pointer = znodes.load();
     mutationPointer = Znodes.text(tenure.session().get(replica.own().mutationPointer()));
     Map<String, Znode> queued = Znodes.data(tenure.session(), replica.own().queue());
     if (replica.shard().hasServers()) {
@@ -100,15 +95,16 @@ public final class LogPuller {
   }
 
   private QueueEntry entry(String node, String text) {
+    return new QueueEntry(node, text, meant(text));
+  }
+
+  private LogEntry meant(String text) {
     LogEntry entry = LogEntry.parse(text);
-    return new QueueEntry(
-        node,
-        text,
-        entry.withCreateTime(
-            replica
-                .shard()
-                .times()
-                .meant(entry.sourceReplica(), entry.createTimeSeconds(), replica.nowSeconds())));
+    return entry.withCreateTime(
+        replica
+            .shard()
+            .times()
+            .meant(entry.sourceReplica(), entry.createTimeSeconds(), replica.nowSeconds()));
   }
 
   /**
@@ -126,8 +122,20 @@ public final class LogPuller {
   /** Follows the log by itself from now on. */
   public void start() {
     started = true;
-    tenure.onChange(() -> wakeRested(settling, 2));
+    tenure.onChange(this::storeSoon);
     pulling.wake();
+  }
+
+  private boolean delaysStoring() {
+    return started && replica.allCurrent();
+  }
+
+  private void storeSoon() {
+    if (delaysStoring() && !tenure.ended() && !tenure.queue().barrierDone()) {
+      settling.wakeIn(QueueZnodes.DELAY);
+    } else {
+      wakeRested(settling, 2);
+    }
   }
 
   private void noticed() {
@@ -161,7 +169,7 @@ public final class LogPuller {
     }
   }
 
-  /** The number of the first entry that is not copied. */
+  /** The number of the first entry that is not read. The znode may lag behind. */
   public long pointer() {
     return pointer;
   }
@@ -222,40 +230,63 @@ public final class LogPuller {
     length = log.children().size();
     int found = Collections.binarySearch(log.children(), TablePaths.name(paths.logEntry(pointer)));
     int from = found < 0 ? -found - 1 : found;
-    for (int batch = FIRST_BATCH; from < length; batch = Math.min(LARGEST_BATCH, 2 * batch)) {
-      int to = Math.min(length, from + batch);
-      copy(log.children().subList(from, to));
-      from = to;
+    if (from < length) {
+      copy(log.children().subList(from, length));
     }
     pulledMillis = replica.time().wallMillis();
     return log.version();
   }
 
   private void copy(List<String> names) {
-    Collection<Znode> nodes = Znodes.data(tenure.session(), replica.paths().log(), names).values();
-    nodes.forEach(this::learnZone);
-    List<String> texts = nodes.stream().map(Znode::text).map(this::own).toList();
-    if (texts.size() < names.size()) {
+    List<QueueEntry> read = new ArrayList<>();
+    for (int from = 0; from < names.size(); from += LARGEST_BATCH) {
+      List<String> batch = names.subList(from, Math.min(names.size(), from + LARGEST_BATCH));
+      Map<String, Znode> nodes = Znodes.data(tenure.session(), replica.paths().log(), batch);
+      nodes.values().forEach(this::learnZone);
+      nodes.forEach(
+          (name, node) -> {
+            String text = own(node.text());
+            read.add(QueueEntry.unstored(name, text, meant(text)));
+          });
+    }
+    if (read.size() < names.size()) {
       tenure.end("the log was trimmed beyond its pointer");
       tenure.requireGoing();
     }
-    int copied = 0;
-    for (List<Op> piece : tenure.pieces(texts.stream().map(this::queued).toList())) {
-      int to = copied + piece.size();
-      long next = SequentialName.number(names.get(to - 1)) + 1;
-      enqueue(
-          texts.subList(copied, to),
-          List.of(Op.set(replica.own().logPointer(), Long.toString(next))));
-      pointer = next;
-      copied = to;
+    List<QueueEntry> entries = Backlog.shortened(tenure, read);
+    long next = SequentialName.number(names.get(names.size() - 1)) + 1;
+    if (!delaysStoring() || !entries.stream().allMatch(QueueEntry::ofOnePart)) {
+      znodes.store(entries, next);
     }
+    tenure.queue().add(entries);
+    pointer = next;
     tenure.counters().check(replica.paths().log(), pointer);
     replica.progress().raise();
   }
 
+  /** Brings the znodes of the queue and the pointer up to date. */
+  public void store() {
+    turn.take(
+        () -> {
+          znodes.store(List.of(), pointer);
+          return pointer;
+        });
+  }
+
+  /** Whether some entries are done. If they are, their znodes tell so when this returns. */
+  public boolean isThrough(Predicate<QueueEntry> which) {
+    if (!tenure.queue().open(which).isEmpty()) {
+      return false;
+    }
+    if (tenure.queue().has(which)) {
+      store();
+    }
+    return true;
+  }
+
   /** What puts an entry into the queue's znodes. */
   public Op queued(String text) {
-    return Op.create(Op.Kind.CREATE_SEQUENTIAL, replica.own().queue() + "/queue-", text);
+    return znodes.queued(text);
   }
 
   /** The text of an entry by which this replica asks for a part that it misses. */
@@ -313,34 +344,5 @@ public final class LogPuller {
         entry.blockNumbers(),
         entry.commands(),
         entry.alterVersion());
-  }
-
-  /**
-   * Deletes the znodes of entries that are done, and tells others how far behind this replica is.
-   */
-  private void settle() {
-    List<QueueEntry> done = tenure.queue().done();
-    long oldest = insertTimes(tenure.queue().open(QueueEntry::gets)).min().orElse(0);
-    long newest = insertTimes(done).max().orElse(0);
-    List<Op> ops = new ArrayList<>();
-    done.forEach(entry -> ops.add(Op.delete(replica.own().queue() + "/" + entry.node())));
-    if (oldest != oldestOpen && (oldest > 0 || newest > 0)) {
-      ops.add(Op.set(replica.own().of("min_unprocessed_insert_time"), Long.toString(oldest)));
-      oldestOpen = oldest;
-    }
-    if (newest > newestDone) {
-      ops.add(Op.set(replica.own().of("max_processed_insert_time"), Long.toString(newest)));
-      newestDone = newest;
-    }
-    tenure.pieces(ops).forEach(tenure::commit);
-    if (!done.isEmpty()) {
-      tenure.queue().forget(done.size());
-    }
-  }
-
-  private static LongStream insertTimes(List<QueueEntry> entries) {
-    return entries.stream()
-        .filter(QueueEntry::gets)
-        .mapToLong(entry -> entry.entry().createTimeSeconds());
   }
 }

@@ -185,6 +185,14 @@ public record Replica(
     return shard.times().written(nowSeconds(), false);
   }
 
+  /**
+   * Whether all replicas are Coppice after release 60fa973e, and none keeps to the formats of
+   * 18.16. Only then does a replica save requests. What it writes is valid for any that joins.
+   */
+  public boolean allCurrent() {
+    return !settings().classic() && shard.allCurrent();
+  }
+
   /** The forms of the release that {@code compatibility} names, in the table or else the engine. */
   public Optional<PartForms> statedForms() {
     return settings().compatibility().or(local::compatibility);

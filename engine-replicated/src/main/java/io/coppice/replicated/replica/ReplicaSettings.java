@@ -32,6 +32,8 @@ public final class ReplicaSettings {
   public static final Setting ASYNC_DEDUP_SECONDS =
       ReplicaKeys.REPLICATED_DEDUPLICATION_WINDOW_SECONDS_FOR_ASYNC_INSERTS.asSetting(
           Setting.Unit.SECONDS);
+  static final Setting RESERVE_AFTER =
+      ReplicaKeys.REPLICATED_RESERVE_BLOCK_NUMBER_AFTER.asSetting(Setting.Unit.COUNT);
   public static final Setting MIN_LOGS =
       ReplicaKeys.MIN_REPLICATED_LOGS_TO_KEEP.asSetting(Setting.Unit.COUNT);
   public static final Setting MAX_LOGS =

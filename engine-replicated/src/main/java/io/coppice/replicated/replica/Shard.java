@@ -28,6 +28,8 @@ public final class Shard {
   private volatile Optional<Map<String, Peer>> peers = Optional.empty();
   private volatile Optional<String> leader = Optional.empty();
   private volatile Optional<Boolean> statistics = Optional.empty();
+  private volatile boolean allCurrent;
+  private volatile boolean oldIds = true;
 
   /** Reads the replicas now, and again whenever one joins, leaves or becomes active. */
   public void follow(Tenure tenure) {
@@ -71,11 +73,28 @@ public final class Shard {
                     .filter(first -> !candidates.contains(TablePaths.EVERYBODY_LEADS))
                     .flatMap(first -> tenure.session().get(paths.leaderElection() + "/" + first))
                     .map(Znode::text);
+            lookForOldIds(tenure);
+            allCurrent =
+                now.values().stream().allMatch(peer -> peer.mark().isPresent() && !peer.classic());
             peers = Optional.of(now);
             shown.keySet().retainAll(servers());
             return now;
           });
     }
+  }
+
+  boolean allCurrent() {
+    return allCurrent;
+  }
+
+  /** Finds out whether the table has deduplication ids of the old scheme. 1 RTT. */
+  public void lookForOldIds(Tenure tenure) {
+    oldIds = tenure.session().get(tenure.paths().blocks()).map(Znode::childCount).orElse(0) > 0;
+  }
+
+  /** Whether it had any at the last cleanup, or when a replica last became active. */
+  public boolean hasOldIds() {
+    return oldIds;
   }
 
   /** Whether the replicas have been read at least once. */

@@ -54,6 +54,7 @@ public final class Tenure {
   private final Runnable news;
   private final Counters counters;
   private final ForgottenNumbers forgotten = new ForgottenNumbers(this);
+  private final ReservedNumbers reserved = new ReservedNumbers(this);
   private final String partPrefix;
   private final AtomicLong partChanges = new AtomicLong();
   private volatile long partChangeMillis;
@@ -112,6 +113,10 @@ public final class Tenure {
 
   public ForgottenNumbers forgotten() {
     return forgotten;
+  }
+
+  public ReservedNumbers reserved() {
+    return reserved;
   }
 
   /** Partitions that are believed to have a counter. */

@@ -336,7 +336,7 @@ public final class Restoration {
         entry ->
             entry.sources().isEmpty()
                 && !entry.produces().isEmpty()
-                && (entry.node().compareTo(newest) <= 0 || entry.entry().sourceReplica().isEmpty());
+                && (entry.storedUpTo(newest) || entry.entry().sourceReplica().isEmpty());
     requesting.take(
         () -> {
           if (phase == RestorePhase.FETCHING && tenure.queue().open(bringsRows).isEmpty()) {

@@ -255,12 +255,13 @@ public final class ReplicatedTable {
             tenure -> {
               tenure.session().sync();
               tenure.log().pull();
+              tenure.log().store();
               succession.latest().orElseThrow().schema().follow();
               return tenure.queue().newest();
             });
     // What the replica asks for by itself stands for an older entry, or for a part that broke.
     Predicate<QueueEntry> older =
-        entry -> entry.node().compareTo(newest) <= 0 || entry.entry().sourceReplica().isEmpty();
+        entry -> entry.storedUpTo(newest) || entry.entry().sourceReplica().isEmpty();
     Predicate<QueueEntry> awaited =
         switch (mode) {
           case DEFAULT -> older;
@@ -280,7 +281,7 @@ public final class ReplicatedTable {
         limit,
         tenure ->
             succession.checks().waiting() == 0
-                && !tenure.queue().has(awaited)
+                && tenure.log().isThrough(awaited)
                 && !tenure.ended())) {
       List<QueueInfo> left = queue();
       throw replica.error(

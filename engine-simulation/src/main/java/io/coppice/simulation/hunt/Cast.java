@@ -86,6 +86,7 @@ final class Cast {
         new ArrayList<>(
             List.of(
                 "old_parts_lifetime = " + pick(0, 2, 20), "cleanup_delay_period = " + pick(2, 10)));
+    settings.add("replicated_reserve_block_number_after = " + pick(0, 1, 1, 1));
     if (plot.has(Feature.PROJECTIONS)) {
       settings.add("index_granularity = 2");
     }

@@ -31,6 +31,9 @@ final class Clients {
   private final List<Batch> batches = new ArrayList<>();
   private final Set<Row> withQuorum = new LinkedHashSet<>();
 
+  /** Whether inserts ask for both kinds of ids. Only then is a part of a batch known again. */
+  private final boolean doubleIds;
+
   /** At most one row for each partition, so that a row is what is deduplicated. */
   private record Batch(List<Row> rows, String token) {}
 
@@ -39,6 +42,7 @@ final class Clients {
     plot = cast.plot;
     ledger = cast.ledger;
     random = cast.random;
+    doubleIds = random.nextBoolean();
   }
 
   /** Sends a batch that is new, old or half of each, and again when that fails. */
@@ -69,7 +73,7 @@ final class Clients {
     boolean token =
         plot.has(Feature.TOKENS) || plot.has(Feature.ALTERS) || plot.has(Feature.ODD_REPLICA);
     Map<Integer, Row> rows = new TreeMap<>();
-    if (!token && !batches.isEmpty() && random.nextInt(3) == 0) {
+    if (doubleIds && !token && !batches.isEmpty() && random.nextInt(3) == 0) {
       Row old = Plot.pick(random, Plot.pick(random, batches).rows());
       rows.put(old.partition(), old);
     }
@@ -83,6 +87,9 @@ final class Clients {
 
   private boolean send(Batch batch, int quorum) {
     String settings = "insert_deduplication_token = '" + batch.token() + "'";
+    if (doubleIds) {
+      settings += ", insert_deduplication_version = 'compatible_double_hashes'";
+    }
     if (quorum > 0) {
       settings +=
           ", insert_quorum = "

@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Rows that were doubled or dropped elsewhere; see docs/testing/reliability.md. */
 class DedupStoriesTest extends TwoReplicas {
+  private static final String BOTH = "insert_deduplication_version = 'compatible_double_hashes'";
   private static final String TOKEN = "insert_deduplication_token = 'one'";
 
   @Test
@@ -57,7 +58,9 @@ class DedupStoriesTest extends TwoReplicas {
       a.crash();
       a.start();
       int there = rows(a).size();
-      assertThat(world.keeper().children("/t/blocks")).as("cut at %d", cut).hasSize(there);
+      assertThat(world.keeper().children("/t/deduplication_hashes"))
+          .as("cut at %d", cut)
+          .hasSize(there);
       assertThat(there).isBetween(acknowledged ? 1 : 0, 1);
       assertThat(insert(b, 1).duplicateRows()).isEqualTo(there);
     }
@@ -116,8 +119,9 @@ class DedupStoriesTest extends TwoReplicas {
   @Test
   void theAnswerSaysWhatWasWrittenAndWhatWasKnown() {
     create();
-    insert(a, 1);
-    InsertResult half = b.insert("INSERT INTO t VALUES (0, 1, 1), (1, 2, 2), (1, 3, 3)");
+    insert(a, 1, BOTH);
+    InsertResult half =
+        b.insert("INSERT INTO t SETTINGS " + BOTH + " VALUES (0, 1, 1), (1, 2, 2), (1, 3, 3)");
     assertThat(List.of(half.rows(), half.duplicateRows())).containsExactly(2L, 1L);
     assertThat(half.parts()).map(PartName::text).containsExactly("1_0_0_0");
     assertThat(insert(b, 1, "insert_deduplicate = 0").rows()).isEqualTo(1);
@@ -131,9 +135,12 @@ class DedupStoriesTest extends TwoReplicas {
     String unified = "insert_deduplication_version = 'new_unified_hash'";
     insert(a, 1, old);
     insert(a, 2, unified);
-    insert(a, 3);
+    insert(a, 3, BOTH);
+    insert(a, 4);
     assertThat(world.keeper().children("/t/blocks")).hasSize(2);
-    assertThat(world.keeper().children("/t/deduplication_hashes")).hasSize(2);
+    assertThat(world.keeper().children("/t/deduplication_hashes")).hasSize(3);
+    assertThat(List.of(insert(b, 4), insert(b, 4, unified), insert(b, 4, BOTH)))
+        .allMatch(result -> result.rows() == 0);
     assertThat(List.of(insert(b, 1), insert(b, 2), insert(b, 3, old), insert(b, 3, unified)))
         .allMatch(result -> result.rows() == 0);
   }
@@ -192,7 +199,7 @@ class DedupStoriesTest extends TwoReplicas {
     List<Integer> sent = new ArrayList<>();
     for (Fault fault : Fault.values()) {
       for (String point :
-          List.of("/block-", "/log/log-", "/queue/queue-", "/quorum/failed_parts/")) {
+          List.of("/block-", "/log/log-", "/log_pointer", "/quorum/failed_parts/")) {
         for (int variant = 0; variant < 4; variant++) {
           int x = sent.size();
           sent.add(x);
@@ -202,7 +209,9 @@ class DedupStoriesTest extends TwoReplicas {
             "insert_quorum_parallel = " + variant % 2,
             "insert_deduplication_token = '" + x + "'"
           };
-          (point.startsWith("/q") ? b : a).ensemble().failNext(fault, SimEnsemble.touching(point));
+          (point.matches("/quorum.*|/log_pointer") ? b : a)
+              .ensemble()
+              .failNext(fault, SimEnsemble.touching(point));
           if (variant >= 2) {
             a.ensemble().afterNext(COMMIT, a.disk()::crash);
           }

@@ -195,7 +195,6 @@ class QueueStoriesTest extends TwoReplicas {
     endsWith(1, 2);
     assertThat(verdict)
         .map(Op::toString)
-        .anyMatch(op -> op.startsWith("DELETE /t/blocks/"))
         .anyMatch(op -> op.startsWith("DELETE /t/deduplication_hashes/"))
         .anyMatch(op -> op.matches("CREATE .*/parts/0_2_2_0"));
     assertThat(insert(b, 3).rows()).isEqualTo(1);

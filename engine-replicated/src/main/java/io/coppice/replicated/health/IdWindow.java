@@ -1,0 +1,119 @@
+package io.coppice.replicated.health;
+
+import io.coppice.coordination.MultiResult.Refused;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.Znode;
+import io.coppice.replicated.insert.DedupIds;
+import io.coppice.replicated.replica.ReplicaSettings;
+import io.coppice.replicated.replica.TablePaths;
+import io.coppice.replicated.replica.Tenure;
+import io.coppice.replicated.replica.Znodes;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongSupplier;
+
+/**
+ * Deletes the deduplication ids of one directory that have left the window. It lists the directory
+ * again only when all ids of the last listing are gone, because all others are newer. So the work
+ * is in proportion to the ids that are removed. Confined to the duty of the cleanup.
+ */
+final class IdWindow {
+  /**
+   * The ids of one kind that are kept beside ClickHouse servers, whose windows no znode tells. The
+   * servers delete ids themselves; this limit is for those that they do not know, or while they are
+   * away.
+   */
+  private static final long IDS_BESIDE_SERVERS = 100_000;
+
+  private final Tenure tenure;
+  private final String path;
+  private final boolean gathered;
+
+  /** The last listing, oldest first. Others may have deleted any of them. */
+  private final Deque<Id> listed = new ArrayDeque<>();
+
+  private record Id(String name, long zxid, long millis) {}
+
+  IdWindow(Tenure tenure, String directory) {
+    this.tenure = tenure;
+    this.path = tenure.paths().of(directory);
+    this.gathered = directory.equals("async_blocks");
+  }
+
+  /** Deletes what is beyond the window, by a clock that is the coordinator's. */
+  void trim(boolean besideServers, LongSupplier nowMillis) {
+    ReplicaSettings settings = tenure.replica().settings();
+    long window =
+        Math.max(
+            besideServers ? IDS_BESIDE_SERVERS : 0,
+            settings.number(
+                gathered ? ReplicaSettings.ASYNC_DEDUP_WINDOW : ReplicaSettings.DEDUP_WINDOW));
+    int count = count();
+    if (count == 0 || (besideServers && count - window <= window / 10)) {
+      return;
+    }
+    long sinceMillis =
+        besideServers
+            ? 0
+            : nowMillis.getAsLong()
+                - settings
+                    .time(
+                        gathered
+                            ? ReplicaSettings.ASYNC_DEDUP_SECONDS
+                            : ReplicaSettings.DEDUP_SECONDS)
+                    .toMillis();
+    if (deleteListed(window, sinceMillis)) {
+      Znodes.data(tenure.session(), path).entrySet().stream()
+          .map(
+              id -> new Id(id.getKey(), id.getValue().createdZxid(), id.getValue().createdMillis()))
+          .sorted(Comparator.comparingLong(Id::zxid))
+          .forEach(listed::add);
+      deleteListed(window, sinceMillis);
+    }
+  }
+
+  private int count() {
+    return tenure.session().get(path).map(Znode::childCount).orElse(0);
+  }
+
+  /** Returns whether no id of the listing is left. */
+  private boolean deleteListed(long window, long sinceMillis) {
+    TablePaths paths = tenure.paths();
+    // Before the count: who deletes ids meanwhile makes these deletions fail.
+    int version = tenure.require(Read.data(paths.blocks())).version();
+    long excess = count() - window;
+    while (!listed.isEmpty()) {
+      List<Id> old = new ArrayList<>();
+      for (Id id : listed) {
+        if (old.size() >= excess && id.millis() >= sinceMillis) {
+          break;
+        }
+        old.add(id);
+      }
+      if (old.isEmpty()) {
+        return false;
+      }
+      Map<String, Znode> there =
+          Znodes.data(tenure.session(), path, old.stream().map(Id::name).toList());
+      List<Op> deletions =
+          old.stream()
+              .filter(id -> there.containsKey(id.name()))
+              .filter(id -> there.get(id.name()).createdZxid() == id.zxid())
+              .map(id -> Op.delete(path + "/" + id.name()))
+              .toList();
+      for (List<Op> piece : tenure.pieces(deletions)) {
+        if (tenure.multi(DedupIds.guarded(paths, piece, version++)) instanceof Refused) {
+          return false;
+        }
+      }
+      old.forEach(id -> listed.removeFirst());
+      excess -= deletions.size();
+    }
+    return true;
+  }
+}
