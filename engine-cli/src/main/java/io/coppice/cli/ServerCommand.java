@@ -54,15 +54,21 @@ final class ServerCommand implements Callable<Integer> {
     this.shell = shell;
   }
 
-  @Override
-  public Integer call() throws IOException, InterruptedException {
+  /** The file, with the options above it. */
+  private ServerConfig config() throws IOException {
     ServerConfig config = ReplicaOptions.with(replica.read(), "path", path);
     config =
         ReplicaOptions.with(ReplicaOptions.with(config, "listen_host", host), "http_port", port);
     config = ReplicaOptions.with(config, "tcp_port", tcpPort);
-    config = noWarmUp ? config.with("warm_up", false) : config.withDefault("warm_up", true);
+    return noWarmUp ? config.with("warm_up", false) : config.withDefault("warm_up", true);
+  }
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    ServerConfig config = config();
     HeapWatchdog.start();
     try (CoppiceServer server = new CoppiceServer(config)) {
+      server.follow(this::config);
       Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(server), "coppice-stop"));
       server.nativeAddresses().forEach(address -> shell.line("native protocol at " + address));
       server.addresses().forEach(address -> shell.line("ready for statements at " + address));

@@ -141,7 +141,9 @@ final class Safeguards {
     for (CreateTable.TtlElement rule : rules) {
       if (rule.action() instanceof CreateTable.TtlAction.Move move
           && !move.ifExists()
-          && new MoveRules(context.engine().config().storage(), policy.get()).target(move).isEmpty()
+          && new MoveRules(context.engine().reconfiguration().storage(), policy.get())
+              .target(move)
+              .isEmpty()
           && !ChangeKeys.ALLOW_SUSPICIOUS_TTL_EXPRESSIONS.in(context.settings())) {
         throw EngineException.of(
             ErrorCode.BAD_TTL_EXPRESSION,

@@ -525,6 +525,9 @@ public final class Session {
     if (ClusterStatements.runs(statement)) {
       return new ClusterStatements(context).run(statement);
     }
+    if (statement instanceof SystemCommand system && system.command().equals("RELOAD CONFIG")) {
+      return Optional.of(new SystemCommands(context).reloadConfig());
+    }
     Descriptions descriptions = new Descriptions(context);
     if (statement instanceof Show show) {
       return Optional.of(descriptions.show(show));

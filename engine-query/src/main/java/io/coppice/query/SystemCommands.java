@@ -3,11 +3,14 @@ package io.coppice.query;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.DistributedTable;
+import io.coppice.engine.Reconfiguration;
 import io.coppice.engine.Storage;
 import io.coppice.engine.Table;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.SystemCommand;
 import io.coppice.language.statement.TableName;
+import io.coppice.query.exec.FixedRows;
+import io.coppice.query.exec.Rows;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -96,11 +99,9 @@ final class SystemCommands {
       meant.forEach(each -> each.stopMoves(command.startsWith("STOP")));
       return;
     }
-    if (command.startsWith("RELOAD ")) {
-      throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED,
-          "SYSTEM %s is not supported; restart the server to apply a changed configuration",
-          command);
+    if (command.equals("RELOAD USERS")) {
+      source(command).reloadUsers();
+      return;
     }
     if (!ALREADY_TRUE.contains(command)) {
       throw EngineException.of(
@@ -108,6 +109,29 @@ final class SystemCommands {
           "SYSTEM %s is not supported; docs/reference/statements.md lists the commands",
           command);
     }
+  }
+
+  /** SYSTEM RELOAD CONFIG: a row for each changed key that is not in force yet. */
+  Rows reloadConfig() {
+    return FixedRows.texts(
+        List.of("key", "status"),
+        source("RELOAD CONFIG").reloadConfig().stream()
+            .map(key -> List.of(key, "needs a restart"))
+            .toList(),
+        context.allocator());
+  }
+
+  private Reconfiguration.Source source(String command) {
+    return context
+        .engine()
+        .reconfiguration()
+        .source()
+        .orElseThrow(
+            () ->
+                EngineException.of(
+                    ErrorCode.NOT_IMPLEMENTED,
+                    "SYSTEM %s needs a server; a program uses Engine.reconfiguration()",
+                    command));
   }
 
   /** The name that follows the command is a disk's. */

@@ -1,9 +1,6 @@
 package io.coppice.server;
 
-import io.coppice.backup.BackupConfig;
 import io.coppice.base.error.EngineException;
-import io.coppice.distributed.cluster.DdlConfig;
-import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.keeper.Keeper;
@@ -13,38 +10,33 @@ import io.coppice.query.system.ProcessList;
 import io.coppice.query.system.ServerState;
 import io.coppice.server.admission.Admission;
 import io.coppice.server.http.HttpInterface;
-import io.coppice.server.http.HttpSettings;
 import io.coppice.server.http.HttpWarmUp;
-import io.coppice.server.listen.Port;
 import io.coppice.server.tcp.TcpInterface;
-import io.coppice.server.tcp.TcpSettings;
 import java.net.URI;
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
-import java.util.function.IntSupplier;
 import java.util.function.UnaryOperator;
-import java.util.regex.Pattern;
+import javax.net.ssl.SSLContext;
 
 /**
  * An engine behind ClickHouse's HTTP interface, its native port if one is configured and, with a
  * ZooKeeper, its interserver port. Thread-safe; its owner closes it.
  */
 public final class CoppiceServer implements AutoCloseable {
-  /** What a stop has for ports and tables, beyond the time of running statements. */
-  private static final int CLOSING_SECONDS = 5;
-
   private final Shutdown shutdown = new Shutdown();
-  private final Duration stopLimit;
+  private final Certificates certificates = new Certificates();
+  private final SSLContext tls = certificates.context();
+  private final Reloads reloads;
+  private final Optional<ReplicaLinks> links;
+  private final Admission admission;
 
   private final Optional<Keeper> keeper;
   private final Engine engine;
   private final HttpInterface http;
   private final TcpInterface tcp;
+  private volatile ServerSettings settings;
 
   /**
    * Opens the directory and the ports.
@@ -58,72 +50,42 @@ public final class CoppiceServer implements AutoCloseable {
 
   /** The same with an engine that is told more than a configuration can say. */
   public CoppiceServer(ServerConfig config, UnaryOperator<EngineConfig> adjusted) {
-    HttpSettings settings = http(config);
-    Optional<DdlConfig> ddl = DdlSection.read(config);
-    BackupConfig backups = BackupsSection.read(config);
-    boolean warmsUp = config.flag("warm_up", false);
-    long grace = settings.grace().toSeconds();
-    stopLimit =
-        Duration.ofSeconds(
-            config.number(
-                "shutdown_timeout", grace + CLOSING_SECONDS, grace + 1, Integer.MAX_VALUE));
-    EngineConfig local =
-        EngineConfig.at(
-            Path.of(
-                config.text("path").orElseThrow(() -> config.wrong("path", "the data directory"))));
-    local =
-        local
-            .withDistribution(RemoteServers.of(config))
-            .withGraphiteRollups(GraphiteSection.read(config))
-            .withStorage(StorageSection.read(config))
-            .withMemoryBytes(
-                config.number("max_server_memory_usage", local.memoryBytes(), 1, Long.MAX_VALUE))
-            .withDurability(
-                switch (config.text("durability").orElse("durable")) {
-                  case "durable" -> Durability.DURABLE;
-                  case "fast" -> Durability.FAST;
-                  default -> throw config.wrong("durability", "durable or fast");
-                });
-    IntSupplier fetching = () -> 0;
+    settings = ServerSettings.of(config, tls);
+    certificates.prepare(config).run();
+    reloads = new Reloads(config);
+    EngineConfig local = settings.engine();
     try {
       keeper = config.keeper().map(Keeper::start);
       keeper.ifPresent(own -> shutdown.before("closing the keeper", own::close));
-      if (keeper.isPresent() || !config.below("zookeeper").isEmpty()) {
-        warnOfOpenInterserverPort(config);
-        ReplicaLinks links =
-            new ReplicaLinks(
-                keeper.map(own -> KeeperSection.withOwnKeeper(config, own)).orElse(config), 9009);
-        shutdown.before("leaving ZooKeeper and the other replicas", links::close);
-        local = local.withReplication(links.replication());
-        fetching = links::connectionCount;
+      links = replicates(config) ? Optional.of(link(config)) : Optional.empty();
+      if (links.isPresent()) {
+        shutdown.before("leaving ZooKeeper and the other replicas", links.get()::close);
+        local = local.withReplication(links.get().replication());
       }
       engine = Engine.open(adjusted.apply(local));
       shutdown.before("closing the tables, which needs the disk and ZooKeeper", engine::close);
-      engine.backups().configure(backups);
+      engine.backups().configure(settings.backups());
+      engine.reconfiguration().readFrom(reloads);
       ServerState state =
           new ServerState(
-              new ProcessList(
-                  engine.config().time(),
-                  (int) config.number("query_log/max_size_rows", 10_000, 0, 10_000_000)),
+              new ProcessList(engine.config().time(), settings.loggedQueries()),
               List.of(),
-              remoteHosts(config),
-              new MetricLog((int) config.number("metric_log/max_size_rows", 21_600, 0, 1_000_000)));
-      ddl.ifPresent(worker -> DdlSection.start(engine, state, config, worker));
-      Admission admission =
-          new Admission(engine, state, settings.users().values(), settings.mostQueries());
-      tcp = new TcpInterface(admission, tcp(config, settings));
+              () -> settings.remoteHosts(),
+              new MetricLog(settings.loggedSamples()));
+      settings.ddl().ifPresent(worker -> DdlSection.start(engine, state, config, worker));
+      admission =
+          new Admission(
+              engine, state, settings.http().users().values(), settings.http().mostQueries());
+      tcp = new TcpInterface(admission, settings.tcp());
       shutdown.before("ending the statements of the native port", tcp::close);
-      http = new HttpInterface(admission, settings);
+      http = new HttpInterface(admission, settings.http());
       shutdown.before("ending the statements", http::close);
       shutdown.before("closing the native port", tcp::refuseNewStatements);
-      IntSupplier interserver = fetching;
       MetricSampler sampler =
           new MetricSampler(
               engine,
               state.metrics(),
-              Duration.ofMillis(
-                  config.number(
-                      "metric_log/collect_interval_milliseconds", 1000, 0, Integer.MAX_VALUE)),
+              settings.sampleInterval(),
               () ->
                   Map.of(
                       "Query",
@@ -133,17 +95,89 @@ public final class CoppiceServer implements AutoCloseable {
                       "HTTPConnection",
                       http.connectionCount(),
                       "InterserverConnection",
-                      interserver.getAsInt()));
+                      links.map(ReplicaLinks::connectionCount).orElse(0)));
       shutdown.before("ending the log of metrics", sampler::close);
-      if (warmsUp) {
+      if (settings.warmsUp()) {
         WarmUp warmUp =
             WarmUp.start(engine, () -> !state.processes().running().isEmpty(), HttpWarmUp::run);
         shutdown.before("ending the warm-up", warmUp::close);
       }
+      reloads.start(new Reloading(config));
+      shutdown.before("ending a reload of the configuration", reloads::close);
     } catch (RuntimeException e) {
       close();
       throw e;
     }
+  }
+
+  private static boolean replicates(ServerConfig config) {
+    return !config.below("keeper_server").isEmpty() || !config.below("zookeeper").isEmpty();
+  }
+
+  private ReplicaLinks link(ServerConfig config) {
+    warnOfOpenInterserverPort(config);
+    return new ReplicaLinks(withOwnKeeper(config), 9009, () -> ServerSettings.forPort(config, tls));
+  }
+
+  private ServerConfig withOwnKeeper(ServerConfig config) {
+    return keeper.map(own -> KeeperSection.withOwnKeeper(config, own)).orElse(config);
+  }
+
+  /** Puts a changed configuration in force. */
+  private final class Reloading implements Reloads.Server {
+    private static final String STORAGE = "storage_configuration";
+
+    private Map<String, String> storage;
+
+    Reloading(ServerConfig config) {
+      storage = config.below(STORAGE);
+    }
+
+    @Override
+    public void check(ServerConfig config) {
+      ServerSettings.of(config, tls);
+      config.keeper();
+      if (!withOwnKeeper(config).below("zookeeper").isEmpty()) {
+        ReplicaLinks.check(withOwnKeeper(config));
+      }
+    }
+
+    @Override
+    public void apply(ServerConfig config) {
+      ServerSettings next = ServerSettings.of(config, tls);
+      List<Runnable> steps =
+          new ArrayList<>(
+              List.of(certificates.prepare(config), UsersSection.prepare(admission, config)));
+      links.ifPresent(open -> steps.add(open.prepare(withOwnKeeper(config))));
+      if (!config.below(STORAGE).equals(storage)) {
+        // The last step that can fail, and the first that changes anything.
+        engine.reconfiguration().replaceStorage(next.engine().storage());
+        storage = config.below(STORAGE);
+      }
+      steps.forEach(Runnable::run);
+      if (next.engine().memoryBytes() != settings.engine().memoryBytes()) {
+        engine.reconfiguration().limitMemory(next.engine().memoryBytes());
+      }
+      engine.distribution().replaceClusters(next.engine().distribution().clusters());
+      engine.backups().configure(next.backups());
+      http.apply(next.http());
+      tcp.apply(next.tcp());
+      settings = next;
+    }
+
+    @Override
+    public void applyUsers(ServerConfig config) {
+      UsersSection.prepare(admission, config).run();
+    }
+  }
+
+  /**
+   * Names the source of the configuration, once. SYSTEM RELOAD CONFIG reads it, and a change is
+   * applied by itself unless {@code config_reload_interval_ms} is 0. Without a source, a reload
+   * reads only the key store again.
+   */
+  public void follow(ConfigSource source) {
+    reloads.follow(source, settings.reloadInterval());
   }
 
   private static void warnOfOpenInterserverPort(ServerConfig config) {
@@ -155,69 +189,6 @@ public final class CoppiceServer implements AutoCloseable {
               "the configuration has users but no interserver_http_credentials: anybody who reaches"
                   + " the interserver port can fetch the parts of replicated tables");
     }
-  }
-
-  private static HttpSettings http(ServerConfig config) {
-    List<Port> ports = new ArrayList<>();
-    boolean secure = config.text("https_port").isPresent();
-    if (!secure || config.text("http_port").isPresent()) {
-      ports.add(new Port(config.listenHost(), config.port("http_port", 8123), Optional.empty()));
-    }
-    if (secure) {
-      ports.add(
-          new Port(config.listenHost(), config.port("https_port", 0), Optional.of(config.tls())));
-    }
-    return new HttpSettings(
-        ports,
-        UsersSection.read(config),
-        config.count("max_connections", 4096),
-        config.count("max_concurrent_queries", 200),
-        config.number("max_request_size", 64L << 30, 1, Long.MAX_VALUE),
-        Duration.ofSeconds(config.count("keep_alive_timeout", 30)),
-        Duration.ofSeconds(config.number("shutdown_wait_unfinished", 5, 0, Integer.MAX_VALUE / 2)),
-        corsHeaders(config));
-  }
-
-  private static Map<String, String> corsHeaders(ServerConfig config) {
-    String key = "http_options_response/header";
-    Map<String, String> headers = new TreeMap<>();
-    for (String item : config.below(key).isEmpty() ? List.<String>of() : config.items(key)) {
-      headers.put(
-          config
-              .text(item + "/name")
-              .filter(name -> name.matches("[\\w-]+"))
-              .orElseThrow(() -> config.wrong(item + "/name", "the name of a header")),
-          config.text(item + "/value").orElseThrow(() -> config.wrong(item + "/value", "a text")));
-    }
-    return headers;
-  }
-
-  private static List<Pattern> remoteHosts(ServerConfig config) {
-    List<Pattern> hosts = new ArrayList<>();
-    for (Map.Entry<String, String> entry : config.below("remote_url_allow_hosts").entrySet()) {
-      try {
-        hosts.add(
-            Pattern.compile(
-                entry.getValue(), entry.getKey().startsWith("host_regexp") ? 0 : Pattern.LITERAL));
-      } catch (java.util.regex.PatternSyntaxException e) {
-        throw config.wrong("remote_url_allow_hosts/" + entry.getKey(), "a regular expression");
-      }
-    }
-    return hosts;
-  }
-
-  private static TcpSettings tcp(ServerConfig config, HttpSettings shared) {
-    List<Port> ports = new ArrayList<>();
-    if (config.text("tcp_port").isPresent()) {
-      ports.add(new Port(config.listenHost(), config.port("tcp_port", 0), Optional.empty()));
-    }
-    if (config.text("tcp_port_secure").isPresent()) {
-      ports.add(
-          new Port(
-              config.listenHost(), config.port("tcp_port_secure", 0), Optional.of(config.tls())));
-    }
-    return new TcpSettings(
-        ports, shared.mostConnections(), shared.mostRequestBytes(), shared.grace());
   }
 
   /** Its engine, which it closes. */
@@ -258,6 +229,6 @@ public final class CoppiceServer implements AutoCloseable {
    *     process ends instead, the next start recovers as after a crash
    */
   public void stop() {
-    shutdown.runWithin(stopLimit, engine.config().time());
+    shutdown.runWithin(settings.stopLimit(), engine.config().time());
   }
 }

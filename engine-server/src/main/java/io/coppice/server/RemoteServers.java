@@ -20,23 +20,22 @@ public final class RemoteServers {
     this.config = config;
   }
 
-  /** What the engine of a server needs for Distributed tables. */
-  static DistributionConfig of(ServerConfig config) {
-    return of(config, true);
+  /** The clusters of a server, which is a local replica where they name its port. */
+  static Clusters ofServer(ServerConfig config) {
+    return new RemoteServers(config, true).clusters();
   }
 
-  /** The same for a process that opens no port, so that no replica is local. */
+  private Clusters clusters() {
+    return new Clusters(config.names("remote_servers").stream().map(this::cluster).toList());
+  }
+
+  /**
+   * What a process needs for Distributed tables if it opens no port, so that no replica is local.
+   */
   public static DistributionConfig forClient(ServerConfig config) {
-    return of(config, false);
-  }
-
-  private static DistributionConfig of(ServerConfig config, boolean listening) {
-    RemoteServers servers = new RemoteServers(config, listening);
+    RemoteServers servers = new RemoteServers(config, false);
     DistributionConfig distribution =
-        DistributionConfig.of(
-                new Clusters(
-                    config.names("remote_servers").stream().map(servers::cluster).toList()))
-            .withMacros(config.below("macros"));
+        DistributionConfig.of(servers.clusters()).withMacros(config.below("macros"));
     boolean mayNeedTls = servers.anySecure || !config.below("remote_url_allow_hosts").isEmpty();
     return mayNeedTls && config.text("tls/key_store").isPresent()
         ? distribution.withTls(config.tls())

@@ -38,7 +38,7 @@ import org.snakeyaml.engine.v2.nodes.SequenceNode;
  */
 public record ServerConfig(SortedMap<String, String> values) {
   private static final String ENSEMBLE = "(zookeeper|auxiliary_zookeepers/[^/]+)/";
-  private static final Pattern KEYS =
+  static final Pattern KEYS =
       Pattern.compile(
           String.join(
               "|",
@@ -48,7 +48,8 @@ public record ServerConfig(SortedMap<String, String> values) {
               "tcp_port(_secure)?",
               "remote_url_allow_hosts/host(_regexp)?(/[0-9]+)?",
               "interserver_http_host",
-              "interserver_http_credentials/(user|password)",
+              "interserver_http_credentials/(allow_empty|(old/([0-9]+/)?)?(user|password))",
+              "config_reload_interval_ms",
               ENSEMBLE
                   + "(hosts|root|identity|(session|operation)_timeout_ms|node/([0-9]+/)?(host|port))",
               ENSEMBLE
@@ -78,6 +79,7 @@ public record ServerConfig(SortedMap<String, String> values) {
               "warm_up",
               "max_replicated_(sends|fetches)_network_bandwidth_for_server",
               "replicated_fetches_http_receive_timeout"));
+  private static final String FROM_ENV = "/@from_env";
   private static final int MOST_KEY_CHARS = 500;
 
   /** Nothing is said: defaults hold. */
@@ -105,6 +107,10 @@ public record ServerConfig(SortedMap<String, String> values) {
    * @throws EngineException INVALID_CONFIG_PARAMETER when it is none
    */
   public static ServerConfig read(Path file) throws IOException {
+    return read(file, System.getenv());
+  }
+
+  static ServerConfig read(Path file, Map<String, String> environment) throws IOException {
     SortedMap<String, String> values = new TreeMap<>();
     // A comment may be in any encoding.
     String text = DecodedText.read(file).replaceAll("(?m)^([ \t]*#).*\\p{Cs}.*$", "$1");
@@ -139,7 +145,32 @@ public record ServerConfig(SortedMap<String, String> values) {
       throw new EngineException(
           ErrorCode.INVALID_CONFIG_PARAMETER, file + " is no YAML: " + e.getMessage(), e);
     }
+    substitute(values, environment);
     return new ServerConfig(values);
+  }
+
+  /** Replaces {@code key: {'@from_env': NAME, '#text': default}} by the variable's value. */
+  private static void substitute(Map<String, String> values, Map<String, String> environment) {
+    for (String marked : List.copyOf(values.keySet())) {
+      if (marked.endsWith(FROM_ENV)) {
+        String key = marked.substring(0, marked.length() - FROM_ENV.length());
+        String variable = values.remove(marked);
+        Optional<String> otherwise = Optional.ofNullable(values.remove(key + "/#text"));
+        values.remove(key + "/@replace");
+        values.put(
+            key,
+            Optional.ofNullable(environment.get(variable))
+                .filter(value -> !value.isEmpty()) // as for a blank value in the file
+                .or(() -> otherwise)
+                .orElseThrow(
+                    () ->
+                        EngineException.of(
+                            ErrorCode.INVALID_CONFIG_PARAMETER,
+                            "the configuration's %s comes from the environment variable %s, which is not set or empty",
+                            key,
+                            variable)));
+      }
+    }
   }
 
   private static void flatten(String path, Node node, Map<String, String> into) {

@@ -67,6 +67,7 @@ public final class Engine implements AutoCloseable {
   private final WaitingRows waiting;
   private final DdlQueue ddl;
   private final Backups backups;
+  private final Reconfiguration reconfiguration;
   private final ScratchDirectories scratches;
 
   /** Opens a directory with the defaults, making it if it is not there. */
@@ -108,6 +109,7 @@ public final class Engine implements AutoCloseable {
       scratches = new ScratchDirectories(resources.disk(), config.readOnly());
       registry = new TableRegistry(this, resources);
       waiting = new WaitingRows(resources, registry);
+      reconfiguration = new Reconfiguration(resources, registry);
       backups = new Backups(new EngineBackupHost(this, resources, registry));
       opened = true;
     } finally {
@@ -265,6 +267,11 @@ public final class Engine implements AutoCloseable {
   public Backups backups() {
     requireOpen();
     return backups;
+  }
+
+  /** Changes its storage and its memory while it is open. */
+  public Reconfiguration reconfiguration() {
+    return reconfiguration;
   }
 
   /** Its clusters and Distributed tables. */

@@ -15,6 +15,7 @@ import io.coppice.parts.scan.MarkCache;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -251,6 +252,11 @@ final class EngineResources {
 
   Distribution distribution() {
     return distribution;
+  }
+
+  void limitMemory(long bytes) {
+    List.of(memory, allocator, backgroundAllocator).forEach(one -> one.setLimit(bytes));
+    pool.setBudget(bytes);
   }
 
   long takenBytes() {

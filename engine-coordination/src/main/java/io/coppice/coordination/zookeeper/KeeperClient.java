@@ -1,7 +1,9 @@
 package io.coppice.coordination.zookeeper;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.jute.InputArchive;
 import org.apache.jute.OutputArchive;
@@ -30,6 +32,11 @@ final class KeeperClient extends ZooKeeper {
       String hosts, int timeoutMillis, Watcher watcher, boolean readOnly, ZKClientConfig config)
       throws IOException {
     super(hosts, timeoutMillis, watcher, readOnly, config);
+  }
+
+  /** The server that the client is connected to, if any. */
+  Optional<InetSocketAddress> server() {
+    return Optional.ofNullable((InetSocketAddress) testableRemoteSocketAddress());
   }
 
   /**

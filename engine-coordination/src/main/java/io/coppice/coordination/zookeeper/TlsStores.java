@@ -13,6 +13,10 @@ import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
 import org.apache.zookeeper.client.ZKClientConfig;
 import org.apache.zookeeper.common.X509Util;
 
@@ -32,6 +36,36 @@ final class TlsStores implements AutoCloseable {
   static void check(ZooKeeperSettings.Tls tls) {
     tls.trusted().ifPresent(TlsStores::certificatesToCopy);
     tls.own().ifPresent(TlsStores::requireKey);
+  }
+
+  /** The stores as the JDK uses them. */
+  static SSLContext context(ZooKeeperSettings.Tls tls) {
+    check(tls);
+    try {
+      KeyManager[] keys = null;
+      if (tls.own().isPresent()) {
+        ZooKeeperSettings.Store own = tls.own().get();
+        KeyManagerFactory factory =
+            KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+        factory.init(
+            X509Util.loadKeyStore(own.file().toString(), own.password(), null),
+            own.password().toCharArray());
+        keys = factory.getKeyManagers();
+      }
+      TrustManagerFactory trusted =
+          TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+      ZooKeeperSettings.Store store = tls.trusted().orElse(null);
+      trusted.init(
+          store == null
+              ? null
+              : X509Util.loadTrustStore(store.file().toString(), store.password(), null));
+      SSLContext context = SSLContext.getInstance("TLS");
+      context.init(keys, trusted.getTrustManagers(), null);
+      return context;
+    } catch (IOException | GeneralSecurityException e) {
+      throw new EngineException(
+          ErrorCode.INVALID_CONFIG_PARAMETER, "can't use the stores for ZooKeeper: " + e, e);
+    }
   }
 
   private static void requireKey(ZooKeeperSettings.Store store) {

@@ -1,10 +1,17 @@
 package io.coppice.coordination.zookeeper;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.Ensemble;
 import io.coppice.coordination.SessionLostException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -15,7 +22,7 @@ public final class ZooKeeperEnsemble implements Ensemble {
   /** How long a failure to connect is the answer to all who ask. */
   private static final long FAILURE_HOLDS_NANOS = Duration.ofSeconds(1).toNanos();
 
-  private final ZooKeeperSettings settings;
+  private volatile ZooKeeperSettings settings;
   private final TimeSource time = TimeSource.system();
 
   /** Held while connecting; guards the failure. */
@@ -44,9 +51,70 @@ public final class ZooKeeperEnsemble implements Ensemble {
     return new ZooKeeperEnsemble(settings);
   }
 
-  /** What it was made with. */
+  /**
+   * A session and its server.
+   *
+   * @param apiVersion Keeper's; 0 for ZooKeeper
+   */
+  public record Connection(
+      InetSocketAddress server,
+      long sessionId,
+      long begunMillis,
+      int timeoutMillis,
+      boolean ended,
+      int apiVersion,
+      Set<KeeperFeature> features) {
+    /** Whether the server is an entry of {@link ZooKeeperSettings#members}. */
+    public boolean isWith(InetSocketAddress member) {
+      try {
+        return member.getPort() == server.getPort()
+            && (member.getHostString().equals(server.getHostString())
+                || List.of(InetAddress.getAllByName(member.getHostString()))
+                    .contains(server.getAddress()));
+      } catch (UnknownHostException e) {
+        return false;
+      }
+    }
+  }
+
+  /** What the next session is made with. */
   public ZooKeeperSettings settings() {
     return settings;
+  }
+
+  /** The last session that began, if any. Connects to nobody. */
+  public Optional<Connection> connection() {
+    return Optional.ofNullable(current).flatMap(ZooKeeperSession::connection);
+  }
+
+  /**
+   * Checks other settings for the same ensemble, and changes nothing yet.
+   *
+   * @return the step that makes them those of later sessions. It ends the present session only if
+   *     its server is no longer among the hosts
+   * @throws EngineException INVALID_CONFIG_PARAMETER for another root, or a store that cannot be
+   *     used
+   */
+  public Runnable prepare(ZooKeeperSettings other) {
+    if (!other.root().equals(settings.root())) {
+      throw EngineException.of(
+          ErrorCode.INVALID_CONFIG_PARAMETER,
+          "the root in ZooKeeper is '%s'; to change it to '%s' needs a restart",
+          settings.root(),
+          other.root());
+    }
+    other.tls().ifPresent(TlsStores::check);
+    List<InetSocketAddress> members = other.members();
+    return () -> {
+      boolean moved = !other.hosts().equals(settings.hosts());
+      settings = other;
+      ZooKeeperSession session = current;
+      if (moved
+          && session != null
+          && session.connection().filter(one -> members.stream().anyMatch(one::isWith)).isEmpty()) {
+        session.close();
+      }
+    };
   }
 
   /**

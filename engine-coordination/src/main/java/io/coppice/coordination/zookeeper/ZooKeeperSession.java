@@ -10,6 +10,7 @@ import io.coppice.coordination.Read;
 import io.coppice.coordination.Requests;
 import io.coppice.coordination.SessionLostException;
 import io.coppice.coordination.Znode;
+import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -63,6 +64,9 @@ final class ZooKeeperSession implements Coordinator {
   private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
   private final KeeperClient handle;
   private volatile Set<KeeperFeature> keeperFeatures = Set.of();
+  private volatile Optional<InetSocketAddress> server = Optional.empty();
+  private volatile int apiVersion;
+  private volatile long begunMillis;
   private volatile boolean multiRead;
   private volatile boolean begun;
   private volatile boolean closing;
@@ -125,6 +129,16 @@ final class ZooKeeperSession implements Coordinator {
     found.get(2).node().ifPresent(flags -> keeperFeatures = KeeperFeature.of(flags.data()));
     // Only ZooKeeper's answers to it are witnessed.
     multiRead = settings.multiRead() && found.get(1).node().isEmpty();
+    apiVersion =
+        found
+            .get(1)
+            .node()
+            .map(node -> new String(node.data(), StandardCharsets.UTF_8))
+            .filter(text -> text.matches("\\d{1,2}"))
+            .map(Integer::parseInt)
+            .orElse(0);
+    server = handle.server();
+    begunMillis = TimeSource.system().wallMillis();
     begun = true;
     if (!handle.getState().isConnected()) {
       throw lost("the connection broke as it began");
@@ -133,6 +147,20 @@ final class ZooKeeperSession implements Coordinator {
 
   boolean usable() {
     return begun && !ended();
+  }
+
+  /** Empty if the session never began. */
+  Optional<ZooKeeperEnsemble.Connection> connection() {
+    return server.map(
+        address ->
+            new ZooKeeperEnsemble.Connection(
+                address,
+                sessionId(),
+                begunMillis,
+                handle.getSessionTimeout(),
+                ended(),
+                apiVersion,
+                keeperFeatures));
   }
 
   Set<KeeperFeature> keeperFeatures() {

@@ -3,10 +3,15 @@ package io.coppice.coordination.zookeeper;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Requests;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.net.ssl.SSLContext;
 
 /**
  * How to reach a ZooKeeper or Keeper: what the element {@code zookeeper} of ClickHouse's
@@ -31,6 +36,8 @@ public record ZooKeeperSettings(
     Optional<Tls> tls,
     int requestLimitBytes,
     boolean multiRead) {
+  private static final Pattern MEMBER = Pattern.compile("\\[?(.*?)]?(?::(\\d{1,5}))?");
+
   /** A file of keys or certificates; its name ends with .jks, .p12 or .pem. */
   public record Store(Path file, String password) {
     @Override
@@ -45,7 +52,16 @@ public record ZooKeeperSettings(
    * @param trusted who vouches for servers; if absent, those whom the JVM trusts
    * @param own key and certificate, for servers that ask for one
    */
-  public record Tls(Optional<Store> trusted, Optional<Store> own) {}
+  public record Tls(Optional<Store> trusted, Optional<Store> own) {
+    /**
+     * Reads the stores, for connections other than sessions.
+     *
+     * @throws EngineException INVALID_CONFIG_PARAMETER if one cannot be used
+     */
+    public SSLContext context() {
+      return TlsStores.context(this);
+    }
+  }
 
   /** Refuses nonsense with BAD_ARGUMENTS. */
   public ZooKeeperSettings {
@@ -201,6 +217,19 @@ public record ZooKeeperSettings(
         tls,
         requestLimitBytes,
         other);
+  }
+
+  /** The hosts with their ports, in their order; the names are not resolved. */
+  public List<InetSocketAddress> members() {
+    List<InetSocketAddress> members = new ArrayList<>();
+    for (String member : hosts.split(",", -1)) {
+      Matcher address = MEMBER.matcher(member.strip());
+      require(address.matches(), "host:port", member);
+      int port = address.group(2) == null ? 2181 : Integer.parseInt(address.group(2));
+      require(port <= 65_535, "a port up to 65535", member);
+      members.add(InetSocketAddress.createUnresolved(address.group(1), port));
+    }
+    return members;
   }
 
   /** Says where, and no secret. */

@@ -50,6 +50,10 @@ public final class ServerStatus {
     List<Fact> facts = new ArrayList<>();
     facts.add(server(engine, tables, spools));
     facts.addAll(findings.all());
+    engine
+        .reconfiguration()
+        .problems()
+        .forEach(problem -> facts.add(Fact.warning(problem.text(), problem.nextStep())));
     if (disks.size() > 1) {
       disks.forEach(disk -> facts.add(disk(disk)));
     }

@@ -4,18 +4,37 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
  * What a server knows and its engine does not. Thread-safe.
  *
- * @param remoteHosts the hosts, with or without a port, that clients may name in {@code remote()}
+ * @param allowedHosts gives the hosts, with or without a port, that clients may name in {@code
+ *     remote()}
  */
 public record ServerState(
-    ProcessList processes, List<Host> clusters, List<Pattern> remoteHosts, MetricLog metrics) {
+    ProcessList processes,
+    List<Host> clusters,
+    Supplier<List<Pattern>> allowedHosts,
+    MetricLog metrics) {
   public ServerState {
     clusters = List.copyOf(clusters);
-    remoteHosts = List.copyOf(remoteHosts);
+  }
+
+  /** A server whose hosts for {@code remote()} never change. */
+  public ServerState(
+      ProcessList processes, List<Host> clusters, List<Pattern> remoteHosts, MetricLog metrics) {
+    this(processes, clusters, fixed(List.copyOf(remoteHosts)), metrics);
+  }
+
+  private static Supplier<List<Pattern>> fixed(List<Pattern> hosts) {
+    return () -> hosts;
+  }
+
+  /** The hosts that clients may name now. */
+  public List<Pattern> remoteHosts() {
+    return allowedHosts.get();
   }
 
   /** A server that logs no metrics. */
@@ -30,7 +49,7 @@ public record ServerState(
 
   /** Whether clients may make the server connect to an address. */
   public boolean allowsRemote(String host, int port) {
-    return remoteHosts.stream()
+    return remoteHosts().stream()
         .anyMatch(one -> one.matcher(host).matches() || one.matcher(host + ":" + port).matches());
   }
 

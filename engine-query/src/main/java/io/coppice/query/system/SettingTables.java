@@ -68,6 +68,11 @@ final class SettingTables {
 
   private static List<SystemRow> warnings(SystemTables.Asked asked) {
     List<SystemRow> rows = new ArrayList<>();
+    asked
+        .engine()
+        .reconfiguration()
+        .problems()
+        .forEach(problem -> rows.add(new SystemRow().set("message", problem.text())));
     for (Unserved table : asked.engine().unservedTables().values()) {
       rows.add(
           new SystemRow()

@@ -5,7 +5,9 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.CallLog;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.Read;
+import io.coppice.coordination.SessionLostException;
 import io.coppice.coordination.Znode;
+import io.coppice.coordination.zookeeper.ZooKeeperEnsemble;
 import io.coppice.engine.Engine;
 import io.coppice.engine.Replication;
 import io.coppice.engine.ReplicationConfig;
@@ -13,6 +15,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.LimitKeys;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.text.Quoted;
+import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.ArrayDeque;
@@ -42,6 +45,7 @@ final class ZooKeeperTables {
   static void addTo(Map<String, SystemTables.Source> sources) {
     sources.put("macros", asked -> macros(asked.engine()));
     sources.put("zookeeper", ZooKeeperTables::znodes);
+    sources.put("zookeeper_connection", asked -> connections(asked.engine()));
     sources.put("zookeeper_log", asked -> calls(asked.engine()));
   }
 
@@ -53,6 +57,60 @@ final class ZooKeeperTables {
             macro ->
                 new SystemRow().set("macro", macro.getKey()).set("substitution", macro.getValue()))
         .toList();
+  }
+
+  /**
+   * A row for each ensemble with which a session has begun. As in ClickHouse, asking begins one.
+   */
+  private static List<SystemRow> connections(Engine engine) {
+    List<SystemRow> rows = new ArrayList<>();
+    engine
+        .replication()
+        .map(replication -> replication.config().ensembles())
+        .orElse(Map.of())
+        .forEach(
+            (name, any) -> {
+              if (any instanceof ZooKeeperEnsemble ensemble) {
+                connection(engine, ensemble).ifPresent(row -> rows.add(row.set("name", name)));
+              }
+            });
+    return rows;
+  }
+
+  private static Optional<SystemRow> connection(Engine engine, ZooKeeperEnsemble ensemble) {
+    if (ensemble.connection().isEmpty()) {
+      try {
+        ensemble.session();
+      } catch (SessionLostException e) {
+        return Optional.of(new SystemRow().set("is_expired", true));
+      }
+    }
+    List<InetSocketAddress> members = ensemble.settings().members();
+    return ensemble
+        .connection()
+        .map(
+            session -> {
+              Optional<InetSocketAddress> member =
+                  members.stream().filter(session::isWith).findFirst();
+              long upMillis = engine.config().time().wallMillis() - session.begunMillis();
+              SystemRow row =
+                  new SystemRow()
+                      .set("host", member.orElse(session.server()).getHostString())
+                      .set("port", session.server().getPort())
+                      .time("connected_time", session.begunMillis())
+                      .set(
+                          "session_uptime_elapsed_seconds",
+                          session.ended() ? 0 : Math.max(0, upMillis / 1000))
+                      .set("is_expired", session.ended())
+                      .set("keeper_api_version", session.apiVersion())
+                      .set("client_id", session.sessionId())
+                      .set(
+                          "enabled_feature_flags",
+                          session.features().stream().sorted().map(Enum::name).toList())
+                      .set("session_timeout_ms", session.timeoutMillis());
+              member.ifPresent(one -> row.set("index", members.indexOf(one)));
+              return row;
+            });
   }
 
   /** The children of the paths that the condition names, or of all paths if that is allowed. */

@@ -168,6 +168,11 @@ public final class Admission {
     return slots.take();
   }
 
+  /** Changes how many statements may run at once. Those that run go on. */
+  public void limitStatements(int most) {
+    slots.resize(most);
+  }
+
   /** Gives a session those of some texts that are settings. */
   public static void configure(Session session, Map<String, String> texts) throws IOException {
     Map<String, Literal> settings = new LinkedHashMap<>();

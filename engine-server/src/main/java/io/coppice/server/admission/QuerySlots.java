@@ -8,6 +8,7 @@ import io.coppice.language.statement.Select;
 import io.coppice.language.statement.Show;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
+import io.coppice.server.listen.Permits;
 import java.util.concurrent.Semaphore;
 
 /**
@@ -20,13 +21,15 @@ public final class QuerySlots {
 
   private static final TableName PROCESSES = TableName.of("system", "processes");
 
-  private final int most;
-  private final Semaphore usual;
+  private final Permits usual;
   private final Semaphore spare = new Semaphore(SPARE);
 
   QuerySlots(int most) {
-    this.most = most;
-    usual = new Semaphore(most);
+    usual = new Permits(most);
+  }
+
+  void resize(int most) {
+    usual.resize(most);
   }
 
   /** That of one statement, until it is closed. */
@@ -75,6 +78,6 @@ public final class QuerySlots {
     return EngineException.of(
         ErrorCode.TOO_MANY_SIMULTANEOUS_QUERIES,
         "%d statements are running; try again, or another replica",
-        most);
+        usual.size());
   }
 }

@@ -3,8 +3,11 @@ package io.coppice.server.exchange;
 import io.coppice.base.check.Check;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
 import java.util.Base64;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 
 /**
@@ -16,19 +19,33 @@ import javax.net.ssl.SSLContext;
  * @param tls the own key and who is trusted; with it the port speaks HTTPS
  * @param sendBytesPerSecond {@code max_replicated_sends_network_bandwidth_for_server}, 0 for any
  * @param fetchBytesPerSecond the same for fetches
+ * @param otherCredentials accepted too, and shown to a server that refuses {@code credentials}; an
+ *     empty text stands for none
  */
 public record ExchangeSettings(
     InetSocketAddress address,
     Optional<String> credentials,
     Optional<SSLContext> tls,
     long sendBytesPerSecond,
-    long fetchBytesPerSecond) {
+    long fetchBytesPerSecond,
+    List<String> otherCredentials) {
   public ExchangeSettings {
     Check.argument(
         sendBytesPerSecond >= 0 && fetchBytesPerSecond >= 0,
         "%d and %d bytes a second",
         sendBytesPerSecond,
         fetchBytesPerSecond);
+    otherCredentials = List.copyOf(otherCredentials);
+  }
+
+  /** Settings without other credentials. */
+  public ExchangeSettings(
+      InetSocketAddress address,
+      Optional<String> credentials,
+      Optional<SSLContext> tls,
+      long sendBytesPerSecond,
+      long fetchBytesPerSecond) {
+    this(address, credentials, tls, sendBytesPerSecond, fetchBytesPerSecond, List.of());
   }
 
   /** Plain HTTP for anybody, as fast as it goes. */
@@ -40,25 +57,44 @@ public record ExchangeSettings(
   /** What all replicas know each other by. */
   public ExchangeSettings withCredentials(String user, String password) {
     return new ExchangeSettings(
-        address, Optional.of(user + ":" + password), tls, sendBytesPerSecond, fetchBytesPerSecond);
+        address,
+        Optional.of(user + ":" + password),
+        tls,
+        sendBytesPerSecond,
+        fetchBytesPerSecond,
+        otherCredentials);
   }
 
   /** HTTPS. */
   public ExchangeSettings withTls(SSLContext context) {
     return new ExchangeSettings(
-        address, credentials, Optional.of(context), sendBytesPerSecond, fetchBytesPerSecond);
+        address,
+        credentials,
+        Optional.of(context),
+        sendBytesPerSecond,
+        fetchBytesPerSecond,
+        otherCredentials);
   }
 
   /** Bytes a second of all transfers together. */
   public ExchangeSettings withBandwidth(long send, long fetch) {
-    return new ExchangeSettings(address, credentials, tls, send, fetch);
+    return new ExchangeSettings(address, credentials, tls, send, fetch, otherCredentials);
   }
 
-  /** The value of the header Authorization. */
-  Optional<String> authorization() {
-    return credentials.map(
-        text ->
-            "Basic " + Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8)));
+  /** The values of the header Authorization, in the order to try them; an empty one for none. */
+  List<String> authorizations() {
+    return Stream.concat(Stream.of(credentials.orElse("")), otherCredentials.stream())
+        .map(text -> text.getBytes(StandardCharsets.UTF_8))
+        .map(bytes -> bytes.length == 0 ? "" : "Basic " + Base64.getEncoder().encodeToString(bytes))
+        .toList();
+  }
+
+  /** Whether who shows this header may fetch. */
+  boolean admits(String authorization) {
+    byte[] shown = authorization.getBytes(StandardCharsets.UTF_8);
+    return credentials.isEmpty()
+        || authorizations().stream()
+            .anyMatch(one -> MessageDigest.isEqual(shown, one.getBytes(StandardCharsets.UTF_8)));
   }
 
   @Override

@@ -20,6 +20,7 @@ import java.net.SocketTimeoutException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -72,7 +73,8 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
   private static final Pattern VERSION =
       Pattern.compile(PartRequests.VERSION_COOKIE + "\"?([0-9]{1,9})");
 
-  private final ExchangeSettings settings;
+  private volatile ExchangeSettings settings;
+  private final Throttle sends;
   private final Throttle fetches;
   private final PartRequests requests;
   private final Listener listener;
@@ -84,9 +86,8 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
   HttpTransport(ExchangeSettings settings, TimeSource time, DnsResolver names) {
     this.settings = settings;
     fetches = new Throttle(time, settings.fetchBytesPerSecond());
-    requests =
-        new PartRequests(
-            settings.authorization(), new Throttle(time, settings.sendBytesPerSecond()));
+    sends = new Throttle(time, settings.sendBytesPerSecond());
+    requests = new PartRequests(shown -> this.settings.admits(shown), sends);
     listener =
         new Listener(
             "coppice-interserver",
@@ -153,6 +154,13 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
    */
   public static HttpTransport listen(ExchangeSettings settings, TimeSource time) {
     return new HttpTransport(settings, time, SystemDefaultDnsResolver.INSTANCE);
+  }
+
+  /** Takes the credentials and bandwidths of other settings, which must have the same port. */
+  public void apply(ExchangeSettings other) {
+    settings = other;
+    sends.limit(other.sendBytesPerSecond());
+    fetches.limit(other.fetchBytesPerSecond());
   }
 
   /** The port that it listens on. */
@@ -243,16 +251,24 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
     /** Asks, and tells the version of the body. */
     int open(HttpHost host, String path, Duration timeout, CompletionStage<Void> cancelled)
         throws IOException {
-      HttpGet asking = new HttpGet(path);
-      request = asking;
-      asking.setConfig(within(timeout));
-      settings.authorization().ifPresent(value -> asking.setHeader("Authorization", value));
-      cancelled.thenRun(
-          () -> {
-            wanted = false;
-            asking.cancel();
-          });
-      ClassicHttpResponse response = client.executeOpen(host, asking, null);
+      ClassicHttpResponse response;
+      Iterator<String> authorizations = settings.authorizations().iterator();
+      do {
+        close();
+        HttpGet asking = new HttpGet(path);
+        request = asking;
+        asking.setConfig(within(timeout));
+        String authorization = authorizations.next();
+        if (!authorization.isEmpty()) {
+          asking.setHeader("Authorization", authorization);
+        }
+        cancelled.thenRun(
+            () -> {
+              wanted = false;
+              asking.cancel();
+            });
+        response = client.executeOpen(host, asking, null);
+      } while (response.getCode() == HttpStatus.SC_UNAUTHORIZED && authorizations.hasNext());
       body =
           new BufferedInputStream(
               response.getEntity() == null

@@ -8,13 +8,11 @@ import io.coppice.replicated.exchange.PartSource;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Content;
@@ -33,14 +31,14 @@ final class PartRequests extends Handler.Abstract {
   private static final int BUFFER_BYTES = 1 << 16;
 
   private final Map<String, Served> endpoints = new ConcurrentHashMap<>();
-  private final Optional<String> authorization;
+  private final Predicate<String> admits;
   private final Throttle throttle;
 
   /** One time of a replica's being served. */
   private record Served(PartSource source, AtomicBoolean ended) {}
 
-  PartRequests(Optional<String> authorization, Throttle throttle) {
-    this.authorization = authorization;
+  PartRequests(Predicate<String> admits, Throttle throttle) {
+    this.admits = admits;
     this.throttle = throttle;
   }
 
@@ -56,11 +54,7 @@ final class PartRequests extends Handler.Abstract {
 
   @Override
   public boolean handle(Request request, Response response, Callback callback) {
-    byte[] shown =
-        Objects.toString(request.getHeaders().get(HttpHeader.AUTHORIZATION), "")
-            .getBytes(StandardCharsets.UTF_8);
-    if (authorization.isPresent()
-        && !MessageDigest.isEqual(shown, authorization.get().getBytes(StandardCharsets.UTF_8))) {
+    if (!admits.test(Objects.toString(request.getHeaders().get(HttpHeader.AUTHORIZATION), ""))) {
       response.setStatus(HttpStatus.UNAUTHORIZED_401);
       response.getHeaders().put(HttpHeader.WWW_AUTHENTICATE, "Basic realm=\"interserver\"");
       Content.Sink.write(response, true, "wrong or no interserver_http_credentials\n", callback);

@@ -40,7 +40,7 @@ public final class HttpInterface implements AutoCloseable {
   private static final String OK = "Ok.\n";
 
   private final Engine engine;
-  private final HttpSettings settings;
+  private volatile HttpSettings settings;
   private final Sessions sessions;
   private final Admission admission;
   private final ServerState server;
@@ -77,6 +77,13 @@ public final class HttpInterface implements AutoCloseable {
                 return true;
               }
             });
+  }
+
+  /** Takes the limits and headers of other settings, which must have the same ports. */
+  public void apply(HttpSettings other) {
+    settings = other;
+    admission.limitStatements(other.mostQueries());
+    listener.limit(other.mostQueries() + QuerySlots.SPARE, other.mostConnections(), other.idle());
   }
 
   /** Where it listens, in the order of the settings' ports. */

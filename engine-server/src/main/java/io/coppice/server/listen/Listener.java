@@ -41,6 +41,8 @@ public final class Listener implements AutoCloseable {
   private static final int SPARE_THREADS = 16;
 
   private final Server server;
+  private final QueuedThreadPool threads;
+  private final NetworkConnectionLimit connections;
   private final GracefulHandler requests;
   private final List<ServerConnector> connectors = new ArrayList<>();
   private final Set<Thread> busy = ConcurrentHashMap.newKeySet();
@@ -59,7 +61,7 @@ public final class Listener implements AutoCloseable {
       int mostConnections,
       Duration idle,
       Handler answering) {
-    QueuedThreadPool threads = new QueuedThreadPool(mostRequests + SPARE_THREADS, 2);
+    threads = new QueuedThreadPool(mostRequests + SPARE_THREADS, 2);
     threads.setName(name);
     threads.setDaemon(true);
     server = new Server(threads);
@@ -87,7 +89,8 @@ public final class Listener implements AutoCloseable {
       server.addConnector(connector);
       connectors.add(connector);
     }
-    server.addBean(new NetworkConnectionLimit(mostConnections, server));
+    connections = new NetworkConnectionLimit(mostConnections, server);
+    server.addBean(connections);
     requests =
         new GracefulHandler(answering) {
           @Override
@@ -112,6 +115,13 @@ public final class Listener implements AutoCloseable {
           "can't listen on " + ports + "; is it in use, and of this machine? " + e.getMessage(),
           e);
     }
+  }
+
+  /** Changes the limits that the constructor has set. Open connections stay. */
+  public void limit(int mostRequests, int mostConnections, Duration idle) {
+    threads.setMaxThreads(mostRequests + SPARE_THREADS);
+    connections.setMaxNetworkConnectionCount(mostConnections);
+    connectors.forEach(connector -> connector.setIdleTimeout(idle.toMillis()));
   }
 
   /** How many connections are open. */

@@ -6,6 +6,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.protocol.Endpoint;
 import io.coppice.server.admission.Admission;
+import io.coppice.server.listen.Permits;
 import io.coppice.server.listen.Port;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -23,7 +24,6 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /** The native ports of a server. Thread-safe; its owner closes it. */
@@ -35,12 +35,12 @@ public final class TcpInterface implements AutoCloseable {
   private static final Duration LAST_WAIT = Duration.ofSeconds(1);
 
   private final Admission admission;
-  private final TcpSettings settings;
+  private volatile TcpSettings settings;
   private final List<ServerSocketChannel> ports = new ArrayList<>();
   private final List<URI> addresses = new ArrayList<>();
   private final Map<ClientConnection, Thread> clients = new ConcurrentHashMap<>();
   private final List<Thread> acceptors = new ArrayList<>();
-  private final Semaphore room;
+  private final Permits room;
   private final CountDownLatch closed = new CountDownLatch(1);
 
   @GuardedBy("this")
@@ -54,7 +54,7 @@ public final class TcpInterface implements AutoCloseable {
   public TcpInterface(Admission admission, TcpSettings settings) {
     this.admission = admission;
     this.settings = settings;
-    this.room = new Semaphore(settings.mostConnections());
+    this.room = new Permits(settings.mostConnections());
     for (Port port : settings.ports()) {
       try {
         listen(port);
@@ -88,6 +88,12 @@ public final class TcpInterface implements AutoCloseable {
     Thread thread = new Thread(work, name);
     thread.setDaemon(true);
     return thread;
+  }
+
+  /** Takes the limits of other settings for new connections. The ports must be the same. */
+  public void apply(TcpSettings other) {
+    settings = other;
+    room.resize(other.mostConnections());
   }
 
   /** Where it listens, in the order of the settings' ports. */

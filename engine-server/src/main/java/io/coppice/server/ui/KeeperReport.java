@@ -1,7 +1,10 @@
 package io.coppice.server.ui;
 
+import io.coppice.base.error.EngineException;
 import io.coppice.coordination.zookeeper.ZooKeeperEnsemble;
+import io.coppice.coordination.zookeeper.ZooKeeperSettings;
 import io.coppice.engine.Engine;
+import io.coppice.protocol.Endpoint;
 import io.coppice.query.status.Fact;
 import java.io.IOException;
 import java.math.BigInteger;
@@ -10,8 +13,9 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.Optional;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
 
 /**
  * Asks the members of the configured keepers for their state, with ZooKeeper's four-letter words.
@@ -19,7 +23,7 @@ import java.util.regex.Pattern;
 final class KeeperReport {
   private static final int TIMEOUT_MILLIS = 1000;
   private static final int MOST_BYTES = 1 << 18;
-  private static final Pattern ADDRESS = Pattern.compile("\\[?(.*?)]?(?::(\\d{1,5}))?");
+  private static final int TLS_TIMEOUT_MILLIS = 3000;
 
   private KeeperReport() {}
 
@@ -31,20 +35,17 @@ final class KeeperReport {
         .map(ensemble -> ((ZooKeeperEnsemble) ensemble).settings())
         .forEach(
             settings -> {
-              for (String member : settings.hosts().split(",", -1)) {
-                if (settings.tls().isPresent()) {
-                  facts.add(Fact.of("keeper", "address", member, "mode", "not asked over TLS"));
-                } else {
-                  ask(member.strip(), facts);
-                }
+              for (InetSocketAddress member : settings.members()) {
+                ask(new Member(member, settings.tls()), facts);
               }
             });
     return facts;
   }
 
-  private static void ask(String member, List<Fact> facts) {
+  private static void ask(Member asked, List<Fact> facts) {
+    String member = asked.toString();
     try {
-      String state = send(member, "srvr");
+      String state = asked.send("srvr");
       if (state.contains("not currently serving")) {
         facts.add(Fact.of("keeper", "address", member, "mode", "no leader"));
         facts.add(
@@ -59,7 +60,7 @@ final class KeeperReport {
               .with("zxid", field(state, "Zxid: "))
               .with("znodes", field(state, "Node count: "))
               // ZooKeeper logs a warning for each word that is not on its allow list.
-              .with("digest", state.contains("-coppice") ? digest(member) : ""));
+              .with("digest", state.contains("-coppice") ? digest(asked) : ""));
     } catch (IOException e) {
       facts.add(Fact.of("keeper", "address", member, "mode", "no answer"));
       facts.add(
@@ -78,23 +79,42 @@ final class KeeperReport {
         .orElse("");
   }
 
-  private static String send(String member, String word) throws IOException {
-    Matcher address = ADDRESS.matcher(member);
-    if (!address.matches()) {
-      throw new IOException("this is not an address");
+  private record Member(InetSocketAddress address, Optional<ZooKeeperSettings.Tls> tls) {
+    String send(String word) throws IOException {
+      try (Socket plain = new Socket()) {
+        plain.connect(
+            new InetSocketAddress(address.getHostString(), address.getPort()), TIMEOUT_MILLIS);
+        plain.setSoTimeout(tls.isPresent() ? TLS_TIMEOUT_MILLIS : TIMEOUT_MILLIS);
+        Socket socket = tls.isPresent() ? secured(plain) : plain;
+        socket.getOutputStream().write(word.getBytes(StandardCharsets.US_ASCII));
+        return new String(socket.getInputStream().readNBytes(MOST_BYTES), StandardCharsets.UTF_8);
+      } catch (EngineException unusableStore) {
+        throw new IOException(unusableStore.getMessage(), unusableStore);
+      }
     }
-    int port = address.group(2) == null ? 2181 : Integer.parseInt(address.group(2));
-    try (Socket socket = new Socket()) {
-      socket.connect(new InetSocketAddress(address.group(1), port), TIMEOUT_MILLIS);
-      socket.setSoTimeout(TIMEOUT_MILLIS);
-      socket.getOutputStream().write(word.getBytes(StandardCharsets.US_ASCII));
-      return new String(socket.getInputStream().readNBytes(MOST_BYTES), StandardCharsets.UTF_8);
+
+    private Socket secured(Socket plain) throws IOException {
+      SSLSocket socket =
+          (SSLSocket)
+              tls.orElseThrow()
+                  .context()
+                  .getSocketFactory()
+                  .createSocket(plain, address.getHostString(), address.getPort(), true);
+      SSLParameters parameters = socket.getSSLParameters();
+      parameters.setEndpointIdentificationAlgorithm("HTTPS");
+      socket.setSSLParameters(parameters);
+      return socket;
+    }
+
+    @Override
+    public String toString() {
+      return Endpoint.of(address.getHostString(), address.getPort()).toString();
     }
   }
 
   /** In hexadecimal, as the keeper's log has it. */
-  private static String digest(String member) throws IOException {
-    String decimal = field(send(member, "mntr"), "zk_digest\t");
+  private static String digest(Member member) throws IOException {
+    String decimal = field(member.send("mntr"), "zk_digest\t");
     return decimal.matches("\\d{1,20}") ? "%016x".formatted(new BigInteger(decimal)) : "";
   }
 }

@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentSkipListMap;
 
 /** The open disks and the storage policies of an engine. Thread-safe; the engine closes it. */
 public final class Disks implements Closeable {
@@ -38,13 +39,18 @@ public final class Disks implements Closeable {
 
   private static final System.Logger LOG = System.getLogger(Disks.class.getName());
 
-  private final Map<String, StorageDisk> disks = new LinkedHashMap<>();
-  private final Map<String, StoragePolicy> policies = new TreeMap<>();
-  private final Space space = new Space(disks);
+  // Filled by the constructor, and replaced as a whole by adopt.
+  private volatile Map<String, StorageDisk> disks = new LinkedHashMap<>();
+  private volatile Map<String, StoragePolicy> policies = new TreeMap<>();
+  private volatile StorageConfig config;
+
+  private final Map<String, Disk> otherRoots = new ConcurrentSkipListMap<>();
+  private final Space space = new Space(this::disk);
   private final ObjectDisks objectDisks;
   private final Outages outages;
   private final TimeSource time;
-  private final StorageConfig config;
+  private final Disk data;
+  private final boolean readOnly;
 
   /**
    * Opens the disks. No object store is asked anything.
@@ -53,6 +59,21 @@ public final class Disks implements Closeable {
    */
   public Disks(StorageConfig config, Disk data, boolean readOnly, TimeSource time)
       throws IOException {
+    this(config, data, readOnly, time, Map.of());
+  }
+
+  /**
+   * @param open disks that are taken as they are
+   */
+  private Disks(
+      StorageConfig config,
+      Disk data,
+      boolean readOnly,
+      TimeSource time,
+      Map<String, StorageDisk> open)
+      throws IOException {
+    this.data = data;
+    this.readOnly = readOnly;
     this.time = time;
     this.outages = new Outages(this, time);
     this.config = config;
@@ -60,7 +81,10 @@ public final class Disks implements Closeable {
     boolean opened = false;
     try {
       add(DiskConfig.DEFAULT, data, readOnly, config.keepFreeBytes());
-      for (DiskConfig disk : config.disks()) {
+      disks.putAll(open);
+      List<DiskConfig> added =
+          config.disks().stream().filter(disk -> !open.containsKey(disk.name())).toList();
+      for (DiskConfig disk : added) {
         if (disk instanceof DiskConfig.Plain plain) {
           add(plain.name(), plain.disk(), readOnly, plain.keepFreeBytes());
         } else if (disk instanceof DiskConfig.S3 s3) {
@@ -68,7 +92,7 @@ public final class Disks implements Closeable {
         }
       }
       requireApart(config);
-      for (DiskConfig disk : config.disks()) {
+      for (DiskConfig disk : added) {
         if (disk instanceof DiskConfig.Cache cache) {
           addCache(cache, readOnly);
         }
@@ -76,14 +100,93 @@ public final class Disks implements Closeable {
       policies.put(StoragePolicy.DEFAULT.name(), StoragePolicy.DEFAULT);
       config.policies().forEach(this::add);
       if (!readOnly) {
-        others().forEach(Disks::create);
+        others().stream().filter(disk -> !open.containsKey(disk.name())).forEach(Disks::create);
       }
+      others().forEach(disk -> otherRoots.put(disk.name(), disk.root()));
       opened = true;
     } finally {
       if (!opened) {
-        close();
+        objectDisks.close();
       }
     }
+  }
+
+  /**
+   * Changes the configuration of the open disks and of some tables, wholly or not at all. No table
+   * may be opened or altered meanwhile.
+   *
+   * @throws EngineException INVALID_CONFIG_PARAMETER if an open disk is missing or differs, or if a
+   *     table would lose a volume or disk; what the constructor throws
+   */
+  public synchronized void reconfigure(StorageConfig next, Map<TableDisks, CreateTable> tables)
+      throws IOException {
+    config.disks().forEach(disk -> requireKept(disk, next));
+    Disks candidate = new Disks(next, data, readOnly, time, disks);
+    List<TableDisks.Growth> growths = new ArrayList<>();
+    try (ObjectDisks opened = candidate.objectDisks) {
+      for (Map.Entry<TableDisks, CreateTable> table : tables.entrySet()) {
+        table.getKey().growth(candidate, table.getValue()).ifPresent(growths::add);
+      }
+      listAll(growths);
+      objectDisks.takeOver(opened);
+    }
+    otherRoots.putAll(candidate.otherRoots);
+    disks = candidate.disks;
+    policies = candidate.policies;
+    config = next;
+    home().keepFree(next.keepFreeBytes());
+    for (DiskConfig disk : next.disks()) {
+      if (disk instanceof DiskConfig.Plain plain) {
+        disk(plain.name()).keepFree(plain.keepFreeBytes());
+      }
+    }
+    growths.forEach(TableDisks.Growth::apply);
+  }
+
+  /** A table whose list names a disk cannot be opened without it, so all lists change or none. */
+  private static void listAll(List<TableDisks.Growth> growths) throws IOException {
+    try {
+      for (TableDisks.Growth growth : growths) {
+        growth.list();
+      }
+    } catch (IOException | RuntimeException e) {
+      for (TableDisks.Growth growth : growths) {
+        try {
+          growth.unlist();
+        } catch (IOException again) {
+          e.addSuppressed(again);
+        }
+      }
+      throw e;
+    }
+  }
+
+  private static void requireKept(DiskConfig open, StorageConfig next) {
+    if (next.disks().stream().noneMatch(disk -> identity(disk).equals(identity(open)))) {
+      throw EngineException.of(
+          ErrorCode.INVALID_CONFIG_PARAMETER,
+          "disk %s is open; to change or remove it needs a restart",
+          open.name());
+    }
+  }
+
+  /** What cannot change while a disk is open. */
+  private static Object identity(DiskConfig disk) {
+    if (disk instanceof DiskConfig.Plain plain) {
+      return List.of(plain.name(), root(plain.disk()));
+    }
+    return disk instanceof DiskConfig.Cache cache
+        ? List.of(cache.name(), cache.disk(), root(cache.directory()), cache.maxSizeBytes())
+        : disk;
+  }
+
+  private static Object root(Disk disk) {
+    return disk instanceof LocalDisk local ? local.root() : disk;
+  }
+
+  /** The configuration in force. */
+  public StorageConfig config() {
+    return config;
   }
 
   private void add(String name, Disk disk, boolean readOnly, long keepFreeBytes) {
@@ -234,11 +337,9 @@ public final class Disks implements Closeable {
     return bases().stream().skip(1).toList();
   }
 
-  /** The files of the {@link #others}, by their names. */
+  /** The files of the {@link #others}, by their names. The map follows later changes. */
   public Map<String, Disk> otherRoots() {
-    Map<String, Disk> roots = new LinkedHashMap<>();
-    others().forEach(disk -> roots.put(disk.name(), disk.root()));
-    return roots;
+    return Collections.unmodifiableMap(otherRoots);
   }
 
   /** The data directory. */
@@ -427,7 +528,7 @@ public final class Disks implements Closeable {
   }
 
   @Override
-  public void close() throws IOException {
+  public synchronized void close() throws IOException {
     outages.close();
     objectDisks.close();
   }

@@ -3,6 +3,7 @@ package io.coppice.engine.disks;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.DiskPath;
 import io.coppice.base.disk.OpenDirectory;
+import io.coppice.base.disk.Prefetch;
 import io.coppice.base.disk.ReadableFile;
 import io.coppice.base.disk.SubDisk;
 import io.coppice.base.disk.WritableFile;
@@ -16,11 +17,13 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
@@ -251,7 +254,7 @@ final class JoinedDirectory implements Disk {
 
   @Override
   public List<Entry> list(String directory, Predicate<String> wanted) throws IOException {
-    if (!onAll(directory)) {
+    if (!onAll(directory) || shared.members.size() == 1) {
       return of(directory).list(directory, wanted);
     }
     Map<String, Entry> entries = new TreeMap<>();
@@ -263,7 +266,7 @@ final class JoinedDirectory implements Disk {
 
   @Override
   public OpenDirectory openDirectory(String directory) throws IOException {
-    return onAll(directory)
+    return onAll(directory) && shared.members.size() > 1
         ? OpenDirectory.of(this, directory)
         : of(directory).openDirectory(directory);
   }
@@ -355,6 +358,21 @@ final class JoinedDirectory implements Disk {
   @Override
   public OptionalLong modifiedMillis(String path) throws IOException {
     return of(path).modifiedMillis(path);
+  }
+
+  @Override
+  public Optional<Executor> requestThreads() {
+    return shared.members.size() == 1 ? home.requestThreads() : Optional.empty();
+  }
+
+  @Override
+  public Optional<Prefetch> prefetch(String path, long offset, int sizeBytes) {
+    return knownHolder(path).flatMap(member -> member.prefetch(path, offset, sizeBytes));
+  }
+
+  @Override
+  public OptionalInt linkCount(String path) throws IOException {
+    return of(path).linkCount(path);
   }
 
   /** The most that one member has. */

@@ -89,6 +89,12 @@ final class ObjectDisks implements Closeable {
     return below.through(cache);
   }
 
+  /** Becomes the owner of another's clients. */
+  void takeOver(ObjectDisks other) {
+    stores.addAll(0, other.stores);
+    other.stores.clear();
+  }
+
   @Override
   public void close() throws IOException {
     Closing.all(stores);

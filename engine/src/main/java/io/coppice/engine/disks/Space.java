@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 
 /** Finds and reserves space on the volumes of policies, as ClickHouse does. Thread-safe. */
 final class Space {
@@ -25,10 +26,10 @@ final class Space {
 
   private static final System.Logger LOG = System.getLogger(Space.class.getName());
 
-  private final Map<String, StorageDisk> disks;
+  private final Function<String, StorageDisk> disks;
   private final Map<Volume, AtomicInteger> turns = new ConcurrentHashMap<>();
 
-  Space(Map<String, StorageDisk> disks) {
+  Space(Function<String, StorageDisk> disks) {
     this.disks = disks;
   }
 
@@ -71,7 +72,7 @@ final class Space {
   Optional<StorageDisk> reserve(MoveRules.Target target, long bytes) {
     return target.disk().isEmpty()
         ? reserve(target.volume(), bytes)
-        : target.disk().map(disks::get).filter(disk -> tryReserve(disk, bytes));
+        : target.disk().map(disks).filter(disk -> tryReserve(disk, bytes));
   }
 
   private Optional<StorageDisk> reserve(Volume volume, long bytes) {
@@ -87,7 +88,7 @@ final class Space {
   }
 
   private List<StorageDisk> inTurn(Volume volume) {
-    List<StorageDisk> order = new ArrayList<>(volume.disks().stream().map(disks::get).toList());
+    List<StorageDisk> order = new ArrayList<>(volume.disks().stream().map(disks).toList());
     if (volume.balancing() == Volume.Balancing.LEAST_USED) {
       Map<StorageDisk, Long> free = new HashMap<>();
       order.forEach(disk -> free.put(disk, unreservedBytes(disk)));

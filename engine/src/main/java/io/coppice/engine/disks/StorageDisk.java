@@ -19,7 +19,7 @@ public final class StorageDisk {
   private final String base;
   private final Disk configured;
   private final Disk root;
-  private final long keepFreeBytes;
+  private volatile long keepFreeBytes;
   private final Optional<String> cachePath;
   private final AtomicLong reservedBytes = new AtomicLong();
 
@@ -78,6 +78,10 @@ public final class StorageDisk {
 
   long keepFreeBytes() {
     return keepFreeBytes;
+  }
+
+  void keepFree(long bytes) {
+    keepFreeBytes = bytes;
   }
 
   private long freeBytes() throws IOException {

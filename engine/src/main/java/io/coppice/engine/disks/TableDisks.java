@@ -18,6 +18,7 @@ import io.coppice.parts.set.Part;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.Placement;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +27,7 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** The disks of one table: where its parts are, and where a new one goes. Thread-safe. */
 public final class TableDisks {
@@ -40,8 +42,7 @@ public final class TableDisks {
   /** The data directory first, even if the policy lacks it. */
   private final List<Member> members = new CopyOnWriteArrayList<>();
 
-  /** Empty in an engine that has no other disk. */
-  private final Optional<JoinedDirectory> joined;
+  private final JoinedDirectory joined;
 
   private final Set<String> listedPolicies = new LinkedHashSet<>();
   private volatile String policyName;
@@ -79,7 +80,7 @@ public final class TableDisks {
     public Disk directory() {
       return members.size() == 1
           ? TableDisks.this.directory()
-          : joined.orElseThrow().creatingOn(member.directory());
+          : joined.creatingOn(member.directory());
     }
 
     @Override
@@ -109,13 +110,10 @@ public final class TableDisks {
     this.store = Layout.store(table.uuid());
     this.access = access;
     this.home = new Member(disks.home(), disks.home().root(), directory);
-    this.joined =
-        disks.all().size() == 1
-            ? Optional.empty()
-            : Optional.of(new JoinedDirectory(directory, this::anyMember));
+    this.joined = new JoinedDirectory(directory, this::anyMember);
     members.add(home);
     policyName = Disks.policyName(table.create().settings());
-    boolean unlisted = joined.isEmpty() && !directory.exists(DiskList.FILE);
+    boolean unlisted = disks.all().size() == 1 && !directory.exists(DiskList.FILE);
     Optional<DiskList> listed = unlisted ? Optional.empty() : DiskList.read(directory);
     DiskCheck check = new DiskCheck(disks, table, directory, listed);
     policy = check.policy();
@@ -131,8 +129,7 @@ public final class TableDisks {
     }
     if (members.size() > 1) {
 
-      SecondCopies.resolve(
-          joined.orElseThrow(), members.stream().map(Member::directory).toList(), readOnly);
+      SecondCopies.resolve(joined, members.stream().map(Member::directory).toList(), readOnly);
       if (!readOnly) {
         for (Member member : members) {
           member.directory().deleteRecursively(MOVING);
@@ -153,7 +150,7 @@ public final class TableDisks {
       }
       if (root.exists(store)) {
         Member member = new Member(disk, root, root.within(store));
-        joined.orElseThrow().join(member.directory());
+        joined.join(member.directory());
         members.add(member);
       }
     }
@@ -167,10 +164,14 @@ public final class TableDisks {
   }
 
   private void list(Optional<DiskList> before) throws IOException {
+    list(before, members);
+  }
+
+  private void list(Optional<DiskList> before, List<Member> used) throws IOException {
     DiskList now =
         new DiskList(
             List.copyOf(listedPolicies),
-            members.stream()
+            used.stream()
                 .skip(1)
                 .map(Member::disk)
                 .map(
@@ -201,19 +202,25 @@ public final class TableDisks {
     }
     requireContained(next);
     for (String added : next.disks()) {
-      Disk directory = disks.disk(added).root().within(store);
-      if (!policy.disks().contains(added) && !DiskCheck.parts(directory).isEmpty()) {
-        throw EngineException.of(
-            ErrorCode.BAD_ARGUMENTS,
-            "can't change to %s: %s on disk %s has parts already",
-            Disks.describe(next),
-            directory.describe(""),
-            added);
+      if (!policy.disks().contains(added)) {
+        requireNoParts(disks.disk(added), next);
       }
     }
     join(next, false);
     listedPolicies.add(name);
     list(DiskList.read(home.directory()));
+  }
+
+  private void requireNoParts(StorageDisk added, StoragePolicy next) throws IOException {
+    Disk directory = added.root().within(store);
+    if (!DiskCheck.parts(directory).isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "can't change to %s: %s on disk %s has parts already",
+          Disks.describe(next),
+          directory.describe(""),
+          added.name());
+    }
   }
 
   private void requireContained(StoragePolicy next) {
@@ -245,11 +252,85 @@ public final class TableDisks {
     }
   }
 
+  /** A table's step to its policy in another configuration. */
+  final class Growth {
+    private final StoragePolicy next;
+    private final List<Member> added = new ArrayList<>();
+
+    private Growth(StoragePolicy next) {
+      this.next = next;
+    }
+
+    /** Notes the new disks in the table's directory, before any part can get there. */
+    void list() throws IOException {
+      if (!added.isEmpty()) {
+        TableDisks.this.list(
+            DiskList.read(home.directory()),
+            Stream.concat(members.stream(), added.stream()).toList());
+      }
+    }
+
+    void unlist() throws IOException {
+      if (!added.isEmpty()) {
+        TableDisks.this.list(DiskList.read(home.directory()));
+      }
+    }
+
+    void apply() {
+      for (Member member : added) {
+        joined.join(member.directory());
+        members.add(member);
+      }
+      policy = next;
+    }
+  }
+
+  /**
+   * Checks the table's policy in another configuration, and makes its directories on new disks.
+   *
+   * @return empty if the policy stays as it is
+   * @throws EngineException INVALID_CONFIG_PARAMETER unless it keeps its volumes and disks
+   */
+  synchronized Optional<Growth> growth(Disks other, CreateTable create) throws IOException {
+    boolean configured = policyName.equals(policy.name());
+    StoragePolicy next = other.findPolicy(create.settings()).orElse(StoragePolicy.DEFAULT);
+    if (next.equals(policy)) {
+      return Optional.empty();
+    }
+    for (Volume volume : policy.volumes()) {
+      List<String> kept =
+          configured
+              ? next.volume(volume.name()).map(Volume::disks).orElse(List.of())
+              : next.disks();
+      if (!kept.containsAll(volume.disks()) || (configured && !next.name().equals(policyName))) {
+        throw EngineException.of(
+            ErrorCode.INVALID_CONFIG_PARAMETER,
+            "table %s needs storage policy %s to keep the volume %s with the disks %s; a running server can only add to a policy that is in use",
+            create.table(),
+            policyName,
+            volume.name(),
+            String.join(", ", volume.disks()));
+      }
+    }
+    other.refuseZeroCopy(create, next);
+    Growth growth = new Growth(next);
+    for (String name : next.disks()) {
+      StorageDisk disk = other.disk(name);
+      if (members.stream().noneMatch(member -> member.disk().equals(disk))) {
+        requireNoParts(disk, next);
+        Disk root = access.apply(disk);
+        createDirectory(root);
+        growth.added.add(new Member(disk, root, root.within(store)));
+      }
+    }
+    return Optional.of(growth);
+  }
+
   // Where parts are
 
   /** The table's directories on all its disks as one. */
   public Disk directory() {
-    return joined.isPresent() ? joined.get() : home.directory();
+    return joined;
   }
 
   /** The table's directory in the data directory, which has the files that are no parts. */
@@ -311,7 +392,7 @@ public final class TableDisks {
   }
 
   JoinedDirectory joined() {
-    return joined.orElseThrow();
+    return joined;
   }
 
   // Where parts go

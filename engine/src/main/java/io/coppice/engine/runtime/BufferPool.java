@@ -25,8 +25,7 @@ public final class BufferPool implements AllocationManager.Factory, AutoCloseabl
   /** Larger ones are rare, and would crowd out the others. */
   private static final int MOST_SHIFT = 25;
 
-  private final long budget;
-  private final long most;
+  private volatile long budget;
   private final AtomicLong held = new AtomicLong();
   private final Deque<Long>[] free;
   private volatile boolean closed;
@@ -37,11 +36,15 @@ public final class BufferPool implements AllocationManager.Factory, AutoCloseabl
   @SuppressWarnings({"unchecked", "rawtypes"}) // there are no arrays of generic types
   private BufferPool(long budget) {
     this.budget = budget;
-    this.most = budget / 4;
     free = new Deque[MOST_SHIFT + 1];
     for (int shift = LEAST_SHIFT; shift <= MOST_SHIFT; shift++) {
       free[shift] = new ConcurrentLinkedDeque<>();
     }
+  }
+
+  /** Follows a change of the allocator's limit. */
+  public void setBudget(long bytes) {
+    budget = bytes;
   }
 
   /** An allocator of up to {@code budget} bytes over a pool, which the caller closes behind it. */
@@ -100,7 +103,7 @@ public final class BufferPool implements AllocationManager.Factory, AutoCloseabl
     boolean fits =
         shift > 0
             && !closed
-            && held.get() + sizeBytes <= most
+            && held.get() + sizeBytes <= budget / 4
             && accounting.getRoot().getAllocatedMemory() + held.get() <= budget;
     if (!fits) {
       Memory.free(address);
